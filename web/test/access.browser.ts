@@ -107,7 +107,9 @@ it("says who changed what, and leads there", async () => {
   await expect.poll(() => call(api, "GET", path), { timeout: TIMEOUT }).toHaveLength(1);
   const { context, page, faults } = await visit(browser, "/audit?event=change", signedIn);
   await page.getByLabel("Name of what was changed").fill("ui_audited");
-  const row = page.getByRole("row", { name: /st2admin.*changed key/ });
+  // The rows from before, which other tests have caused, stay until the answer comes.
+  await expect.poll(() => page.locator("tr[data-index]").count()).toBe(1);
+  const row = page.getByRole("row", { name: /st2admin.*changed key ui_audited/ });
   await row.getByText("Succeeded").waitFor();
   await checkAccessibility(page);
   await picture(page, "audit");
