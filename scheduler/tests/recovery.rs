@@ -43,6 +43,23 @@ fn backup(bench: &Bench, own: Session, live: &Live) -> Role {
     backup_told_by(bench, own, move || live.lock().clone())
 }
 
+/// Starts a backup scheduler, and waits until its first sweep is over, which enqueues all stored work.
+async fn settled_backup(bench: &Bench, own: Session, live: &Live) -> Role {
+    let (live, questions) = (live.clone(), Arc::new(AtomicU32::new(0)));
+    let asked = questions.clone();
+    let role = backup_told_by(bench, own, move || {
+        asked.fetch_add(1, Ordering::SeqCst);
+        live.lock().clone()
+    });
+    let count = || questions.load(Ordering::SeqCst);
+    let has_taken_all = || count() > 0 && !bench.services.backlog.is_reported();
+    eventually("the sweep has come to its last queue", || async { has_taken_all().then_some(()) }).await;
+    // It asks for the sessions again only after that queue.
+    let before = count();
+    eventually("the sweep is over", || async { (count() > before).then_some(()) }).await;
+    role
+}
+
 /// Starts a backup scheduler; `sessions` returns the live sessions.
 fn backup_told_by(
     bench: &Bench,
@@ -142,11 +159,8 @@ async fn executions_that_cannot_be_read_hold_up_no_others() {
 async fn execution_waiting_for_a_policy_is_scheduled_again_when_a_node_is_lost() {
     let bench = Bench::new().await;
     let live = live(&[("n1", 1), ("n2", 1)]);
-    let role = backup(&bench, session("n1", 1), &live);
+    let role = settled_backup(&bench, session("n1", 1), &live).await;
     let mut jobs = bench.services.bus.consume(Queue::Schedule, 1).await.unwrap();
-    // A sweep that starts looks for such executions, too.
-    eventually("that is over", || async { (!bench.services.backlog.is_reported()).then_some(()) }).await;
-    tokio::time::sleep(Duration::from_millis(200)).await;
     let waiting = bench.request("p.noop", json!({})).await;
     tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap().ack();
     let check_at = bench.services.now().saturating_add(Duration::from_secs(600));
@@ -165,11 +179,8 @@ async fn event_is_matched_again_when_a_node_is_lost() {
     let settings = Settings { redrive_after: Duration::from_secs(600), ..Settings::default() };
     let bench = Bench::with(settings, bus::LocalBusOptions::default()).await;
     let live = live(&[("n1", 1), ("n2", 1)]);
-    let role = backup(&bench, session("n1", 1), &live);
+    let role = settled_backup(&bench, session("n1", 1), &live).await;
     let mut jobs = bench.services.bus.consume(Queue::Rules, 1).await.unwrap();
-    // A sweep that starts looks for such events, too.
-    eventually("that is over", || async { (!bench.services.backlog.is_reported()).then_some(()) }).await;
-    tokio::time::sleep(Duration::from_millis(200)).await;
     let event = bench.event(json!({})).await;
     tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap().ack();
     *live.lock() = Some(vec![session("n1", 1)]);
