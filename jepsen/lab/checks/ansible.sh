@@ -24,7 +24,6 @@ pack_mongodb() {
 }
 
 install_collection() {
-    ansible-galaxy collection install --force -p "$work/collections" "$lab/../../deploy/ansible" >/dev/null
     cat >"$work/ansible.cfg" <<END
 [defaults]
 collections_path = $work/collections
@@ -36,6 +35,7 @@ pipelining = true
 ssh_args = -i ${LAB_DIR:-/var/lib/squall-lab}/key -o UserKnownHostsFile=/dev/null -o ControlMaster=auto -o ControlPersist=60s
 END
     export ANSIBLE_CONFIG=$work/ansible.cfg
+    ansible-galaxy collection install --force -p "$work/collections" "$lab/../../deploy/ansible" >/dev/null
 }
 
 # Variables for all hosts. Paths are relative to where the playbooks are started, as in the manual.
