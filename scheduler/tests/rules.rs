@@ -7,9 +7,11 @@ mod common;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::{Job, Queue};
-use common::{Bench, Role, eventually, recovery};
-use model::{Execution, InstanceStatus, Invocation, KeyValue, Object, RuleEnforcement, Status, Versioned};
+use bus::{Event, Job, Queue, SubscriptionItem, Topic};
+use common::{Bench, PATIENCE, Role, eventually, recovery};
+use model::{
+    Execution, InstanceStatus, Invocation, KeyValue, Object, RuleEnforcement, Status, TriggerInstance, Versioned,
+};
 use scheduler::{RulesSettings, run_rules_engine};
 use serde_json::json;
 use store::StoreExt;
@@ -49,6 +51,23 @@ async fn a_matching_event_makes_one_execution_with_its_cause() {
     assert_eq!(records.len(), 1);
     assert_eq!(records[0].execution_id, Some(execution.id));
     assert_eq!(records[0].status, "succeeded");
+    role.stop().await;
+}
+
+#[tokio::test]
+async fn event_without_a_rule_is_published_when_it_is_processed() {
+    let bench = Bench::new().await;
+    let mut changes = bench.services.bus.subscribe(&[Topic::Content]);
+    let role = engine(&bench);
+    // The second one comes during the pause after the first message.
+    for _ in 0..2 {
+        let instance = bench.event(json!({})).await;
+        let change = tokio::time::timeout(PATIENCE, changes.next()).await.unwrap();
+        let Some(SubscriptionItem::Event(change)) = change else { panic!("no event") };
+        assert!(matches!(&*change, Event::Content { collection, .. } if collection == "trigger_instances"));
+        let stored = bench.store.read::<TriggerInstance>(instance.id).await.unwrap().unwrap();
+        assert_eq!(stored.status, InstanceStatus::Processed);
+    }
     role.stop().await;
 }
 

@@ -10,14 +10,16 @@ use std::sync::Arc;
 use bus::{Change, Event};
 use bytes::{Bytes, BytesMut};
 use model::{Execution, Id};
+use serde_json::json;
 use store::StoreExt;
 use tokio::time::Instant;
 
-use super::HEARTBEAT;
+use super::batch::Batch;
 use super::client::StreamClient;
 use super::filter::Filter;
 use super::history::EventId;
 use super::hub::{EventForm, StreamItem};
+use super::{HEARTBEAT, frame};
 use crate::http::{Reply, RequestContext, Result};
 
 struct Client {
@@ -33,7 +35,13 @@ struct Client {
     from: u64,
     /// Execution whose completion ends the stream, while the client may have missed that.
     unseen: Option<Id>,
+    /// `None` if the client gets each event at once.
+    batch: Option<Batch>,
 }
+
+/// Says that a list has to be read again. Only batches have it, because a collection may change thousands of times a
+/// second. It has no id, and isn't repeated for a client that reconnects.
+const COLLECTION_CHANGED: &str = "st2.collection__change";
 
 /// Sent to clients that missed events which are no longer known.
 const LOST: Bytes = Bytes::from_static(b"event: st2.stream__lost\ndata: {}\n\n");
@@ -52,6 +60,7 @@ pub async fn follow(ctx: RequestContext) -> Result<Reply> {
         missed: Vec::new(),
         from: 0,
         unseen,
+        batch: Batch::parse(&ctx.query)?,
     };
     if let Some(seen) = ctx.header("last-event-id").or(ctx.query.text("last_event_id")) {
         client.go_on(seen);
@@ -114,12 +123,26 @@ impl Client {
         }
         let silence = Instant::now() + self.events.ctx.gateway.options.limits.heartbeat;
         loop {
-            match self.events.next(silence).await? {
+            let due = self.batch.as_ref().and_then(Batch::due);
+            if due.is_some_and(|due| due <= Instant::now()) {
+                return Some(self.take_batch().await);
+            }
+            match self.events.next(due.unwrap_or(silence)).await? {
+                StreamItem::Silence if due.is_some() => {}
                 StreamItem::Silence => return Some(HEARTBEAT),
                 StreamItem::Event { id, .. } if id.number < self.from => {}
-                StreamItem::Event { id, forms, .. } => {
-                    if let Some(bytes) = self.take(id, &forms).await {
+                StreamItem::Event { id, event, forms } => {
+                    if let Some(batch) = &mut self.batch {
+                        if forms.iter().any(|form| self.filter.wants(&form.meta)) {
+                            batch.add_event(id, &event, forms);
+                        }
+                    } else if let Some(bytes) = self.take(id, &forms).await {
                         return Some(bytes);
+                    }
+                }
+                StreamItem::Changed(collection) => {
+                    if let Some(batch) = self.batch.as_mut().filter(|_| self.filter.names(COLLECTION_CHANGED)) {
+                        batch.add_collection(collection);
                     }
                 }
                 // The stream goes on: a chat bot whose token has expired meanwhile couldn't reconnect.
@@ -138,6 +161,22 @@ impl Client {
                 }
             }
         }
+    }
+
+    /// Returns the frames of everything that waits in the batch.
+    async fn take_batch(&mut self) -> Bytes {
+        let (collections, events) = self.batch.as_mut().map(Batch::take).unwrap_or_default();
+        let mut frames = BytesMut::new();
+        for collection in collections {
+            frames.extend_from_slice(&frame(COLLECTION_CHANGED, &json!({"collection": collection}).to_string()));
+        }
+        for (id, forms) in events {
+            frames.extend_from_slice(&self.take(id, &forms).await.unwrap_or_default());
+            if self.ended {
+                break;
+            }
+        }
+        frames.freeze()
     }
 
     /// Returns the frames of an event that this client wants. The id is in the last one: a client that is cut off

@@ -94,9 +94,14 @@ impl Filter {
             return false;
         }
         let execution = event.id.filter(|_| event.about != EventKind::Liveaction);
-        self.events.iter().any(|glob| glob.matches_start(&event.name).unwrap_or(false))
+        self.names(&event.name)
             && (self.actions.is_empty() || event.action.as_ref().is_some_and(|action| self.actions.contains(action)))
             && self.executions.as_ref().is_none_or(|wanted| execution.is_some_and(|id| wanted.contains(&id)))
+    }
+
+    /// Returns `true` if the client has asked for events with this name.
+    pub fn names(&self, event: &str) -> bool {
+        self.events.iter().any(|glob| glob.matches_start(event).unwrap_or(false))
     }
 
     /// Returns the execution whose completion ends the stream.

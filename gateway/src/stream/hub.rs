@@ -7,7 +7,7 @@ use bytes::Bytes;
 use domain::execution_view::{self, ViewOptions};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
-use model::{Execution, Id};
+use model::{Collection, Execution, Id, Resource};
 use quick_cache::sync::Cache;
 use serde_json::{Value, json};
 use store::StoreExt;
@@ -36,6 +36,8 @@ pub struct EventForm {
 pub enum StreamItem {
     /// An event with its forms, in the order in which they are sent.
     Event { id: EventId, event: Arc<Event>, forms: Arc<[EventForm]> },
+    /// Something has changed in the collection with this name in the API.
+    Changed(&'static str),
     /// Events were lost: a client that follows a resource has to read it again.
     Lost,
     /// This client can't keep up, and has missed as many events.
@@ -57,6 +59,20 @@ pub struct StreamHub {
 }
 
 const MAX_CACHED_OWNERS: usize = 10_000;
+
+/// Collections of whose changes clients are told, with their names in the API.
+const COLLECTIONS: [(&Collection, &str); 10] = [
+    (model::Action::COLLECTION, "actions"),
+    (model::KeyValue::COLLECTION, "keys"),
+    (model::Pack::COLLECTION, "packs"),
+    (model::PackDeployment::COLLECTION, "packs"),
+    (model::Policy::COLLECTION, "policies"),
+    (model::Rule::COLLECTION, "rules"),
+    (model::SensorType::COLLECTION, "sensortypes"),
+    (model::SensorReport::COLLECTION, "sensor_states"),
+    (model::TriggerInstance::COLLECTION, "triggerinstances"),
+    (model::TriggerType::COLLECTION, "triggertypes"),
+];
 
 impl StreamHub {
     pub fn new(options: Arc<GatewayOptions>) -> Self {
@@ -91,7 +107,14 @@ impl StreamHub {
 
     async fn forward(&self, authenticator: &Authenticator, event: Arc<Event>) {
         match event.as_ref() {
-            Event::Content { collection, .. } => return authenticator.forget_collection(collection),
+            Event::Content { collection, .. } => {
+                authenticator.forget_collection(collection);
+                if let Some((_, name)) = COLLECTIONS.iter().find(|(known, _)| known.name == collection) {
+                    // Fails only if there are no clients.
+                    drop(self.sender.send(StreamItem::Changed(name)));
+                }
+                return;
+            }
             Event::Cancel { .. } => return,
             _ => {}
         }

@@ -1,5 +1,6 @@
 //! Server-sent events: the event stream, and the output of one execution.
 
+mod batch;
 pub mod client;
 pub mod events;
 pub mod filter;

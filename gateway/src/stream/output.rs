@@ -183,6 +183,7 @@ impl Follower {
                 }
                 _ => Ok(()),
             },
+            StreamItem::Changed(_) => Ok(()),
             // Whatever was missed is in the store.
             StreamItem::Lost | StreamItem::Lagged(_) => self.look_again().await,
             StreamItem::Silence => {

@@ -221,6 +221,43 @@ fn ids(text: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn batch_has_the_latest_event_of_each_execution_and_each_changed_collection_once() {
+    let server = Server::start_with(|limits| limits.stream_backlog = 4096).await;
+    server.action("acme", "say", "noop", json!({})).await;
+    let mut plain = Reader::open(&server, "/v1/stream?events=*").await;
+    let mut batches = Reader::open(&server, "/v1/stream?events=st2.[ace]*&view=row&ids=true&every=10000ms").await;
+    plain.until("\n").await;
+    batches.until("\n").await;
+    let execution = run(&server).await;
+    announce(&server, "between");
+    for _ in 0..3 {
+        server.services.publish_change::<model::Rule>(execution.id);
+        server.services.publish_change::<model::Token>(execution.id);
+    }
+    succeed(&server, &execution).await;
+    // A full batch is sent at once.
+    (0..1022).for_each(|number| announce(&server, &format!("n{number}")));
+    plain.until("__n1021\n").await;
+    let text = batches.until("__n1021\n").await;
+    let changes: Vec<&str> = text.lines().filter(|line| line.starts_with("data: {\"collection")).collect();
+    assert_eq!(changes.iter().filter(|line| line.contains("rules")).count(), 1, "{changes:?}");
+    assert!(!changes.iter().any(|line| line.contains("tokens")), "{changes:?}");
+    let events: Vec<&str> = names(text).into_iter().filter(|name| *name != "st2.collection__change").collect();
+    assert_eq!(events[..3], ["st2.announcement__between", "st2.execution__update", "st2.announcement__n0"]);
+    assert!(text.contains("\"status\":\"succeeded\""), "{text}");
+    assert!(!plain.1.contains("st2.collection__change"), "only batches tell of collections");
+
+    let mut soon = Reader::open(&server, "/v1/stream?events=st2.collection__change&every=1ms").await;
+    soon.until("\n").await;
+    server.services.publish_change::<model::KeyValue>(execution.id);
+    soon.until("data: {\"collection\":\"keys\"}").await;
+    for wrong in ["250", "1s", "-1ms", "10001ms"] {
+        let request = server.client.get(format!("{}/v1/stream?every={wrong}", server.stream));
+        assert_eq!(request.header("X-Auth-Token", &server.token).send().await.unwrap().status(), 400, "{wrong}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn stream_with_last_event_id_replays_missed_events() {
     let server = Server::start().await;
     server.action("acme", "say", "noop", json!({})).await;

@@ -128,11 +128,13 @@ impl Reporter {
 async fn store_report(services: &Services, report: &SensorReport) -> Result<(), StoreError> {
     let store = services.store.as_ref();
     match store.read::<SensorReport>(report.id).await? {
-        None => store.insert_or_ignore(report).await.map(drop),
-        Some(old) if old.epoch > report.epoch => Ok(()),
+        None => drop(store.insert_or_ignore(report).await?),
+        Some(old) if old.epoch > report.epoch => return Ok(()),
         Some(mut old) => {
             old.doc = report.clone();
-            store.update(old).await.map(drop)
+            store.update(old).await?;
         }
     }
+    services.publish_change::<SensorReport>(report.id);
+    Ok(())
 }

@@ -10,18 +10,22 @@ mod process;
 mod select;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bus::{Job, Queue};
 use domain::Services;
-use model::{TriggerInstance, Versioned};
+use model::{Id, TriggerInstance, Versioned};
 use store::{StoreError, StoreExt};
-use tokio::sync::Semaphore;
+use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use crate::Role;
 use crate::queue::serve;
 use crate::settings::RulesSettings;
 use compiled::CompiledRules;
+
+/// Shortest time between two messages that trigger instances were processed.
+const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
 struct RulesEngine {
@@ -30,6 +34,7 @@ struct RulesEngine {
     rules: CompiledRules,
     /// Long lists of rules are matched for at most as many instances at a time as there are processors.
     blocking_matches: Semaphore,
+    processed: Notify,
 }
 
 /// Processes trigger instances until `cancel`, or until the bus is closed. Any number of nodes run this role.
@@ -37,16 +42,30 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
     Box::pin(async move {
         let rules = CompiledRules::new(settings.cached_triggers);
         let blocking_matches = Semaphore::new(std::thread::available_parallelism().map_or(1, usize::from));
-        let engine = Arc::new(RulesEngine { services, settings, rules, blocking_matches });
-        serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
+        let engine = Arc::new(RulesEngine { services, settings, rules, blocking_matches, processed: Notify::new() });
+        let serving = serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
             let engine = engine.clone();
             async move {
                 let Some(instance) = instance_of(&engine.services, &job).await? else { return Ok(()) };
-                process::process(&engine, instance).await
+                process::process(&engine, instance).await?;
+                engine.processed.notify_one();
+                Ok(())
             }
-        })
-        .await;
+        });
+        tokio::select! {
+            () = serving => {}
+            () = publish_processed(&engine) => {}
+        }
     })
+}
+
+/// Tells the clients that show trigger instances of new ones, with one message for many. Never returns.
+async fn publish_processed(engine: &RulesEngine) {
+    loop {
+        engine.processed.notified().await;
+        engine.services.publish_change::<TriggerInstance>(Id::fresh(engine.services.now()));
+        tokio::time::sleep(PUBLISH_INTERVAL).await;
+    }
 }
 
 /// Returns the trigger instance of a job: the copy that the sender attached, else from the store.

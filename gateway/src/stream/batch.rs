@@ -1,0 +1,81 @@
+//! Events that wait for a client which has asked for them in batches (`every=250ms`).
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use bus::Event;
+use model::Id;
+use tokio::time::{Duration, Instant};
+
+use super::history::EventId;
+use super::hub::EventForm;
+use crate::http::{ApiError, Query, Result};
+
+const MAX_INTERVAL_MILLIS: u64 = 10_000;
+/// A batch with this many events is due at once.
+const MAX_EVENTS: usize = 1024;
+
+/// An event with the forms in which it is sent.
+type WaitingEvent = (EventId, Arc<[EventForm]>);
+
+/// Events in their order, of each execution only the latest one, and the collections that have changed.
+#[derive(Debug)]
+pub struct Batch {
+    interval: Duration,
+    /// `None` while the batch is empty.
+    due: Option<Instant>,
+    /// By their numbers, so that a client that is cut off can go on after the last one that it got.
+    events: BTreeMap<u64, WaitingEvent>,
+    /// Number of each execution's event.
+    latest: HashMap<Id, u64>,
+    collections: BTreeSet<&'static str>,
+}
+
+impl Batch {
+    /// Returns an empty batch if the query has the parameter `every`.
+    pub fn parse(query: &Query) -> Result<Option<Self>> {
+        let Some(text) = query.text("every") else { return Ok(None) };
+        let millis = text.strip_suffix("ms").and_then(|number| number.parse().ok());
+        let millis = millis.filter(|millis| *millis <= MAX_INTERVAL_MILLIS).ok_or_else(|| {
+            ApiError::bad_request(format!("\"every\" takes a time such as 250ms, up to {MAX_INTERVAL_MILLIS}ms"))
+        })?;
+        Ok(Some(Self::new(Duration::from_millis(millis))))
+    }
+
+    fn new(interval: Duration) -> Self {
+        Self { interval, due: None, events: BTreeMap::new(), latest: HashMap::new(), collections: BTreeSet::new() }
+    }
+
+    /// Returns when the batch is to be sent; `None` while it is empty.
+    pub fn due(&self) -> Option<Instant> {
+        self.due
+    }
+
+    pub fn add_event(&mut self, id: EventId, event: &Event, forms: Arc<[EventForm]>) {
+        if let Event::Execution(_, execution) = event
+            && let Some(former) = self.latest.insert(execution.id, id.number)
+        {
+            self.events.remove(&former);
+        }
+        self.events.insert(id.number, (id, forms));
+        self.begin();
+        if self.events.len() >= MAX_EVENTS {
+            self.due = Some(Instant::now());
+        }
+    }
+
+    pub fn add_collection(&mut self, name: &'static str) {
+        self.collections.insert(name);
+        self.begin();
+    }
+
+    fn begin(&mut self) {
+        self.due.get_or_insert_with(|| Instant::now() + self.interval);
+    }
+
+    /// Empties the batch. Returns the collections and the events that it had.
+    pub fn take(&mut self) -> (BTreeSet<&'static str>, Vec<WaitingEvent>) {
+        let Self { collections, events, .. } = std::mem::replace(self, Self::new(self.interval));
+        (collections, events.into_values().collect())
+    }
+}
