@@ -1,4 +1,5 @@
 /** YAML as the server reads it. The library is loaded when somebody first needs it. */
+import { READING, WRITING } from "./yamlOptions.ts";
 
 export interface Yaml {
   write: (value: unknown) => string;
@@ -9,7 +10,7 @@ export interface Yaml {
 export async function loadYaml(): Promise<Yaml> {
   const { parse, stringify } = await import("yaml");
   return {
-    write: value => stringify(value, { version: "1.1", lineWidth: 0 }),
-    read: text => parse(text, { version: "1.1" }),
+    write: value => stringify(value, WRITING),
+    read: text => parse(text, READING),
   };
 }

@@ -1,4 +1,5 @@
 import {
+  type Alias,
   type Document,
   isAlias,
   isCollection,
@@ -15,6 +16,8 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from "yaml";
+import { toJS } from "yaml/util";
+import { READING, WRITING } from "../../ui/yamlOptions.ts";
 import { type Change, columnOf, EditRefused, indent, lineStart, nextLine } from "./changes.ts";
 
 /** Names and numbers that lead from the root to a value. */
@@ -22,9 +25,9 @@ export type Path = (string | number)[];
 
 export type Entry = Pair<unknown, unknown>;
 
-/** As the server reads it. */
-const YAML = { version: "1.1", lineWidth: 0 } as const;
-const INLINE = { ...YAML, collectionStyle: "flow", flowCollectionPadding: false } as const;
+const INLINE = { ...WRITING, collectionStyle: "flow", flowCollectionPadding: false } as const;
+/** The library's defaults for reading data. The limit refuses aliases that multiply each other. */
+const AS_DATA = { keep: true, mapAsMap: false, mapKeyWarned: false, maxAliasCount: 100 };
 
 /**
  * A YAML text with its syntax tree. Methods that change the text return the smallest change, which leaves comments,
@@ -34,17 +37,27 @@ export class Source {
   readonly document: Document.Parsed;
   /** Writes new parts with the same indentation as the others. */
   private readonly style: { indent: number; indentSeq: boolean };
-  /** Where aliases stand, and the anchored nodes that they mean. */
-  private readonly aliases: { at: number; node: Node }[] = [];
+  /** The anchored node that each alias means. The library would search the whole document for each. */
+  private readonly aliases = new Map<Alias, Node>();
+  /** Aliases and anchored nodes, in the order of the text. */
+  private readonly linked: Node[] = [];
 
   constructor(readonly text: string) {
-    this.document = parseDocument(text, { ...YAML, logLevel: "silent" });
+    this.document = parseDocument(text, { ...READING, logLevel: "silent" });
     const step = /^[^\s#-].*:[ \t]*(?:#.*)?\n(?:\s*(?:#.*)?\n)*?( +)[^\s#-]/m.exec(text)?.[1]?.length;
     this.style = { indent: Math.min(step ?? 2, 8), indentSeq: !/^( *)[^\s#-].*:[ \t]*\n\1- /m.test(text) };
+    if (text.includes("&")) this.findAliases();
+  }
+
+  private findAliases(): void {
+    const anchors = new Map<string, Node>();
     visit(this.document, {
-      Alias: (_, alias) => {
-        const node = alias.resolve(this.document);
-        if (node) this.aliases.push({ at: rangeOf(alias)[0], node });
+      Node: (_, node) => {
+        const meant = isAlias(node) && anchors.get(node.source);
+        if (meant) this.aliases.set(node, meant);
+        else if (node.anchor) anchors.set(node.anchor, node);
+        else return;
+        this.linked.push(node);
       },
     });
   }
@@ -75,7 +88,7 @@ export class Source {
 
   /** Returns what an alias stands for, and any other node as it is. */
   resolve(node: unknown): Node | null {
-    return ((isAlias(node) ? node.resolve(this.document) : node) ?? null) as Node | null;
+    return ((isAlias(node) ? this.aliases.get(node) : node) ?? null) as Node | null;
   }
 
   /** Returns the entries of a mapping by name, with those that it takes from others. */
@@ -94,8 +107,8 @@ export class Source {
 
   /** Returns the data in a node; a text that isn't one for YAML, such as a date, stays as it is written. */
   data(node: unknown): unknown {
-    const found = this.resolve(node);
-    return found ? found.toJS(this.document) : null;
+    const context = { ...AS_DATA, doc: this.document, anchors: new Map(), aliasResolveCache: this.linked };
+    return toJS(this.resolve(node), "", context);
   }
 
   /** Sets a value, and adds the mappings around it if they are missing. A new entry follows `after`, or is the last. */
@@ -184,7 +197,7 @@ export class Source {
         ? node.items[Number(name)]
         : entries.find(entry => nameOf(entry) === name)?.value;
       node = (found ?? null) as Node | null;
-      const isAnchored = this.aliases.some(alias => alias.node === node);
+      const isAnchored = [...this.aliases.values()].some(meant => meant === node);
       if (isAlias(node) || isAnchored || (!node && this.get(path.slice(0, index + 1)))) {
         throw new EditRefused(`“${name}” is shared by several parts of the workflow: change it in the text.`);
       }
@@ -196,9 +209,11 @@ export class Source {
   private requireUnused(item: unknown): void {
     const [from, to] = [startOf(item), this.endOf(item)];
     const isInside = (at: number): boolean => at >= from && at < to;
-    const used = this.aliases.find(({ at, node }) => !isInside(at) && isInside(rangeOf(node)[0]));
+    const used = [...this.aliases].find(
+      ([alias, node]) => !isInside(rangeOf(alias)[0]) && isInside(rangeOf(node)[0]),
+    )?.[1];
     if (used)
-      throw new EditRefused(`Other parts of the text use “&${used.node.anchor}” in it: change them first.`);
+      throw new EditRefused(`Other parts of the text use “&${used.anchor}” in it: change them first.`);
   }
 
   private entryAt(path: Path): Entry {
@@ -289,7 +304,7 @@ export class Source {
 
   /** Writes a value in lines. */
   private render(value: unknown): string {
-    return stringify(value, { ...YAML, ...this.style });
+    return stringify(value, { ...WRITING, ...this.style });
   }
 }
 
@@ -304,7 +319,7 @@ function renderLike(node: Node, value: unknown): string {
   const hasQuotes =
     isScalar(node) && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE);
   if (hasQuotes && typeof value === "string") scalar.type = node.type as Scalar.Type;
-  return stringify(scalar, YAML).trimEnd();
+  return stringify(scalar, WRITING).trimEnd();
 }
 
 /** Returns the name of an entry as it is written: `on` is a truth value for YAML. */
