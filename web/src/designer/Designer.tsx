@@ -1,5 +1,6 @@
 import { redo, undo } from "@codemirror/commands";
 import { setDiagnostics } from "@codemirror/lint";
+import type { Text } from "@codemirror/state";
 import type { ViewUpdate } from "@codemirror/view";
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
@@ -10,7 +11,7 @@ import { useActionPermissions } from "../permissions.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { AddTask } from "./AddTask.tsx";
-import { useAnalysis } from "./analysis/useAnalysis.ts";
+import type { Analyses } from "./analysis/useAnalysis.ts";
 import { useInspection } from "./analysis/useInspection.ts";
 import { sourceOf } from "./editor/document.ts";
 import { Faults } from "./Faults.tsx";
@@ -30,15 +31,17 @@ const route = getRouteApi("/workflows/$ref");
 interface Props {
   workflow: SavedWorkflow;
   isReadOnly: boolean;
+  known: Analyses;
+  /** Takes each text of the editor; `known` follows. */
+  analyse: (text: Text) => void;
 }
 
 /** Graph and text side by side, faults below. Changes of the graph are changes of the text. */
-export function Designer({ workflow, isReadOnly }: Props): ReactNode {
+export function Designer({ workflow, isReadOnly, known, analyse }: Props): ReactNode {
   const { ref } = workflow.action;
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const [kept] = useState(() => (isReadOnly ? null : readDraft(ref)));
-  const [known, analyse] = useAnalysis();
   const { analysis, errors, text } = known;
   const [spot, setSpot] = useState<Spot | null>(null);
   const [running, setRunning] = useState<"form" | "quick" | null>(null);

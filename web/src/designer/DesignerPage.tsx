@@ -7,6 +7,7 @@ import { uidOf, usePermissions } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { isWorkflow } from "../workflows/runners.ts";
+import { useAnalysis } from "./analysis/useAnalysis.ts";
 import { Designer } from "./Designer.tsx";
 import "./designer.css";
 
@@ -15,19 +16,25 @@ const route = getRouteApi("/workflows/$ref");
 /** A workflow as a graph and as its text, which are one document. */
 export function DesignerPage(): ReactNode {
   const { ref } = route.useParams();
+  return <WorkflowPage key={ref} name={ref} />;
+}
+
+function WorkflowPage({ name }: { name: string }): ReactNode {
+  // Its worker starts while the definition is on its way.
+  const [known, analyse] = useAnalysis();
   const workflow = useQuery({
-    queryKey: ["workflow definition", ref],
-    queryFn: ({ signal }) => getWorkflowDefinition(ref, signal),
+    queryKey: ["workflow definition", name],
+    queryFn: ({ signal }) => getWorkflowDefinition(name, signal),
     // Read once each time that the page is opened: what is in the editor belongs to the user.
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: 0,
   });
-  const allowed = usePermissions([{ permission: "action_modify", uid: uidOf("action", ref) }]);
+  const allowed = usePermissions([{ permission: "action_modify", uid: uidOf("action", name) }]);
   const fault = blockingError(workflow);
   if (fault) return <Failure error={fault} retry={workflow.refetch} />;
   if (!workflow.data || !allowed) return <Skeleton />;
   const { action } = workflow.data;
-  if (!isWorkflow(action.runner_type)) return <Notice title={`${ref} is no workflow`} />;
+  if (!isWorkflow(action.runner_type)) return <Notice title={`${name} is no workflow`} />;
   const isReadOnly = action.pack === READ_ONLY_PACK || !allowed[0];
-  return <Designer key={ref} workflow={workflow.data} isReadOnly={isReadOnly} />;
+  return <Designer workflow={workflow.data} isReadOnly={isReadOnly} known={known} analyse={analyse} />;
 }

@@ -11,6 +11,12 @@ export interface Analyses {
   errors: Fault[];
 }
 
+/**
+ * Time without a key after which the latest text is analysed. Otherwise the worker would take a
+ * whole core from the editor for as long as somebody types in a long text.
+ */
+const TYPING_PAUSE = 60;
+
 /** Returns what an answer says, with the drawing from before if that is still the same. */
 function latestOf({ analysis }: Answer, before: Analysis | null): Analysis | null {
   const drawing = analysis?.drawing ?? before?.drawing;
@@ -18,19 +24,22 @@ function latestOf({ analysis }: Answer, before: Analysis | null): Analysis | nul
 }
 
 /**
- * Returns what is known of the text, and a function that takes a new text. While one is analysed, only the latest of the
- * others is kept.
+ * Returns what is known of the text, and a function that takes a new text. Of the texts that come while one is analysed,
+ * or right after each other, only the latest is kept.
  */
 export function useAnalysis(): [Analyses, (text: Text) => void] {
   const [known, setKnown] = useState<Analyses>({ analysis: null, text: null, errors: [] });
   const worker = useRef<Worker>(null);
   const running = useRef<Text>(null);
   const waiting = useRef<Text>(null);
+  const pause = useRef<ReturnType<typeof setTimeout>>(undefined);
 
-  const start = useCallback((text: Text): void => {
+  const startNext = useCallback((): void => {
+    const text = waiting.current;
+    if (!text || !worker.current || running.current || pause.current) return;
     waiting.current = null;
     running.current = text;
-    worker.current?.postMessage({ text: text.toString() } satisfies Question);
+    worker.current.postMessage({ text: text.toString() } satisfies Question);
   }, []);
   useEffect(() => {
     const current = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
@@ -41,23 +50,29 @@ export function useAnalysis(): [Analyses, (text: Text) => void] {
       startTransition(() =>
         setKnown(old => ({ analysis: latestOf(data, old.analysis), text, errors: data.errors })),
       );
-      if (waiting.current) start(waiting.current);
+      startNext();
     };
     worker.current = current;
-    const first = waiting.current ?? running.current;
-    if (first) start(first);
+    startNext();
     return () => {
       current.terminate();
       worker.current = null;
+      waiting.current ??= running.current;
+      running.current = null;
     };
-  }, [start]);
+  }, [startNext]);
 
   const take = useCallback(
     (text: Text): void => {
-      if (running.current || !worker.current) waiting.current = text;
-      else start(text);
+      waiting.current = text;
+      startNext();
+      clearTimeout(pause.current);
+      pause.current = setTimeout(() => {
+        pause.current = undefined;
+        startNext();
+      }, TYPING_PAUSE);
     },
-    [start],
+    [startNext],
   );
   return [known, take];
 }
