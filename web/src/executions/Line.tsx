@@ -1,5 +1,13 @@
 import { Link } from "@tanstack/react-router";
-import { type FocusEvent, type MouseEvent, memo, type PointerEvent, type ReactNode, useState } from "react";
+import {
+  type FocusEvent,
+  type MouseEvent,
+  memo,
+  type PointerEvent,
+  type ReactNode,
+  useCallback,
+  useState,
+} from "react";
 import type { Row } from "../api/executions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { isCompleted } from "../status/status.ts";
@@ -31,9 +39,11 @@ export function Line({ index, isPreviewed, measure, ...cells }: LineProps): Reac
     setUsed(currentTarget.contains(document.activeElement));
   const blur = ({ currentTarget, relatedTarget }: FocusEvent<HTMLElement>): void =>
     setUsed(currentTarget.contains(relatedTarget) || currentTarget.matches(":hover"));
+  // biome-ignore lint/correctness/useExhaustiveDependencies: another row in the same element may have another height.
+  const measureRow = useCallback((element: HTMLElement | null) => measure(element), [measure, cells.row.id]);
   return (
     <tr
-      ref={measure}
+      ref={measureRow}
       data-index={index}
       data-selected={cells.isSelected}
       data-previewed={isPreviewed}

@@ -18,6 +18,7 @@ import { COLUMNS, type Column, type ColumnName, useColumns } from "./columns.ts"
 import { Line } from "./Line.tsx";
 import type { ListSearch } from "./search.ts";
 import { select } from "./selection.ts";
+import { useElementKeys } from "./useElementKeys.ts";
 
 interface Props {
   rows: Row[];
@@ -65,6 +66,10 @@ export const Table = memo(function Table(props: Props): ReactNode {
   useEffect(() => onScroll(lastIndex), [lastIndex, onScroll]);
 
   const body = useRef<HTMLTableSectionElement>(null);
+  const keys = useElementKeys(
+    items.map(item => String(item.key)),
+    body,
+  );
   const show = (index: number): void => {
     virtual.scrollToIndex(index);
     const focus = (): void => {
@@ -147,12 +152,12 @@ export const Table = memo(function Table(props: Props): ReactNode {
       </thead>
       <tbody ref={body}>
         <Space height={items[0]?.start ?? 0} />
-        {items.map(item => {
+        {items.map((item, place) => {
           const row = rows[item.index];
           return (
             row && (
               <Line
-                key={item.key}
+                key={keys[place]}
                 row={row}
                 columns={columns}
                 index={item.index}
