@@ -8,6 +8,7 @@ import {
   call,
   cancel,
   clone,
+  createNoop,
   define,
   finished,
   get,
@@ -346,4 +347,23 @@ it("names the policy, the place in its line and who is in the way", async () => 
   // The last one first: none of them begins meanwhile.
   for (const id of ids.reverse()) await cancel(api, id);
   await context.close();
+});
+
+it("draws a long list of actions as far as somebody scrolls, and finds those further down", async () => {
+  const names = Array.from({ length: 210 }, (_, number) => `long${1000 + number}`);
+  for (const name of names) await createNoop(api, name);
+  const { context, page, faults } = await visit(browser, "/actions?q=acme.long", signedIn);
+  const rows = page.getByRole("region", { name: "acme", exact: true }).getByRole("listitem");
+  await expect.poll(() => rows.count()).toBe(200);
+  await page.getByRole("button", { name: "10 more" }).evaluate(button => button.scrollIntoView());
+  await expect.poll(() => rows.count()).toBe(210);
+  await page.getByLabel("Search actions").fill("long1209");
+  await expect.poll(() => rows.count()).toBe(1);
+  expect(faults).toEqual([]);
+  await context.close();
+  // They would push the actions of other tests out of the first rows.
+  const removal = { method: "DELETE", headers: { "X-Auth-Token": api.token } };
+  for (const name of names) {
+    expect((await fetch(`${api.base}/api/v1/actions/acme.${name}`, removal)).status).toBe(204);
+  }
 });

@@ -81,6 +81,12 @@ export async function createWorkflow(api: Api, ref: string, runner: string, text
   await call(api, "POST", "/actions", action);
 }
 
+/** Creates an action of the pack `acme` that takes a message and does nothing. */
+export async function createNoop(api: Api, name: string): Promise<void> {
+  const parameters = { message: { type: "string" } };
+  await call(api, "POST", "/actions", { pack: "acme", name, runner_type: "noop", parameters });
+}
+
 /** Returns a workflow whose tasks `t0`, `t1`, … run one after the other. */
 export function manyTasks(count: number): string {
   const tasks = Array.from({ length: count }, (_, at) => {
@@ -89,6 +95,24 @@ export function manyTasks(count: number): string {
   });
   return `version: 1.0\ntasks:\n${tasks.join("")}`;
 }
+
+/** Lists that follow the server, each with what adds an entry that shows this name. */
+export const LIVE_LISTS: Record<string, (api: Api, name: string) => Promise<unknown>> = {
+  "/datastore": (api, name) => setKey(api, name, "1"),
+  "/rules": (api, name) => {
+    const rule = { pack: "acme", name, enabled: false, trigger: { type: "core.st2.key_value_pair.delete" } };
+    return call(api, "POST", "/rules", { ...rule, action: { ref: "core.noop" } });
+  },
+  "/policies": async (api, name) => {
+    await createNoop(api, name);
+    await limitToOne(api, name);
+  },
+  "/events": (api, name) =>
+    call(api, "POST", "/triggerinstances", {
+      trigger: "core.st2.key_value_pair.create",
+      payload: { object: { name } },
+    }),
+};
 
 /** Sets a key that everybody can read. */
 export function setKey(api: Api, name: string, value: string): Promise<unknown> {

@@ -7,6 +7,7 @@ import { useSession } from "../session.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
+import { firstRows, useRowLimit } from "../ui/useRowLimit.tsx";
 import { useFavourites } from "./favourites.ts";
 import { findActions } from "./find.ts";
 import { LastDays } from "./LastDays.tsx";
@@ -43,13 +44,13 @@ export function ActionsPage(): ReactNode {
     refs.flatMap(ref => actions.data?.find(action => action.ref === ref) ?? []);
   const favourites = named(useFavourites());
   const recent = named(useRecentActions());
+  const found = useMemo(() => findActions(actions.data ?? [], text), [actions.data, text]);
   const packs = useMemo(() => {
-    const byPack = new Map<string, ActionSummary[]>();
-    for (const action of findActions(actions.data ?? [], text)) {
-      byPack.set(action.pack, [...(byPack.get(action.pack) ?? []), action]);
-    }
+    const byPack = new Map(found.map(({ pack }): [string, ActionSummary[]] => [pack, []]));
+    for (const action of found) byPack.get(action.pack)?.push(action);
     return [...byPack];
-  }, [actions.data, text]);
+  }, [found]);
+  const [limit, more] = useRowLimit(`actions ${text}`, found.length);
   return (
     <div className="page actions" ref={page}>
       <header>
@@ -72,9 +73,10 @@ export function ActionsPage(): ReactNode {
       )}
       {text === "" && favourites.length > 0 && <Group title="Favourites" actions={favourites} hasPacks />}
       {text === "" && recent.length > 0 && <Group title="Your last ones" actions={recent} hasPacks />}
-      {packs.map(([pack, found]) => (
-        <Group key={pack} title={pack} actions={found} />
+      {firstRows(packs, limit).map(([pack, actions]) => (
+        <Group key={pack} title={pack} actions={actions} />
       ))}
+      {more}
     </div>
   );
 }

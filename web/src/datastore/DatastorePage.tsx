@@ -8,6 +8,7 @@ import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
+import { useRowLimit } from "../ui/useRowLimit.tsx";
 import { hasWords } from "../ui/words.ts";
 import { Editor } from "./Editor.tsx";
 import { FileButtons } from "./FileButtons.tsx";
@@ -128,9 +129,11 @@ interface EntriesProps {
 }
 
 function Entries({ branch, scope, current, isOpen }: EntriesProps): ReactNode {
+  const { prefix, branches, keys } = branch;
+  const [limit, more] = useRowLimit(`keys ${scope} ${prefix}`, branches.length + keys.length);
   return (
     <ul>
-      {branch.branches.map(inner => (
+      {branches.slice(0, limit).map(inner => (
         <li key={inner.prefix}>
           <details open={isOpen || current?.startsWith(inner.prefix)}>
             <summary>
@@ -141,7 +144,7 @@ function Entries({ branch, scope, current, isOpen }: EntriesProps): ReactNode {
           </details>
         </li>
       ))}
-      {branch.keys.map(key => (
+      {keys.slice(0, Math.max(0, limit - branches.length)).map(key => (
         <li key={key.name}>
           <Link
             to="."
@@ -154,6 +157,7 @@ function Entries({ branch, scope, current, isOpen }: EntriesProps): ReactNode {
           </Link>
         </li>
       ))}
+      {more && <li>{more}</li>}
     </ul>
   );
 }

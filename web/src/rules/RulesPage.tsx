@@ -13,6 +13,7 @@ import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { Switch } from "../ui/Switch.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
+import { firstRows, useRowLimit } from "../ui/useRowLimit.tsx";
 import { FoundRules } from "./FoundRules.tsx";
 import { findRules, groupRules } from "./find.ts";
 import { activityQuery, rulesQuery } from "./queries.ts";
@@ -32,6 +33,7 @@ export function RulesPage(): ReactNode {
   const text = useDeferredValue(q);
   const found = useMemo(() => findRules(rules.data ?? [], text), [rules.data, text]);
   const groups = useMemo(() => groupRules(found, by ?? "pack"), [found, by]);
+  const [limit, more] = useRowLimit(`rules ${by} ${text}`, found.length);
   const changeable = useChangeable("rule", rules.data?.map(rule => rule.ref ?? "") ?? []);
   const nextTimes = useNextTimes(rules.data?.some(({ trigger }) => TIMERS.has(trigger?.type)) ?? false);
   const table = useRef<HTMLTableElement>(null);
@@ -97,7 +99,7 @@ export function RulesPage(): ReactNode {
               <th>Last 7 days</th>
             </tr>
           </thead>
-          {groups.map(([name, rules]) => (
+          {firstRows(groups, limit).map(([name, rules]) => (
             <tbody key={name}>
               <tr>
                 <th scope="rowgroup" colSpan={6}>
@@ -117,6 +119,7 @@ export function RulesPage(): ReactNode {
           ))}
         </table>
       )}
+      {more}
     </div>
   );
 }
@@ -152,7 +155,7 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
   const { ref = "", name, description, enabled, trigger, action } = rule;
   const client = useQueryClient();
   const switching = useMutation({
-    mutationFn: () => enableRule(ref, !enabled),
+    mutationFn: (isOn: boolean) => enableRule(ref, isOn),
     onSettled: () => client.invalidateQueries({ queryKey: ["rules"] }),
   });
   return (
@@ -160,9 +163,9 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
       <td data-label="On">
         <Switch
           name={ref}
-          isOn={switching.isPending ? !enabled : enabled}
+          isOn={switching.isPending ? switching.variables : enabled}
           isDisabled={!canChange || switching.isPending}
-          onChange={() => switching.mutate()}
+          onChange={() => switching.mutate(!enabled)}
         />
         {switching.error && <span role="alert">{switching.error.message}</span>}
       </td>

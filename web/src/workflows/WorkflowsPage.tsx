@@ -10,6 +10,7 @@ import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
+import { useRowLimit } from "../ui/useRowLimit.tsx";
 import { NameDialog } from "./NameDialog.tsx";
 import { isWorkflow } from "./runners.ts";
 import "../actions/actions.css";
@@ -27,6 +28,7 @@ export function WorkflowsPage(): ReactNode {
   const [isNaming, setNaming] = useState(false);
   const workflows = (actions.data ?? []).filter(action => isWorkflow(action.runner_type));
   const found = findActions(workflows, q);
+  const [limit, more] = useRowLimit(`workflows ${q}`, found.length);
   const canCreate = usePacksFor("action").length > 0;
   return (
     <div className="page actions" ref={page}>
@@ -58,7 +60,7 @@ export function WorkflowsPage(): ReactNode {
         </Notice>
       )}
       <ul aria-label="Workflows">
-        {found.map(action => (
+        {found.slice(0, limit).map(action => (
           <li key={action.ref} data-enabled={action.enabled}>
             <Link className="row-link" to="/workflows/$ref" params={{ ref: action.ref }}>
               {action.ref}
@@ -68,6 +70,7 @@ export function WorkflowsPage(): ReactNode {
           </li>
         ))}
       </ul>
+      {more}
       {isNaming && <NewWorkflow onClose={() => setNaming(false)} />}
     </div>
   );
