@@ -1,10 +1,10 @@
-/** What pages show of executions that change meanwhile. */
+/** What pages show of executions and other lists that change meanwhile. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, it } from "vitest";
-import { type Api, cancel, finished, login, run, start, TIMEOUT } from "./api.ts";
+import { type Api, cancel, createNoop, finished, LIVE_LISTS, login, run, start, TIMEOUT } from "./api.ts";
 import { asAdministrator, launch, setVisible, visit } from "./browser.ts";
 
 let browser: Browser;
@@ -82,5 +82,39 @@ it("moves nothing while rows are selected", async () => {
   expect(await row.count()).toBe(0);
   await box.uncheck();
   await row.waitFor();
+  await context.close();
+});
+
+it.each(Object.entries(LIVE_LISTS))("shows what others add to %s", async (path, add) => {
+  const { context, page, faults } = await visit(browser, path, signedIn);
+  await page.getByText("All is well").waitFor();
+  // A page reads its lists once more when the stream has opened, which would show a first one anyway.
+  for (const number of [1, 2, 3]) {
+    const name = `live_${path.slice(1)}_${number}`;
+    await add(api, name);
+    await page.getByText(name).first().waitFor();
+  }
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("opens the right execution after all rows were replaced", async () => {
+  await createNoop(api, "replaced");
+  const { context, page, faults } = await visit(browser, "/executions?action=acme.replaced", signedIn);
+  await page.getByText("All is well").waitFor();
+  // More than the page renders, which all come at once.
+  const replace = async (message: string): Promise<string> => {
+    await setVisible(page, false);
+    await Promise.all(Array.from({ length: 50 }, () => start(api, "acme.replaced", { message: "others" })));
+    const { id } = await finished(api, (await start(api, "acme.replaced", { message })).id);
+    await setVisible(page, true);
+    await page.locator('tr[data-index="0"]').getByText(message).waitFor();
+    return id;
+  };
+  await replace("first of two");
+  const id = await replace("second of two");
+  await page.locator('tr[data-index="0"]').getByRole("link").click();
+  await page.waitForURL(`/executions/${id}`);
+  expect(faults).toEqual([]);
   await context.close();
 });

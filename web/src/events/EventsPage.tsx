@@ -3,6 +3,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { eventsAddress, listEvents } from "../api/events.ts";
 import { every } from "../api/every.ts";
+import { useLiveList } from "../live/lists.ts";
 import { triggerTypesQuery } from "../rules/queries.ts";
 import { UntilField } from "../time/UntilField.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -10,13 +11,14 @@ import { quote } from "../ui/commands.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
+import { usePointerRest } from "../ui/usePointerRest.ts";
 import { EventTable } from "./EventTable.tsx";
 import { type EventsSearch, toFilter } from "./search.ts";
 import "./events.css";
 
 const route = getRouteApi("/events");
 
-/** How often new events are asked for. */
+/** How often new events are asked for besides: they may have come while the pointer moved. */
 const REFRESH_INTERVAL = 5000;
 
 /** The events that came, newest first, with what rules made of them. */
@@ -35,6 +37,9 @@ export function EventsPage(): ReactNode {
     refetchInterval: query =>
       !isPaused && isAtTop && (query.state.data?.pages.length ?? 0) <= 1 && every(REFRESH_INTERVAL)(query),
   });
+  const [onPointerMove, isPointerAtRest] = usePointerRest();
+  const follows = !isPaused && isAtTop && (list.data?.pages.length ?? 0) <= 1;
+  useLiveList("triggerinstances", query => query.queryKey[0] === "events" && follows && isPointerAtRest());
   const rows = list.data?.pages.flatMap(page => page.rows) ?? [];
   const { hasNextPage, isFetching, fetchNextPage } = list;
   // A search goes on until it has found something, or has read everything.
@@ -65,6 +70,7 @@ export function EventsPage(): ReactNode {
         className="long-list event-list"
         ref={scroller}
         aria-busy={list.isPlaceholderData}
+        onPointerMove={onPointerMove}
         onScroll={event => setAtTop(event.currentTarget.scrollTop === 0)}
       >
         {list.isPending && <Skeleton />}

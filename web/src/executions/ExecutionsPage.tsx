@@ -5,6 +5,7 @@ import { CopyButton } from "../ui/CopyButton.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { useKeys } from "../ui/keys.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
+import { POINTER_REST, usePointerRest } from "../ui/usePointerRest.ts";
 import { useStable } from "../ui/useStable.ts";
 import { Chart } from "./chart/Chart.tsx";
 import { useHistogram } from "./chart/useHistogram.ts";
@@ -25,9 +26,6 @@ import "./executions.css";
 
 const route = getRouteApi("/executions");
 
-/** Time without a movement of the pointer after which the rows below it may move. */
-const POINTER_REST = 1000;
-
 /** Further rows are read when so many are left below the rendered ones. */
 const END_ROWS = 10;
 
@@ -36,7 +34,7 @@ export function ExecutionsPage(): ReactNode {
   const search = route.useSearch({ select: conditionsOf, structuralSharing: true });
   const scroller = useRef<HTMLDivElement>(null);
   const preview = usePreview(scroller);
-  const pointedAt = useRef(Number.NEGATIVE_INFINITY);
+  const [onPointerMove, isPointerAtRest] = usePointerRest();
   const [isPaused, setPaused] = useState(false);
   const [selected, setSelected] = useState<Selected>(new Set());
   const lastRow = useRef(0);
@@ -47,11 +45,7 @@ export function ExecutionsPage(): ReactNode {
   }, [search]);
   /** Nothing moves under the pointer, nor what is selected, nor what somebody reads further down. */
   const canMove = useStable(
-    () =>
-      scroller.current?.scrollTop === 0 &&
-      selected !== "all" &&
-      selected.size === 0 &&
-      performance.now() - pointedAt.current > POINTER_REST,
+    () => scroller.current?.scrollTop === 0 && selected !== "all" && selected.size === 0 && isPointerAtRest(),
   );
   const list = useList(search, isPaused, canMove);
   const { query, rows, total, fresh, showFresh, readAgain } = list;
@@ -178,10 +172,7 @@ export function ExecutionsPage(): ReactNode {
           className="long-list execution-list"
           ref={scroller}
           aria-busy={isFormer}
-          onPointerMove={({ movementX, movementY, timeStamp }) => {
-            // Some browsers also send this event when the page moves.
-            if (movementX !== 0 || movementY !== 0) pointedAt.current = timeStamp;
-          }}
+          onPointerMove={onPointerMove}
         >
           {query.isPending && <Skeleton />}
           {query.error && (

@@ -1,6 +1,7 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { type ReactNode, useRef } from "react";
 import { useInquiries } from "../inquiries/useInquiries.ts";
+import { useLiveLists } from "../live/lists.ts";
 import { usePreferenceSync } from "../settings/useSettings.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { useEntries } from "./entries.ts";
@@ -23,6 +24,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
   };
   useRenewal();
   usePreferenceSync();
+  useLiveLists();
   const path = useLocation({ select: location => location.pathname });
   useTitle(path);
   const entries = useEntries();

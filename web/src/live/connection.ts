@@ -1,17 +1,36 @@
 import { type Row, rowOfEvent } from "../api/executions.ts";
 import { mayFollow } from "./mayFollow.ts";
 
+/** Lists of the API whose changes the stream tells of. */
+export const COLLECTIONS = [
+  "actions",
+  "keys",
+  "packs",
+  "policies",
+  "rules",
+  "sensortypes",
+  "sensor_states",
+  "triggerinstances",
+  "triggertypes",
+] as const;
+export type Collection = (typeof COLLECTIONS)[number];
+
 /** What the pages learn from the event stream. */
 export type Message =
   /** Executions that were created or changed, each in its latest state. */
   | { kind: "rows"; rows: Row[] }
+  /** Something has changed in these lists. */
+  | { kind: "collections"; names: readonly Collection[] }
   /** Some events were missed: what is on the screen has to be read again. */
   | { kind: "lost" }
   | { kind: "state"; isLive: boolean };
 
 const EVENTS = ["st2.execution__create", "st2.execution__update"];
+const COLLECTION_EVENT = "st2.collection__change";
+/** The node sends events in batches, with only the latest one of each execution. */
+const EVERY = "40ms";
 /** Events are passed on together, in milliseconds. */
-const BATCH_INTERVAL = 20;
+const BATCH_INTERVAL = 10;
 const RECONNECT_DELAY = 3000;
 /** How often pages are read again for users who may not follow the stream. */
 const READ_INTERVAL = 10_000;
@@ -49,15 +68,20 @@ export function connect(onMessage: (message: Message) => void): () => void {
     reconnect = setTimeout(() => void recover(), READ_INTERVAL);
   };
   const open = (): void => {
-    const query = new URLSearchParams({ events: EVENTS.join(","), ids: "true", view: "row" });
+    const events = [...EVENTS, COLLECTION_EVENT].join(",");
+    const query = new URLSearchParams({ events, ids: "true", view: "row", every: EVERY });
     if (lastId) query.set("last_event_id", lastId);
     source = new EventSource(`/stream/v1/stream?${query}`);
     for (const name of EVENTS) source.addEventListener(name, take);
+    source.addEventListener(COLLECTION_EVENT, ({ data }) =>
+      onMessage({ kind: "collections", names: [JSON.parse(data).collection] }),
+    );
     source.addEventListener("st2.stream__lost", () => onMessage({ kind: "lost" }));
     source.onopen = () => {
       onMessage({ kind: "state", isLive: true });
       // Nothing tells what happened before the first event: the pages may have been read just before it.
-      if (!lastId) onMessage({ kind: "lost" });
+      // After a break, the node repeats only the events of executions.
+      onMessage(lastId ? { kind: "collections", names: COLLECTIONS } : { kind: "lost" });
     };
     source.onerror = () => {
       onMessage({ kind: "state", isLive: false });

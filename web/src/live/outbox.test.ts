@@ -39,6 +39,17 @@ it("has a tab read its page again after it has missed too much", () => {
   expect(delivered).toHaveLength(1);
 });
 
+it("names each list once that has changed while the tab was hidden", () => {
+  const { outbox, delivered } = open();
+  outbox.rest(undefined);
+  outbox.add({ kind: "collections", names: ["rules"] });
+  outbox.add(rows(row("a")));
+  outbox.add({ kind: "collections", names: ["keys", "rules"] });
+  expect(delivered).toEqual([]);
+  outbox.next();
+  expect(delivered).toEqual([{ kind: "collections", names: ["rules", "keys"] }, rows(row("a"))]);
+});
+
 it("drops changes from before a loss", () => {
   const { outbox, delivered } = open();
   outbox.rest(undefined);

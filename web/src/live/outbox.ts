@@ -1,5 +1,5 @@
 import type { Row } from "../api/executions.ts";
-import type { Message } from "./connection.ts";
+import type { Collection, Message } from "./connection.ts";
 
 /** Changes that are kept for a tab. One that has missed more reads its page again. */
 export const MAX_KEPT = 2000;
@@ -10,6 +10,7 @@ export const MAX_KEPT = 2000;
  */
 export class Outbox {
   private readonly changed = new Map<string, Row>();
+  private readonly collections = new Set<Collection>();
   private isAsked = true;
   private hasMissed = false;
   private watched: string | undefined;
@@ -22,7 +23,8 @@ export class Outbox {
       return;
     }
     if (message.kind === "lost") this.drop();
-    else this.keep(message.rows);
+    else if (message.kind === "rows") this.keep(message.rows);
+    else for (const name of message.names) this.collections.add(name);
     this.send();
   }
 
@@ -54,12 +56,15 @@ export class Outbox {
   }
 
   private send(): void {
-    if (!this.isAsked || (!this.hasMissed && this.changed.size === 0)) return;
+    if (!this.isAsked || (!this.hasMissed && this.changed.size + this.collections.size === 0)) return;
+    const { hasMissed } = this;
+    const [rows, names] = [[...this.changed.values()], [...this.collections]];
     this.isAsked = false;
-    const rows = [...this.changed.values()];
-    this.changed.clear();
-    const message: Message = this.hasMissed ? { kind: "lost" } : { kind: "rows", rows };
     this.hasMissed = false;
-    this.deliver(message);
+    this.changed.clear();
+    this.collections.clear();
+    if (hasMissed) this.deliver({ kind: "lost" });
+    else if (names.length > 0) this.deliver({ kind: "collections", names });
+    if (rows.length > 0) this.deliver({ kind: "rows", rows });
   }
 }
