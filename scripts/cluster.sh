@@ -106,14 +106,14 @@ start_nodes() {
 }
 
 start_balancer() {
-    local i dir=$root/haproxy
+    local i dir=$root/haproxy servers=""
     mkdir -p "$dir"
     if running "$dir/pid" "$dir/haproxy.cfg"; then return; fi
     [ -x "$haproxy" ] || fail "haproxy is missing: scripts/deps.sh cluster installs it"
-    fill deploy/cluster/haproxy.cfg.in "$dir/haproxy.cfg" "PORT=$base"
     for i in "${!names[@]}"; do
-        echo "    server ${names[$i]} 127.0.0.1:$((base + 10 * (i + 1)))" >>"$dir/haproxy.cfg"
+        servers+="    server ${names[$i]} 127.0.0.1:$((base + 10 * (i + 1)))"$'\n'
     done
+    fill deploy/cluster/haproxy.cfg.in "$dir/haproxy.cfg" "PORT=$base" "SERVERS=$servers"
     setsid "$haproxy" -db -f "$dir/haproxy.cfg" </dev/null >>"$dir/log" 2>&1 &
     echo $! >"$dir/pid"
 }

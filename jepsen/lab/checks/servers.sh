@@ -23,6 +23,10 @@ redirects() {
         curl -ksf https://10.231.0.11/healthz/serving'
 }
 
+tells_readiness() {
+    on 1 'curl -ksf https://10.231.0.11/healthz/ready | grep "store: ok"'
+}
+
 install_collection
 for servers in "redis nginx" "zookeeper haproxy"; do
     read -r coordinator balancer <<<"$servers"
@@ -31,6 +35,7 @@ for servers in "redis nginx" "zookeeper haproxy"; do
     step "install $coordinator and $balancer" play install
     step "the node is ready with $coordinator" ready_with "$coordinator"
     step "$balancer redirects to TLS" redirects
+    step "$balancer passes the node's readiness on" tells_readiness
     step "run an action" runs_an_action 1
     step "install again" play install
     step "the second run changed nothing" changed_nothing install

@@ -41,11 +41,12 @@ impl Balancer {
         };
         let template = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/cluster/haproxy.cfg.in");
         let port = servers::free_port();
-        let mut config = fs::read_to_string(&template)?.replace("@PORT@", &port.to_string());
+        let mut servers = String::new();
         for (name, base) in nodes {
             let address = base.strip_prefix("http://").context("not a URL")?;
-            config += &format!("    server {name} {address}\n");
+            servers += &format!("    server {name} {address}\n");
         }
+        let config = fs::read_to_string(&template)?.replace("@PORT@", &port.to_string()).replace("@SERVERS@", &servers);
         let file = dir.join("haproxy.cfg");
         fs::write(&file, config)?;
         let log = fs::File::create(dir.join("haproxy.log"))?;
