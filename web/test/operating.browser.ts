@@ -205,6 +205,18 @@ it("says that all is well with a single node", async () => {
   await context.close();
 });
 
+it("says that no node answers if a load balancer answers in their place", async () => {
+  // With a real one: scripts/test-web-cluster.sh.
+  const { context, page, faults } = await visit(browser, "/cluster", signedIn, page =>
+    page.route("/healthz/ready", route =>
+      route.fulfill({ status: 503, json: { faultstring: "No node is ready." } }),
+    ),
+  );
+  await page.getByRole("list", { name: "Problems" }).getByText("No node answers").waitFor();
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
 it("configures a pack and keeps its secret", async () => {
   const { context, page, faults } = await visit(browser, "/packs?q=acme", signedIn);
   await page.getByRole("link", { name: "acme" }).waitFor();

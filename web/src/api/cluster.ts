@@ -8,7 +8,7 @@ export interface ClusterStatus {
   leader: string | null;
   /** The node that answers. */
   node: string;
-  members: { name: string; address: string | null; voter: boolean; lag: number | null }[];
+  members: { name: string; address: string | null; voter: boolean; lag: number | null; reachable: boolean }[];
   sessions: { node: string; roles: string[]; suspended: boolean; draining: boolean }[];
   /** Work that one node does at a time. */
   duties: { duty: string; holder: string | null; handing_to: string | null }[];
@@ -17,8 +17,22 @@ export interface ClusterStatus {
   trouble: string | null;
 }
 
+/** Key of the query for the status, which the frame and the page of the cluster share. */
+export const STATUS_KEY = ["cluster status"];
+
 export function getClusterStatus(signal?: AbortSignal): Promise<ClusterStatus> {
   return request("/api/v1/cluster/status", { signal });
+}
+
+/**
+ * Returns `true` if the node that answers has no leader that a majority follows. It goes on naming the last one, and the
+ * sessions of that time.
+ */
+export function lacksMajority({ leader, node, members }: ClusterStatus): boolean {
+  if (leader === null) return true;
+  if (leader !== node) return members.some(({ name, reachable }) => name === leader && !reachable);
+  const voters = members.filter(member => member.voter);
+  return voters.length > 0 && 2 * voters.filter(voter => voter.reachable).length <= voters.length;
 }
 
 export interface ClusterNode {

@@ -11,9 +11,8 @@ export async function readHealth(signal?: AbortSignal): Promise<Health> {
     headers: { Accept: "application/json" },
     signal: signal ?? null,
   });
-  // A node that isn't ready says why, with status 503.
-  if (!response.headers.get("Content-Type")?.startsWith("application/json")) {
-    throw new ApiError(response.status, "The node doesn't say how it is.");
-  }
-  return (await response.json()) as Health;
+  // A node that isn't ready says why, with status 503. A load balancer that finds no node answers in its own way.
+  const health = (await response.json().catch(() => null)) as Health | null;
+  if (!Array.isArray(health?.dependencies)) throw new ApiError(response.status, "No node says how it is.");
+  return health;
 }

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import type { ClusterStatus, Work } from "../api/cluster.ts";
+import { type ClusterStatus, lacksMajority, type Work } from "../api/cluster.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { STATUSES } from "../status/status.ts";
 import { useNow } from "../time/clock.ts";
@@ -19,7 +19,12 @@ export function ClusterPage(): ReactNode {
   const health = useQuery(ownHealthQuery);
   const now = useNow(true);
   const { status, nodes } = group.data ?? {};
-  const problems = diagnose({ health: health.data, status, nodes, work: work.data }, now);
+  // Without a majority, nobody knows which nodes run.
+  const isCurrent = status !== undefined && !lacksMajority(status);
+  const problems = diagnose(
+    { health: health.data, isUnreachable: health.isError, status, nodes, work: work.data },
+    now,
+  );
   return (
     <div className="page cluster">
       <header>
@@ -33,9 +38,9 @@ export function ClusterPage(): ReactNode {
       {group.error && (
         <Failure error={group.error} retry={group.refetch} asOf={group.dataUpdatedAt || undefined} />
       )}
-      {nodes && status && <Nodes nodes={nodes} />}
+      {nodes && isCurrent && <Nodes nodes={nodes} />}
       {work.data && <WorkCounts work={work.data} />}
-      {status && <Duties status={status} />}
+      {isCurrent && <Duties status={status} />}
     </div>
   );
 }

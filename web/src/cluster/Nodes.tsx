@@ -65,7 +65,7 @@ function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNod
           </small>
         )}
         {!isOnly && node.lag !== null && node.lag > 0 && (
-          <small className="quiet-text"> {node.lag.toLocaleString("en")} entries behind</small>
+          <small className="quiet-text"> ({node.lag.toLocaleString("en")} entries behind)</small>
         )}
       </td>
       <td data-label="Release">{state?.version}</td>

@@ -47,9 +47,22 @@ function titles(change: Partial<Findings>): string[] {
 
 const missing = (name: string) => [{ name, ready: false, detail: "refused" }];
 
+const NO_MAJORITY = "n1 has no leader that most of the nodes follow";
+
+/** Returns three voters, of which the node that answers reaches these. */
+const reaching = (...names: string[]): ClusterStatus["members"] =>
+  ["n1", "n2", "n3"].map(name => ({
+    name,
+    address: null,
+    voter: true,
+    lag: 0,
+    reachable: names.includes(name),
+  }));
+
 describe("the diagnosis", () => {
   it("finds nothing in a healthy cluster", () => {
     expect(titles({})).toEqual([]);
+    expect(titles({ status: { ...status, members: reaching("n1", "n2") } })).toEqual([]);
   });
 
   it("works without the API", () => {
@@ -69,7 +82,13 @@ describe("the diagnosis", () => {
 
   it.each<[string, Partial<Findings>, string]>([
     ["a node that is down", { nodes: [node("n2", { is_up: false })] }, "n2 is down"],
-    ["a lost majority", { status: { ...status, leader: null } }, "The nodes have no leader"],
+    ["no leader", { status: { ...status, leader: null } }, NO_MAJORITY],
+    ["a leader that is left alone", { status: { ...status, members: reaching("n1") } }, NO_MAJORITY],
+    [
+      "a leader that is gone",
+      { status: { ...status, leader: "n2", members: reaching("n1", "n3") } },
+      NO_MAJORITY,
+    ],
     [
       "a duty that nobody does",
       { status: { ...status, duties: [{ duty: "timers", holder: null, handing_to: null }] } },

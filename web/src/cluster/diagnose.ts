@@ -1,4 +1,4 @@
-import type { ClusterNode, ClusterStatus, Work } from "../api/cluster.ts";
+import { type ClusterNode, type ClusterStatus, lacksMajority, type Work } from "../api/cluster.ts";
 import type { Health } from "../api/health.ts";
 import { duration } from "../time/format.ts";
 
@@ -13,6 +13,8 @@ export interface Problem {
 export interface Findings {
   /** Of the node that answers, which tells even while the API doesn't work. */
   health: Health | undefined;
+  /** The request for the health has failed, so everything else is old. */
+  isUnreachable?: boolean;
   status: ClusterStatus | undefined;
   nodes: ClusterNode[] | undefined;
   work: Work | null | undefined;
@@ -50,10 +52,24 @@ const DEPENDENCIES: Record<string, [title: string, help: string]> = {
   node: ["A node is stopping", "Others take over its work."],
 };
 
+const UNREACHABLE: Problem = {
+  title: "No node answers",
+  help: "The nodes are down, or the load balancer has taken all of them out. Ask one of them directly: curl http://NODE:8080/healthz/ready",
+};
+
 /** Returns everything that is wrong, what matters most first. */
-export function diagnose({ health, status, nodes = [], work }: Findings, now: number): Problem[] {
+export function diagnose(
+  { health, isUnreachable, status, nodes = [], work }: Findings,
+  now: number,
+): Problem[] {
+  if (isUnreachable) return [UNREACHABLE];
+  // What the node says about the others is old then, and its missing session follows from this.
+  if (status && lacksMajority(status)) {
+    const servers = health?.dependencies.filter(({ name }) => !["raft", "coordinator"].includes(name)) ?? [];
+    return [noMajority(status), ...missingDependencies(servers, status.node, [])];
+  }
   return [
-    ...missingDependencies(health, status?.node, nodes),
+    ...missingDependencies(health?.dependencies ?? [], status?.node, nodes),
     ...(status ? groupProblems(status) : []),
     ...nodes.flatMap(node => nodeProblems(node, now)),
     ...workProblems(work, now),
@@ -61,7 +77,7 @@ export function diagnose({ health, status, nodes = [], work }: Findings, now: nu
 }
 
 function missingDependencies(
-  health: Health | undefined,
+  ownDependencies: Health["dependencies"],
   own: string | undefined,
   nodes: ClusterNode[],
 ): Problem[] {
@@ -74,7 +90,7 @@ function missingDependencies(
       missing.set(name, { on: known.on.add(node), detail: known.detail });
     }
   };
-  add(own ?? "this node", health?.dependencies ?? []);
+  add(own ?? "this node", ownDependencies);
   for (const node of nodes)
     if (node.is_up && node.name !== own) add(node.name, node.state?.dependencies ?? []);
   return [...missing].map(([name, { on, detail }]) => {
@@ -83,15 +99,16 @@ function missingDependencies(
   });
 }
 
+function noMajority({ node, members, trouble }: ClusterStatus): Problem {
+  const silent = members.filter(member => !member.reachable).map(member => member.name);
+  const contact = silent.length > 0 ? `It hasn't heard from ${silent.join(", ")} lately. ` : "";
+  return {
+    title: `${node} has no leader that most of the nodes follow${trouble ? `: ${trouble}` : ""}`,
+    help: `${contact}If most of the nodes are down, timers, sensors and the recovery of lost work stand still: start them. If they run, repair the network.`,
+  };
+}
+
 function groupProblems(status: ClusterStatus): Problem[] {
-  if (status.leader === null) {
-    return [
-      {
-        title: "The nodes have no leader",
-        help: "Timers, sensors and the recovery of lost work stand still until most of the nodes run. Start them.",
-      },
-    ];
-  }
   const problems: Problem[] = [];
   const free = status.duties.filter(({ holder }) => holder === null).map(({ duty }) => duty);
   if (free.length > 0) {

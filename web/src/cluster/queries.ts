@@ -1,5 +1,5 @@
 import { queryOptions } from "@tanstack/react-query";
-import { getClusterStatus, getWork, listNodes } from "../api/cluster.ts";
+import { getClusterStatus, getWork, listNodes, STATUS_KEY } from "../api/cluster.ts";
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 
@@ -8,8 +8,9 @@ const INTERVAL = 5000;
 
 export const groupQuery = queryOptions({
   queryKey: ["cluster"],
-  queryFn: async ({ signal }) => {
+  queryFn: async ({ client, signal }) => {
     const status = await getClusterStatus(signal);
+    client.setQueryData(STATUS_KEY, status);
     return { status, nodes: await listNodes(status, signal) };
   },
   refetchInterval: INTERVAL,

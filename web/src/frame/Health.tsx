@@ -1,6 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { getClusterStatus, lacksMajority, STATUS_KEY } from "../api/cluster.ts";
+import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 import { useBrokenSince } from "../live/live.ts";
 import type { Group } from "../status/status.ts";
@@ -8,23 +10,37 @@ import { clock } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 
 const CHECK_INTERVAL = 30_000;
+/** The same while something is wrong. */
+const RECHECK_INTERVAL = 3000;
 
 /** One word about the system: whether the page follows it, and whether something is missing. The cluster's page says more. */
 export function Health(): ReactNode {
   const brokenSince = useBrokenSince();
   const zone = useZone();
-  const { data } = useQuery({
+  const { data, isError } = useQuery({
     queryKey: ["health"],
     queryFn: ({ signal }) => readHealth(signal),
-    refetchInterval: CHECK_INTERVAL,
+    refetchInterval: ({ state }) =>
+      state.error || state.data?.ready === false ? RECHECK_INTERVAL : CHECK_INTERVAL,
   });
+  const { data: status } = useQuery({
+    queryKey: STATUS_KEY,
+    queryFn: ({ signal }) => getClusterStatus(signal),
+    refetchInterval: every(CHECK_INTERVAL),
+  });
+  const down = status?.members.find(
+    ({ name }) => !status.sessions.some(one => one.node === name && !one.suspended),
+  );
   const missing = data?.dependencies.filter(dependency => !dependency.ready) ?? [];
-  const [group, word]: [Group, string] =
-    brokenSince !== null
-      ? ["waiting", `Reconnecting: as of ${clock(brokenSince, zone)}`]
-      : missing.length > 0
-        ? ["failed", `${missing.map(dependency => dependency.name).join(", ")} unavailable`]
-        : ["done", "All is well"];
+  const describe = (): [Group, string] => {
+    if (brokenSince !== null) return ["waiting", `Reconnecting: as of ${clock(brokenSince, zone)}`];
+    if (isError) return ["failed", "No node answers"];
+    if (missing.length > 0) return ["failed", `${missing.map(({ name }) => name).join(", ")} unavailable`];
+    if (status && lacksMajority(status)) return ["failed", "No leader"];
+    if (down) return ["failed", `${down.name} is down`];
+    return ["done", "All is well"];
+  };
+  const [group, word] = describe();
   const detail = data?.dependencies.map(({ name, detail }) => `${name}: ${detail}`).join("\n");
   return (
     <p role="status">
