@@ -3,12 +3,12 @@ import { defineConfig } from "vitest/config";
 /** Measurements in a browser, against a release build with a long history. */
 export default defineConfig({
   test: {
-    include: ["test/figures.ts"],
-    globalSetup: "test/figures.setup.ts",
+    include: ["test/figures/*.figures.ts"],
+    globalSetup: "test/figures/setup.ts",
+    // Nothing else runs meanwhile.
+    fileParallelism: false,
     // Scrolling through the whole history takes minutes.
     testTimeout: 1_800_000,
     hookTimeout: 600_000,
-    // The table is printed as it is.
-    disableConsoleIntercept: true,
   },
 });

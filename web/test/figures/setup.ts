@@ -1,7 +1,9 @@
 import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import type { TestProject } from "vitest/node";
-import { finished, login, run, start } from "./api.ts";
-import { binary, createData, hasPages, PASSWORD, removeData, startNode, type TestNode } from "./node.ts";
+import { finished, login, run, start } from "../api.ts";
+import { binary, createData, hasPages, PASSWORD, removeData, startNode, type TestNode } from "../node.ts";
+import { TABLE } from "./measure.ts";
 
 /** Number of executions that the node has stored, besides a few that really ran. */
 export const STORED = 100_000;
@@ -22,13 +24,17 @@ export default async function setup(project: TestProject): Promise<() => Promise
     node = undefined;
     execFileSync(binary("squall-bench"), ["fill", data, String(STORED)], { stdio: "inherit" });
     node = await startNode(data);
+    writeFileSync(TABLE, "| measurement | result | limit | holds |\n|---|---|---|---|\n");
     project.provide("base", node.base);
     project.provide("password", PASSWORD);
   } catch (error) {
     await stop();
     throw error;
   }
-  return stop;
+  return async () => {
+    await stop();
+    console.log(readFileSync(TABLE, "utf8"));
+  };
 }
 
 /** Runs what the history then has copies of. */

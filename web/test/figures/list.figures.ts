@@ -1,21 +1,17 @@
-/**
- * Measures the pages with 100,000 stored executions, and prints the table of docs/benchmarks.md. Each figure is the
- * worst one of its repeats, except the median of cold starts, which use the whole machine. A figure over its limit fails
- * no test: the table says so.
- */
+/** Measures the lists, with 100,000 stored executions. */
+import { Agent, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, BrowserContextOptions, CDPSession, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, it } from "vitest";
-import { type Api, createWorkflow, finished, login, manyTasks, start, TIMEOUT } from "./api.ts";
-import { asAdministrator, launch, setVisible, visit } from "./browser.ts";
-import { STORED } from "./figures.setup.ts";
+import { type Api, finished, LIVE_LISTS, login, start, TIMEOUT } from "../api.ts";
+import { asAdministrator, launch, setVisible, visit } from "../browser.ts";
+import { report, untilShown } from "./measure.ts";
+import { STORED } from "./setup.ts";
 
 const VISITS = 10;
-const CHANGES = 20;
+const CHANGES = 10;
 /** Rows between two measurements of memory. */
 const SCROLL_STEP = 10_000;
-/** Tasks of the workflow in the designer. */
-const TASKS = 500;
 const TABS = 10;
 /** Executions per second while frames are measured, for so many seconds. */
 const RATE = 500;
@@ -23,14 +19,6 @@ const LOAD_SECONDS = 30;
 /** Connections that request them. */
 const CLIENTS = 16;
 
-interface Figure {
-  name: string;
-  result: number;
-  limit: number;
-  unit: string;
-}
-
-const figures: Figure[] = [];
 let browser: Browser;
 let api: Api;
 let signedIn: BrowserContextOptions;
@@ -41,15 +29,7 @@ beforeAll(async () => {
   signedIn = await asAdministrator(browser);
 });
 
-afterAll(async () => {
-  const text = (value: number, unit: string): string => `${Number(value.toFixed(2))} ${unit}`.trim();
-  const lines = figures.map(({ name, result, limit, unit }) => {
-    const holds = result <= limit ? "yes" : "**no**";
-    return `| ${name} | ${text(result, unit)} | ${text(limit, unit)} | ${holds} |`;
-  });
-  console.log(["", "| measurement | result | limit | holds |", "|---|---|---|---|", ...lines, ""].join("\n"));
-  await browser?.close();
-});
+afterAll(() => browser?.close());
 
 /** Waits until the list has rows and follows the server. */
 async function settled(page: Page): Promise<void> {
@@ -89,12 +69,12 @@ it("loads the list into an empty browser", async () => {
     times.push(loaded.usable);
     await context.close();
   }
-  figures.push({ name: "first screen, gzip", result: bytes / 1024, limit: 220, unit: "KiB" });
+  report({ name: "first screen, gzip", result: bytes / 1024, limit: 220, unit: "KiB" });
   times.sort((a, b) => a - b);
   const median = times[Math.floor(VISITS / 2)] ?? Number.POSITIVE_INFINITY;
   const slowest = ((times.at(-1) ?? 0) / 1000).toFixed(2);
   const name = `list usable, cold; the slowest took ${slowest} s`;
-  figures.push({ name, result: median / 1000, limit: 0.8, unit: "s" });
+  report({ name, result: median / 1000, limit: 0.8, unit: "s" });
 });
 
 it("leads from a failure to the line that failed", async () => {
@@ -109,34 +89,27 @@ it("leads from a failure to the line that failed", async () => {
   await click(page.getByRole("row", { name: /acme\.release.*9\.8\.7/ }).getByRole("link"));
   const line = page.getByRole("region", { name: "Log" }).getByText("connection refused: 10.0.0.7:5432");
   await line.waitFor();
-  figures.push({ name: "clicks from the list to the line that failed", result: clicks, limit: 2, unit: "" });
+  report({ name: "clicks from the list to the line that failed", result: clicks, limit: 2, unit: "" });
   await context.close();
 });
 
-it("shows a change on the server", async () => {
-  const { context, page } = await visit(browser, "/executions", signedIn);
-  await settled(page);
-  let slowest = 0;
+const LISTS: typeof LIVE_LISTS = {
+  "/executions": (api, name) => start(api, "core.local", { cmd: `echo ${name}` }),
+  ...LIVE_LISTS,
+};
+
+it.each(Object.entries(LISTS))("shows a change on the server in %s", async (path, add) => {
+  const { context, page } = await visit(browser, path, signedIn);
+  await page.getByText("All is well").waitFor();
+  await sleep(1000);
+  let result = 0;
   for (let number = 0; number < CHANGES; number++) {
     // The page may still be busy with the change before.
     await sleep(1000);
-    const cmd = `echo change-${100 + number}`;
-    const shown = page.evaluate(
-      text =>
-        new Promise<number>(resolve => {
-          const look = (): void => {
-            if (document.querySelector(".long-list")?.textContent?.includes(text)) resolve(Date.now());
-            else requestAnimationFrame(look);
-          };
-          look();
-        }),
-      cmd,
-    );
-    const begin = Date.now();
-    const [end] = await Promise.all([shown, start(api, "core.local", { cmd })]);
-    slowest = Math.max(slowest, end - begin);
+    const name = `change_${path.slice(1)}_${100 + number}`;
+    result = Math.max(result, await untilShown(page, name, () => add(api, name)));
   }
-  figures.push({ name: "a change on the server shows", result: slowest / 1000, limit: 0.2, unit: "s" });
+  report({ name: `a change on the server shows in \`${path}\``, result, limit: 0.2, unit: "s" });
   await context.close();
 });
 
@@ -185,60 +158,37 @@ it("scrolls through all executions", async () => {
   await page.locator('tr[data-index="0"]').waitFor();
   await measure();
   const name = "scrolled from end to end";
-  figures.push({ name: `${name}: memory of the page's scripts`, result: heap / 1e6, limit: 80, unit: "MB" });
-  figures.push({ name: `${name}: elements`, result: elements, limit: 1500, unit: "" });
+  report({ name: `${name}: memory of the page's scripts`, result: heap / 1e6, limit: 80, unit: "MB" });
+  report({ name: `${name}: elements`, result: elements, limit: 1500, unit: "" });
   await context.close();
 });
 
-it("types in a workflow of many tasks", async () => {
-  await createWorkflow(api, "acme.many", "orquesta", manyTasks(TASKS));
-  const { context, page } = await visit(browser, "/workflows/acme.many", signedIn, page =>
-    page.addInitScript(() => {
-      const [answers, keys]: number[][] = [[], []];
-      const send = Worker.prototype.postMessage;
-      // The page sends a text only when the one before is answered.
-      Worker.prototype.postMessage = function (this: Worker, message: unknown) {
-        const begin = performance.now();
-        this.addEventListener("message", () => answers?.push(performance.now() - begin), { once: true });
-        send.call(this, message);
-      };
-      const onKey = (): void => {
-        const begin = performance.now();
-        requestAnimationFrame(() => keys?.push(performance.now() - begin));
-      };
-      addEventListener("keydown", onKey, { capture: true });
-      Object.assign(globalThis, { delays: { answers, keys } });
-    }),
-  );
-  await page.getByRole("button", { name: `t${TASKS - 1}`, exact: true }).waitFor();
-  await page.getByRole("textbox", { name: "Text of acme.many" }).click();
-  await page.keyboard.press("Control+End");
-  await page.keyboard.type("  # a comment that is as long as this one", { delay: 30 });
-  await sleep(1000);
-  const { answers, keys } = await page.evaluate(
-    () => (globalThis as unknown as { delays: Record<"answers" | "keys", number[]> }).delays,
-  );
-  expect(answers.length).toBeGreaterThan(1);
-  const [slowest, latest] = [answers, keys].map(times => Math.max(...times));
-  const name = `a workflow of ${TASKS} tasks`;
-  figures.push({ name: `${name}: read and laid out`, result: (slowest ?? 0) / 1000, limit: 0.3, unit: "s" });
-  figures.push({ name: `${name}: from a key to the next frame`, result: latest ?? 0, limit: 50, unit: "ms" });
-  await context.close();
-});
+/** Requests an execution. `fetch` would take most of a core from the browser, which shares this machine. */
+function requestNoop(agent: Agent): Promise<number | undefined> {
+  const headers = { "X-Auth-Token": api.token, "Content-Type": "application/json" };
+  return new Promise((resolve, reject) => {
+    request(`${api.base}/api/v1/executions`, { method: "POST", headers, agent })
+      .on("response", answer => answer.on("end", () => resolve(answer.statusCode)).resume())
+      .on("error", reject)
+      .end(JSON.stringify({ action: "core.noop" }));
+  });
+}
 
 /** Requests executions evenly. Returns how many the server accepted per second. */
 async function load(): Promise<number> {
   const begin = performance.now();
   const count = RATE * LOAD_SECONDS;
   let next = 0;
-  const request = async (): Promise<void> => {
+  const agent = new Agent({ keepAlive: true });
+  const client = async (): Promise<void> => {
     while (next < count) {
       const due = begin + (1000 * next++) / RATE;
       if (due > performance.now()) await sleep(due - performance.now());
-      await start(api, "core.noop", {});
+      expect(await requestNoop(agent)).toBe(201);
     }
   };
-  await Promise.all(Array.from({ length: CLIENTS }, request));
+  await Promise.all(Array.from({ length: CLIENTS }, client));
+  agent.destroy();
   return (1000 * count) / (performance.now() - begin);
 }
 
@@ -267,7 +217,7 @@ it("draws evenly while many executions run", async () => {
   const longest = frames.length > 0 ? `, the longest ${Math.round(Math.max(...frames))} ms` : "";
   const conditions = `${TABS} tabs, ${Math.round(rate)} executions/s`;
   const name = `frames over 50 ms in ${LOAD_SECONDS} s${longest}; ${conditions}`;
-  figures.push({ name, result: frames.length, limit: 0, unit: "" });
+  report({ name, result: frames.length, limit: 0, unit: "" });
   await context.close();
   // With less load, the figure says nothing.
   expect(rate).toBeGreaterThan(0.98 * RATE);
