@@ -10,7 +10,8 @@ use reqwest::{Client, Response, StatusCode};
 use serde_json::{Value, json};
 use servers::free_port;
 
-const PROVIDER: &str = "oidc-provider-mock==0.3.4";
+/// The provider accepts later versions of Authlib, but fails with 1.10.
+const PROVIDER: [&str; 2] = ["oidc-provider-mock==0.3.4", "authlib==1.9.12"];
 /// Public address of the node. Its port isn't known before it starts, and the address of a proxy differs from the
 /// node's, too.
 const PUBLIC: &str = "http://127.0.0.1:1";
@@ -30,7 +31,7 @@ impl Drop for Provider {
 
 impl Provider {
     async fn start(port: u16) -> Result<Option<Self>> {
-        let installed = tokio::task::spawn_blocking(|| e2e::programs("oidc-venv", &[PROVIDER])).await??;
+        let installed = tokio::task::spawn_blocking(|| e2e::programs("oidc-venv", &PROVIDER)).await??;
         let Some(programs) = installed else { return Ok(None) };
         let ana = json!({"sub": "ana", "preferred_username": "ana", "groups": ["ops", "all"]});
         let bob = json!({"sub": "bob", "preferred_username": "bob", "groups": ["all"]});
