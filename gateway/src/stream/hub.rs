@@ -1,5 +1,6 @@
 //! One subscription to the bus for all stream clients: each event is encoded once and sent to all of them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bus::{Change, Event, SubscriptionItem, Topic};
@@ -12,6 +13,7 @@ use quick_cache::sync::Cache;
 use serde_json::{Value, json};
 use store::StoreExt;
 use tokio::sync::broadcast;
+use tokio::time::{Duration, Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use crate::api::executions::row;
@@ -60,6 +62,10 @@ pub struct StreamHub {
 
 const MAX_CACHED_OWNERS: usize = 10_000;
 
+/// Shortest time between notices of changed collections. One for each change would use up the backlog of all clients, for
+/// example while a large pack is registered.
+const CHANGES_INTERVAL: Duration = Duration::from_millis(20);
+
 /// Collections of whose changes clients are told, with their names in the API.
 const COLLECTIONS: [(&Collection, &str); 10] = [
     (model::Action::COLLECTION, "actions"),
@@ -90,34 +96,45 @@ impl StreamHub {
     pub async fn run(&self, authenticator: &Authenticator, cancel: &CancellationToken) {
         let topics = [Topic::Execution, Topic::Output, Topic::Announcement, Topic::Alias, Topic::Content];
         let mut events = self.options.services.bus.subscribe(&topics);
-        while let Some(Some(received)) = cancel.run_until_cancelled(events.next()).await {
+        let (mut changed, mut next_notice) = (BTreeSet::new(), Instant::now());
+        loop {
+            let received = tokio::select! {
+                biased;
+                () = cancel.cancelled() => break,
+                () = sleep_until(next_notice), if !changed.is_empty() => {
+                    for name in std::mem::take(&mut changed) {
+                        // Fails only if there are no clients.
+                        drop(self.sender.send(StreamItem::Changed(name)));
+                    }
+                    next_notice = Instant::now() + CHANGES_INTERVAL;
+                    continue;
+                }
+                received = events.next() => received,
+            };
             match received {
-                SubscriptionItem::Lost(count) => {
+                None => break,
+                Some(SubscriptionItem::Lost(count)) => {
                     tracing::warn!(count, "the event stream lost events");
                     self.history.record_gap(self.options.services.now());
                     authenticator.forget_all();
                     // Fails only if there are no clients.
                     drop(self.sender.send(StreamItem::Lost));
                 }
-                SubscriptionItem::Event(event) => self.forward(authenticator, event).await,
+                Some(SubscriptionItem::Event(event)) => match event.as_ref() {
+                    Event::Content { collection, .. } => {
+                        authenticator.forget_collection(collection);
+                        let listed = COLLECTIONS.iter().find(|(known, _)| known.name == collection);
+                        changed.extend(listed.map(|(_, name)| *name));
+                    }
+                    Event::Cancel { .. } => {}
+                    _ => self.forward(event).await,
+                },
             }
         }
         self.stopping.cancel();
     }
 
-    async fn forward(&self, authenticator: &Authenticator, event: Arc<Event>) {
-        match event.as_ref() {
-            Event::Content { collection, .. } => {
-                authenticator.forget_collection(collection);
-                if let Some((_, name)) = COLLECTIONS.iter().find(|(known, _)| known.name == collection) {
-                    // Fails only if there are no clients.
-                    drop(self.sender.send(StreamItem::Changed(name)));
-                }
-                return;
-            }
-            Event::Cancel { .. } => return,
-            _ => {}
-        }
+    async fn forward(&self, event: Arc<Event>) {
         let id = self.history.push(&event, self.options.services.now());
         if self.sender.receiver_count() > 0 {
             let forms = self.forms(&event).await.into();

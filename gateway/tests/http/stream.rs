@@ -228,6 +228,8 @@ async fn batch_has_the_latest_event_of_each_execution_and_each_changed_collectio
     let mut batches = Reader::open(&server, "/v1/stream?events=st2.[ace]*&view=row&ids=true&every=10000ms").await;
     plain.until("\n").await;
     batches.until("\n").await;
+    let mut soon = Reader::open(&server, "/v1/stream?events=st2.collection__change&every=1ms").await;
+    soon.until("\n").await;
     let execution = run(&server).await;
     announce(&server, "between");
     for _ in 0..3 {
@@ -235,6 +237,7 @@ async fn batch_has_the_latest_event_of_each_execution_and_each_changed_collectio
         server.services.publish_change::<model::Token>(execution.id);
     }
     succeed(&server, &execution).await;
+    soon.until("data: {\"collection\":\"rules\"}").await;
     // A full batch is sent at once.
     (0..1022).for_each(|number| announce(&server, &format!("n{number}")));
     plain.until("__n1021\n").await;
@@ -247,14 +250,21 @@ async fn batch_has_the_latest_event_of_each_execution_and_each_changed_collectio
     assert!(text.contains("\"status\":\"succeeded\""), "{text}");
     assert!(!plain.1.contains("st2.collection__change"), "only batches tell of collections");
 
-    let mut soon = Reader::open(&server, "/v1/stream?events=st2.collection__change&every=1ms").await;
-    soon.until("\n").await;
-    server.services.publish_change::<model::KeyValue>(execution.id);
-    soon.until("data: {\"collection\":\"keys\"}").await;
     for wrong in ["250", "1s", "-1ms", "10001ms"] {
         let request = server.client.get(format!("{}/v1/stream?every={wrong}", server.stream));
         assert_eq!(request.header("X-Auth-Token", &server.token).send().await.unwrap().status(), 400, "{wrong}");
     }
+}
+
+/// On one thread, the client can't read while the changes are passed on.
+#[tokio::test]
+async fn many_changes_of_a_collection_cut_no_client_off() {
+    let server = Server::start_with(|limits| limits.stream_backlog = 64).await;
+    let mut client = Reader::open(&server, "/v1/stream?ids=true").await;
+    client.until("\n").await;
+    (0..1000).for_each(|_| server.services.publish_change::<model::Action>(Id::fresh(server.now())));
+    announce(&server, "after");
+    client.until("__after\n").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
