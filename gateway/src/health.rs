@@ -26,14 +26,15 @@ pub fn router(readiness: Arc<dyn Readiness>) -> Router {
         .with_state(readiness)
 }
 
-/// `GET /healthz/serving`: fails only if the API can't work. Without Redis, for example, executions with concurrency
-/// policies wait and everything else continues: no reason to send clients to another node.
+/// `GET /healthz/serving`: fails if clients should use another node. Without Redis, for example, executions with
+/// concurrency policies wait and everything else continues, which is no reason for that.
 pub async fn serving(State(readiness): State<Arc<dyn Readiness>>) -> Result<Reply> {
     if readiness.is_stopping() {
         return Err(ApiError::unavailable("The node is stopping, try again."));
     }
     match readiness.refusal() {
         Some(away) => Err(ApiError::unavailable(format!("Without the {away} nothing can be done, try again."))),
+        None if readiness.is_without_bus() => Err(ApiError::unavailable("Without the bus, other nodes serve better.")),
         None => Ok(Reply::text("ok\n")),
     }
 }

@@ -130,6 +130,12 @@ pub trait Readiness: Debug + Send + Sync {
         None
     }
 
+    /// Returns `true` if the node has lost the bus. It serves, but doesn't hear from other nodes, so clients are better off
+    /// with a node that does.
+    fn is_without_bus(&self) -> bool {
+        false
+    }
+
     /// Returns `true` if the node is about to stop: clients are told to use another connection for their next request.
     fn is_stopping(&self) -> bool {
         false

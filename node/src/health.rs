@@ -9,7 +9,6 @@ use async_trait::async_trait;
 use content::install::BasePackages;
 use domain::Services;
 use gateway::{Dependency, Load, Readiness};
-use parking_lot::Mutex;
 use runners::RunnerLoad;
 use scheduler::TimerStats;
 use tokio::time::{Instant, timeout};
@@ -40,8 +39,9 @@ pub struct NodeReadiness {
     pub actions: OnceLock<String>,
     pub runners: OnceLock<RunnerLoad>,
     stopping: AtomicBool,
-    /// Names of the servers that were unavailable at the last check.
-    away: Mutex<Option<String>>,
+    /// Whether these servers were unavailable at the last check.
+    is_store_away: AtomicBool,
+    is_bus_away: AtomicBool,
     last: tokio::sync::Mutex<Option<(Instant, Vec<Dependency>)>>,
 }
 
@@ -63,7 +63,8 @@ impl NodeReadiness {
             actions: OnceLock::new(),
             runners: OnceLock::new(),
             stopping: AtomicBool::new(false),
-            away: Mutex::default(),
+            is_store_away: AtomicBool::new(false),
+            is_bus_away: AtomicBool::new(false),
             last: tokio::sync::Mutex::default(),
         }
     }
@@ -73,46 +74,27 @@ impl NodeReadiness {
         self.stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Checks the servers that the API needs.
-    async fn servers(&self) -> [(&'static str, State); 2] {
-        let Services { store, bus, .. } = &*self.services;
-        let (store, bus) = tokio::join!(probe(store.health_check()), probe(bus.health_check()));
-        [("store", store), ("bus", bus)]
-    }
-
-    /// Checks the servers at an interval, so that requests needn't wait for one that is known to be unavailable.
-    ///
-    /// A server that reports an error is unavailable at once. One that is late is unavailable only after several times
-    /// in a row, because a busy machine is slow, too.
+    /// Checks the store and the bus at an interval, so that requests and load balancers needn't wait for a check.
     pub async fn watch(self: Arc<Self>) {
-        let mut late = [0_u8; 2];
-        loop {
-            let is_calm = self.refusal().is_none() && late == [0; 2];
-            tokio::time::sleep(if is_calm { PROBE_INTERVALS.0 } else { PROBE_INTERVALS.1 }).await;
-            let mut away = Vec::new();
-            for ((name, state), late) in self.servers().await.iter().zip(&mut late) {
-                *late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
-                if matches!(state, State::Failed(_)) || *late >= MAX_CONSECUTIVE_TIMEOUTS {
-                    away.push(*name);
-                }
-            }
-            let now = (!away.is_empty()).then(|| away.join(" and "));
-            let before = std::mem::replace(&mut *self.away.lock(), now.clone());
-            match now {
-                now if now == before => {}
-                Some(away) => tracing::warn!(away, "the API answers 503 until it is back"),
-                None => tracing::info!(was_away = before, "the API serves again"),
-            }
-        }
+        let Services { store, bus, .. } = &*self.services;
+        tokio::join!(
+            watch("store", &self.is_store_away, || store.health_check()),
+            watch("bus", &self.is_bus_away, || bus.health_check()),
+        );
     }
 
     async fn probe(&self) -> Vec<Dependency> {
-        // Without the workflow state, workflows wait and everything else goes on.
-        let (workflow, coordinator) = (self.workflow.health_check(), self.services.coordinator.health_check());
-        let (servers, workflow, coordinator) = tokio::join!(self.servers(), probe(workflow), probe(coordinator));
+        let Services { store, bus, coordinator, .. } = &*self.services;
+        let (store, bus, workflow, coordinator) = tokio::join!(
+            probe(store.health_check()),
+            probe(bus.health_check()),
+            probe(self.workflow.health_check()),
+            probe(coordinator.health_check()),
+        );
         let raft = self.membership.group.health_check().map_or_else(|e| State::Failed(e.to_string()), |()| State::Ok);
-        let states = servers.into_iter().chain([("workflow", workflow), ("coordinator", coordinator), ("raft", raft)]);
-        let mut lines: Vec<Dependency> = states.map(|(name, state)| line(name, state)).collect();
+        let states =
+            [("store", store), ("bus", bus), ("workflow", workflow), ("coordinator", coordinator), ("raft", raft)];
+        let mut lines: Vec<Dependency> = states.map(|(name, state)| line(name, state)).into();
         // The others are for information only: another node may have the timers duty, and most packs don't need the
         // base packages.
         let mut note = |name: &str, detail| lines.push(Dependency { name: name.to_owned(), ready: true, detail });
@@ -131,6 +113,30 @@ impl NodeReadiness {
             note("actions", summary.clone());
         }
         lines
+    }
+}
+
+/// Keeps `is_away` up to date. Never returns.
+///
+/// A server that reports an error is unavailable at once. One that is late is unavailable only after several times in a
+/// row, because a busy machine is slow, too.
+async fn watch<E: Display, F: Future<Output = Result<(), E>>>(
+    server: &str,
+    is_away: &AtomicBool,
+    check: impl Fn() -> F,
+) {
+    let mut late = 0_u8;
+    loop {
+        let is_calm = !is_away.load(Ordering::Relaxed) && late == 0;
+        tokio::time::sleep(if is_calm { PROBE_INTERVALS.0 } else { PROBE_INTERVALS.1 }).await;
+        let state = probe(check()).await;
+        late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
+        let now = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
+        match (is_away.swap(now, Ordering::Relaxed), now) {
+            (false, true) => tracing::warn!(server, "a server is away; /healthz/serving answers 503 until it is back"),
+            (true, false) => tracing::info!(server, "a server is back"),
+            _ => {}
+        }
     }
 }
 
@@ -172,7 +178,11 @@ impl Readiness for NodeReadiness {
     }
 
     fn refusal(&self) -> Option<String> {
-        self.away.lock().clone()
+        self.is_store_away.load(Ordering::Relaxed).then(|| "store".to_owned())
+    }
+
+    fn is_without_bus(&self) -> bool {
+        self.is_bus_away.load(Ordering::Relaxed)
     }
 
     fn is_stopping(&self) -> bool {

@@ -14,6 +14,7 @@ use lapin::BasicProperties;
 use lapin::message::Delivery;
 use lapin::options::{BasicAckOptions, BasicConsumeOptions, BasicPublishOptions, BasicQosOptions};
 use lapin::types::FieldTable;
+use model::Backoff;
 use serde_json::value::RawValue;
 use tokio::time::{timeout, timeout_at};
 
@@ -33,6 +34,9 @@ const COLLECTION_DELAY: Duration = Duration::from_millis(20);
 const POSITION_INTERVAL: Duration = Duration::from_secs(2);
 /// Number of unacknowledged messages that the broker may send.
 const PREFETCH: u16 = 64;
+/// First and longest interval at which events count as lost while none can arrive.
+const FIRST_LOSS_INTERVAL: Duration = Duration::from_millis(500);
+const MAX_LOSS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Events of this process that were not sent to the others yet.
 pub(crate) struct UnsentEvents {
@@ -103,6 +107,19 @@ impl Adapter {
             message.acker.ack(BasicAckOptions::default()).await?;
         }
         Ok(())
+    }
+
+    /// Reports lost events again and again while there is no connection for them, so that subscribers look in the store for
+    /// what other nodes have changed or canceled. Ends with the bus.
+    pub async fn report_outages(&self) {
+        let mut consuming = self.consuming.clone();
+        // The first connection reports a loss by itself.
+        while consuming.wait_for(Result::is_ok).await.is_ok() && consuming.wait_for(Result::is_err).await.is_ok() {
+            let mut intervals = Backoff::new(FIRST_LOSS_INTERVAL, MAX_LOSS_INTERVAL);
+            while timeout(intervals.next_delay(), consuming.wait_for(Result::is_ok)).await.is_err() {
+                self.report_lost_events(1);
+            }
+        }
     }
 
     fn report_lost_events(&self, lost: u64) {

@@ -104,7 +104,8 @@ impl RabbitBus {
         }));
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the consumer from RabbitMQ", async move {
-            task.keep_connected("consume", consume_state, |live| task.receive(live).boxed()).await;
+            let receiving = task.keep_connected("consume", consume_state, |live| task.receive(live).boxed());
+            tokio::join!(receiving, task.report_outages());
         }));
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the sender of jobs to RabbitMQ", async move {

@@ -90,10 +90,11 @@ async fn jobs_continue_after_broker_restart() {
     wait_until_unavailable(&one).await;
     // The nodes continue with their local jobs.
     println!("went on after {:?}", work.wait_for_progress(PROGRESS_TIMEOUT).await);
-    one.publish(cancel(5));
-    sleep(Duration::from_secs(1)).await;
+    // Subscribers are told repeatedly that they miss events.
+    for _ in 0..2 {
+        wait_for_lost_events(&mut there).await;
+    }
     broker.start().unwrap();
-    wait_for_lost_events(&mut there).await;
     assert_recovery([&one, &two], work).await;
 }
 
