@@ -19,7 +19,7 @@ use crate::history::{Micros, Outcome, Recorder, outcome_of};
 
 const CLIENTS: usize = 4;
 /// Delay between two requests of a client.
-const PAUSE: Duration = Duration::from_millis(200);
+const PAUSE: Duration = Duration::from_millis(600);
 /// Number of times that a request is sent until there is an answer.
 const MAX_ATTEMPTS: usize = 5;
 /// One in this many requests is followed by reading a list that is never empty.

@@ -16,7 +16,7 @@ use crate::checker::packs::{PackOnNode, PacksRecord, succeeded};
 use crate::history::{Outcome, Recorder};
 
 const PACK: &str = "versions";
-const PAUSE: Duration = Duration::from_secs(2);
+const PAUSE: Duration = Duration::from_secs(6);
 
 pub struct Packs {
     folder: PathBuf,

@@ -31,7 +31,7 @@ impl Policies {
 impl Workload for Policies {
     fn pack_files(&self) -> Vec<(String, String)> {
         let [start, end] = ["start", "end"].map(|event| self.0.ledger.command(event, EXECUTION_ID));
-        let command = format!("{start}; sleep 0.2; {end}");
+        let command = format!("{start}; sleep 0.7; {end}");
         let action = json!({
             "name": "limited", "runner_type": "local-shell-cmd",
             "parameters": {"cmd": {"immutable": true, "default": command}},

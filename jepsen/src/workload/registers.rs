@@ -21,7 +21,9 @@ const CLIENTS: usize = 3;
 /// Number of calls of each client to one register. The checker's work grows exponentially with it, so there are many
 /// registers with short histories.
 const CALLS: usize = 8;
+/// Delay between two calls of a client, and between two registers. The first is short, so that calls overlap.
 const PAUSE: Duration = Duration::from_millis(50);
+const REGISTER_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub struct Registers {
@@ -115,6 +117,7 @@ impl Workload for Registers {
                 self.client(context, number, &key, rng)
             });
             join_all(clients).await;
+            tokio::time::sleep(REGISTER_PAUSE).await;
         }
     }
 

@@ -18,7 +18,7 @@ use crate::history::{Outcome, Recorder, outcome_of};
 use crate::ledger::Ledger;
 
 /// Interval at which a client reads the execution for which it waits, and the longest time that it does.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Delay between two executions of a client.
 pub const PAUSE: Duration = Duration::from_millis(100);

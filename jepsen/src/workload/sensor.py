@@ -7,10 +7,12 @@ import time
 from st2reactor.sensor.base import PollingSensor
 
 LEDGER = "@LEDGER@"
+POLLS_PER_EVENT = 4
 
 
 class Running(PollingSensor):
     sends_events = False
+    polls = 0
 
     def setup(self):
         self.set_poll_interval(0.1)
@@ -21,8 +23,9 @@ class Running(PollingSensor):
         name = type(self).__name__
         with open(LEDGER, "a") as ledger:
             ledger.write("%s %s %.2f\n" % (name, self.owner, time.clock_gettime(time.CLOCK_BOOTTIME)))
-        if self.sends_events:
+        if self.sends_events and self.polls % POLLS_PER_EVENT == 0:
             self.sensor_service.dispatch("lab.event", {"sensor": name, "owner": self.owner})
+        self.polls += 1
 
     def cleanup(self):
         pass

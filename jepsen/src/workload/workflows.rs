@@ -96,7 +96,7 @@ impl Workload for Workflows {
         let note = self.clients.ledger.command("start", EXECUTION_ID);
         let mut files = Vec::new();
         // Most faults hit a task that runs for this long.
-        for (name, command) in [("note", note.clone()), ("slow", format!("{note}; sleep 2"))] {
+        for (name, command) in [("note", note.clone()), ("slow", format!("{note}; sleep 5"))] {
             let action = json!({
                 "name": name, "runner_type": "local-shell-cmd",
                 "parameters": {"cmd": {"immutable": true, "default": command}},
