@@ -58,6 +58,9 @@ pub struct RunArguments {
     /// Number of nodes in namespaces. With five, partitions differ more.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u8).range(3..))]
     pub nodes: u8,
+    /// Number of RabbitMQ's brokers in namespaces. With one, its fault leaves the nodes without any.
+    #[arg(long, default_value_t = 3, value_parser = value_parser!(u8).range(1..))]
+    pub brokers: u8,
     /// Seed of the first round; the next one has the next seed. New by default.
     #[arg(long)]
     pub seed: Option<u64>,

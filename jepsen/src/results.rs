@@ -123,8 +123,7 @@ pub fn to_markdown(runs: &[Run]) -> String {
         format!("| {began} | `{commit}` | `{command}` | {hardware} | {hours} | {rounds} | {faults} | {violations} |\n")
     };
     format!(
-        "{} hours in all, with release builds. The operations of a nemesis are those from the beginning of its faults until \
-         all nodes had recovered.\n\n{}\n\
+        "{} hours in all, with release builds.\n\n{}\n\
          | run (UTC) | commit | command | hardware | hours | rounds | faults | violations |\n\
          |---|---|---|---|---|---|---|---|\n{}",
         hours(&totals),

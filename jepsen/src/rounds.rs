@@ -99,6 +99,9 @@ async fn run_one(
     println!("  faults      {}\n  violations  {}", record.faults.len(), found.len());
     println!("  report      {}\n  repeat      {command}\n", page.display());
     summary.add(&record, &found);
+    if !arguments.ignore_times {
+        summary.add_times(&record);
+    }
     Ok(found.len())
 }
 
@@ -110,9 +113,11 @@ fn chosen<T: Clone>(given: &[T], all: &[T]) -> Vec<T> {
 /// Returns the command that repeats these rounds.
 fn command(arguments: &RunArguments, seed: u64, minutes: u64, coordinators: &[Backend]) -> String {
     let mut command = format!(
-        "squall-jepsen run --on {} --nodes {} --seed {seed} --minutes {minutes} --round-minutes {} --coordinators {}",
+        "squall-jepsen run --on {} --nodes {} --brokers {} --seed {seed} --minutes {minutes} --round-minutes {} \
+         --coordinators {}",
         names(&[arguments.on]),
         arguments.nodes,
+        arguments.brokers,
         arguments.round_minutes,
         names(coordinators)
     );
@@ -123,6 +128,9 @@ fn command(arguments: &RunArguments, seed: u64, minutes: u64, coordinators: &[Ba
     }
     if arguments.former_bin_dir.is_some() {
         command += " --former-bin-dir DIR";
+    }
+    if arguments.ignore_times {
+        command += " --ignore-times";
     }
     command
 }
@@ -136,6 +144,7 @@ async fn installation(arguments: &RunArguments, coordinator: Backend) -> Result<
     let cluster = TestClusterOptions {
         nodes: arguments.nodes.into(),
         mongo_members: 3,
+        brokers: arguments.brokers.into(),
         backend: coordinator,
         // Longer than the load balancer needs to notice that a node is about to stop.
         config: vec![("node", "stop_delay = \"2s\"".to_owned())],

@@ -190,7 +190,7 @@ async fn strike(
         let effective = if fault == Fault::Restart { began } else { context.clock.now() };
         let record = FaultRecord {
             nemesis: nemesis.name(),
-            is_tolerated: nemeses.len() == 1 && fault.is_tolerated(),
+            is_alone: nemeses.len() == 1,
             had_timers: victim.has_timers,
             fault,
             began,

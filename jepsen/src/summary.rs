@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-use crate::checker::availability::lateness_after_loss;
+use crate::checker::availability::{FAILOVER, lateness_after_loss};
 use crate::checker::{Record, Violation};
 use crate::history::Micros;
 use crate::run::RunRecord;
@@ -29,8 +29,6 @@ pub struct Summary {
     repaired: BTreeMap<String, Counts>,
     /// Lateness of the first due tick after each loss of the node with the timers duty.
     lateness: Times,
-    /// Times in which sensors had no process.
-    sensor_gaps: Times,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +36,10 @@ struct Row {
     faults: usize,
     /// Operations of each workload from the beginning of a fault until all nodes had recovered.
     operations: Counts,
-    failed: usize,
+    /// Number of single faults whose times were measured. The fields below are about these.
+    timed: usize,
+    /// Number of calls that began after the failover, and failed.
+    late_failures: usize,
     /// Time from each fault to the last call that failed.
     last_failure: Times,
     recovery: Times,
@@ -55,7 +56,7 @@ fn total(counts: &BTreeMap<String, Counts>) -> usize {
 }
 
 impl Summary {
-    /// Adds a round with its violations.
+    /// Adds the faults, operations and violations of a round.
     pub fn add(&mut self, run: &RunRecord, violations: &[Violation]) {
         self.rounds += 1;
         self.seconds += u64::try_from((run.ended - run.began) / 1_000_000).unwrap_or(0);
@@ -65,30 +66,36 @@ impl Summary {
         }
         for record in &run.records {
             *self.operations.entry(record.name().to_owned()).or_default() += record.operation_times().len();
-            if let Record::Sensors(sensors) = record {
-                sensors.gaps().into_iter().for_each(|gap| self.sensor_gaps.add(gap));
-            }
         }
         for fault in &run.faults {
-            if let Some(late) = lateness_after_loss(fault, &run.records).filter(|_| fault.had_timers) {
-                self.lateness.add(late);
-            }
             let time = fault.began..=fault.recovered.unwrap_or(run.ended);
             let row = self.nemeses.entry(fault.nemesis.clone()).or_default();
             row.faults += 1;
-            if let Some(recovered) = fault.recovered {
-                row.recovery.add(recovered - fault.healed);
-            }
             for record in &run.records {
                 let during = record.operation_times().into_iter().filter(|at| time.contains(at)).count();
                 *row.operations.entry(record.name().to_owned()).or_default() += during;
             }
-            let calls = run.records.iter().flat_map(Record::samples);
-            let failed = calls.filter(|call| call.error.is_some() && time.contains(&call.started));
-            let failed: Vec<Micros> = failed.map(|call| call.started - fault.began).collect();
-            row.failed += failed.len();
-            if let Some(last) = failed.iter().max() {
-                row.last_failure.add(*last);
+        }
+    }
+
+    /// Adds the times of a round's single faults. Only those of a machine that had time for the cluster mean something.
+    pub fn add_times(&mut self, run: &RunRecord) {
+        let failed = run.records.iter().flat_map(Record::samples).filter(|call| call.error.is_some());
+        let failed: Vec<Micros> = failed.map(|call| call.started).collect();
+        for fault in run.faults.iter().filter(|fault| fault.is_alone) {
+            if let Some(late) = lateness_after_loss(fault, &run.records).filter(|_| fault.had_timers) {
+                self.lateness.add(late);
+            }
+            let row = self.nemeses.entry(fault.nemesis.clone()).or_default();
+            row.timed += 1;
+            if let Some(recovered) = fault.recovered {
+                row.recovery.add(recovered - fault.healed);
+            }
+            let time = fault.began..=fault.recovered.unwrap_or(run.ended);
+            let after = || failed.iter().filter(|at| time.contains(at)).map(|at| at - fault.effective);
+            row.late_failures += after().filter(|time| *time > FAILOVER).count();
+            if let Some(last) = after().max() {
+                row.last_failure.add(last);
             }
         }
     }
@@ -100,7 +107,8 @@ impl Summary {
         for (name, added) in &other.nemeses {
             let row = self.nemeses.entry(name.clone()).or_default();
             row.faults += added.faults;
-            row.failed += added.failed;
+            row.timed += added.timed;
+            row.late_failures += added.late_failures;
             add_counts(&mut row.operations, &added.operations);
             row.last_failure.merge(&added.last_failure);
             row.recovery.merge(&added.recovery);
@@ -112,7 +120,6 @@ impl Summary {
             }
         }
         self.lateness.merge(&other.lateness);
-        self.sensor_gaps.merge(&other.sensor_gaps);
     }
 
     pub fn faults(&self) -> usize {
@@ -128,49 +135,53 @@ impl Summary {
         self.violations.get(place).map_or(0, |counts| counts.values().sum())
     }
 
-    /// Returns the table of nemeses and workloads, and a list of what concerns all of them.
+    /// Returns the tables of operations and of times.
     pub fn to_markdown(&self) -> String {
+        format!("{}\n{}", self.operations_table(), self.times_table())
+    }
+
+    fn operations_table(&self) -> String {
         let workloads: Vec<&String> = self.operations.keys().collect();
         let cells = |count: &dyn Fn(&str) -> usize| {
             workloads.iter().map(|name| format!(" {} |", count(name))).collect::<String>()
         };
         let names: String = workloads.iter().map(|name| format!(" {name} |")).collect();
         let mut text = format!(
-            "| nemesis | faults |{names} failed calls | last failed call after, p50 / longest | violations | \
-             all nodes ready again after, p50 / longest |\n|---|---|{}---|---|---|---|\n",
+            "Operations from the beginning of each fault until all nodes had recovered:\n\n\
+             | nemesis | faults |{names} violations |\n|---|---|{}---|\n",
             "---|".repeat(workloads.len())
         );
         // Writing to a string can't fail.
         for (name, row) in &self.nemeses {
-            let _ = writeln!(
-                text,
-                "| `{name}` | {} |{} {} | {} | {} | {} |",
-                row.faults,
-                cells(&|workload| row.operations.get(workload).copied().unwrap_or(0)),
-                row.failed,
-                row.last_failure.percentiles(&[0.5, 1.0]),
-                self.violations_in(name),
-                row.recovery.percentiles(&[0.5, 1.0])
-            );
+            let operations = cells(&|workload| row.operations.get(workload).copied().unwrap_or(0));
+            let _ = writeln!(text, "| `{name}` | {} |{operations} {} |", row.faults, self.violations_in(name));
         }
         let all = cells(&|workload| self.operations.get(workload).copied().unwrap_or(0));
-        let _ = writeln!(text, "| all, and no fault | {} |{all} | | {} | |", self.faults(), self.violations());
-        let violations = cells(&|workload| self.violations_in(workload));
-        let _ = writeln!(text, "| violations | |{violations} | | | |");
+        let _ = writeln!(text, "| all, and no fault | {} |{all} {} |", self.faults(), self.violations());
+        let _ = writeln!(text, "| violations | |{} |", cells(&|workload| self.violations_in(workload)));
+        let _ = writeln!(text, "\nViolations: {}.", listed(&self.violations));
+        if !self.repaired.is_empty() {
+            let _ = writeln!(text, "Violations by defects that are repaired: {}.", listed(&self.repaired));
+        }
+        text
+    }
+
+    fn times_table(&self) -> String {
+        let mut text = "Times after single faults, without the runs that ignore times:\n\n\
+            | nemesis | faults | calls that failed later than 2 s | last failed call after, p50 / longest | \
+            all nodes ready again after, p50 / longest |\n|---|---|---|---|---|\n"
+            .to_owned();
+        // Writing to a string can't fail.
+        for (name, row) in self.nemeses.iter().filter(|(_, row)| row.timed > 0) {
+            let [failure, recovery] = [&row.last_failure, &row.recovery].map(|times| times.percentiles(&[0.5, 1.0]));
+            let _ = writeln!(text, "| `{name}` | {} | {} | {failure} | {recovery} |", row.timed, row.late_failures);
+        }
         let _ = writeln!(
             text,
-            "\n* Violations: {}\n\
-             * First due tick after the node that fires timers was lost, late by (p50 / p99 / longest of {}): {}\n\
-             * Sensors without a process, for (p50 / p99 / longest of {}): {}",
-            listed(&self.violations),
+            "\nLateness of the first due tick after the node that fires timers was lost, p50 / p99 / longest of {}: {}.",
             self.lateness.count(),
-            self.lateness.percentiles(&[0.5, 0.99, 1.0]),
-            self.sensor_gaps.count(),
-            self.sensor_gaps.percentiles(&[0.5, 0.99, 1.0])
+            self.lateness.percentiles(&[0.5, 0.99, 1.0])
         );
-        if !self.repaired.is_empty() {
-            let _ = writeln!(text, "* Violations by defects that are repaired: {}", listed(&self.repaired));
-        }
         text
     }
 }
@@ -205,7 +216,7 @@ mod tests {
             effective: 10,
             healed: 20,
             recovered: Some(1_500_020),
-            is_tolerated: true,
+            is_alone: true,
             had_timers: true,
         };
         let read = || Outcome::Ok(RegisterAnswer::Value(None));
@@ -223,10 +234,21 @@ mod tests {
         let mut summary = Summary::default();
         summary.add(&run, &[violation]);
         let text = summary.to_markdown();
-        assert!(text.contains("| `kill` | 1 | 2 | 1 | 0.1 / 0.1 s | 0 | 1.5 / 1.5 s |"), "{text}");
-        assert!(text.contains("| all, and no fault | 1 | 4 | | | 1 | |"), "{text}");
-        assert!(text.contains("| violations | | 1 | | | | |"), "{text}");
-        assert!(text.contains("* Violations: 1 `keys-are-linearizable`\n"), "{text}");
+        assert!(text.contains("| `kill` | 1 | 2 | 0 |"), "{text}");
+        assert!(text.contains("| all, and no fault | 1 | 4 | 1 |"), "{text}");
+        assert!(text.contains("| violations | | 1 | |"), "{text}");
+        assert!(text.contains("Violations: 1 `keys-are-linearizable`."), "{text}");
+    }
+
+    #[test]
+    fn times_are_those_of_single_faults() {
+        let (mut run, _) = round();
+        let mut summary = Summary::default();
+        summary.add_times(&run);
+        run.faults[0].is_alone = false;
+        summary.add_times(&run);
+        let text = summary.to_markdown();
+        assert!(text.contains("| `kill` | 1 | 0 | 0.1 / 0.1 s | 1.5 / 1.5 s |"), "{text}");
     }
 
     #[test]
@@ -236,6 +258,9 @@ mod tests {
         once.add(&run, std::slice::from_ref(&violation));
         twice.add(&run, std::slice::from_ref(&violation));
         twice.add(&run, &[violation]);
+        once.add_times(&run);
+        twice.add_times(&run);
+        twice.add_times(&run);
         let mut merged = once.clone();
         merged.merge(&once);
         assert_eq!(merged, twice);

@@ -1,11 +1,13 @@
-//! While a server is unavailable, readiness names it and the API answers 503, never an empty 200. Afterwards the nodes
-//! recover by themselves. `faults.rs` checks that nothing is lost meanwhile.
+//! While a server is unavailable, readiness names it. Without the store the API answers 503, never an empty 200; without
+//! any other server it keeps serving. Afterwards the nodes recover by themselves. `faults.rs` checks that nothing is lost
+//! meanwhile.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use e2e::{Api, eventually};
 use jepsen::test_cluster::{Backend, TestCluster, TestClusterOptions};
+use reqwest::Method;
 use serde_json::json;
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -37,6 +39,29 @@ async fn runs(api: &Api) {
     assert_eq!(api.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
 }
 
+/// Checks that nodes ask the load balancer to prefer others, but run executions and notice each other's changes.
+async fn serves_without_bus(clients: &[Api]) -> Result<()> {
+    for api in clients {
+        eventually("the node doesn't ask for calls", TEST_TIMEOUT, || async {
+            (api.health("serving").await.ok()?.status == 503).then_some(())
+        })
+        .await;
+    }
+    let action = json!({"pack": "default", "name": "cached", "runner_type": "noop", "enabled": true});
+    clients[0].post("/v1/actions", &action).await?;
+    let id = clients[1].run("default.cached", json!({})).await?;
+    assert_eq!(clients[2].finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
+    let deleted = clients[0].call(Method::DELETE, "/v1/actions/default.cached", None).await?;
+    assert_eq!(deleted.status, 204, "{}", deleted.text);
+    // Sooner than a node refreshes its caches anyway.
+    eventually("another node knows that the action is gone", TEST_TIMEOUT / 2, || async {
+        let body = json!({"action": "default.cached"});
+        (clients[1].call(Method::POST, "/v1/executions", Some(&body)).await.ok()?.status == 400).then_some(())
+    })
+    .await;
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn missing_servers_are_named_and_nodes_recover() -> Result<()> {
     let options = TestClusterOptions { mongo_members: 3, backend: Backend::Redis, ..TestClusterOptions::default() };
@@ -60,9 +85,10 @@ async fn missing_servers_are_named_and_nodes_recover() -> Result<()> {
     }
     all_work(&lab, &clients).await;
 
-    lab.rabbit.process.kill()?;
+    lab.rabbit.brokers[0].process.kill()?;
     all_miss(&clients, "bus").await;
-    lab.rabbit.start()?;
+    serves_without_bus(&clients).await?;
+    lab.rabbit.brokers[0].start()?;
     all_work(&lab, &clients).await;
 
     lab.postgres.stop_fast()?;

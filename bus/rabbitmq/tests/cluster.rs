@@ -4,22 +4,14 @@
 
 mod common;
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bus::Queue;
 use bus_rabbitmq::RabbitBus;
 use common::work::Work;
 use common::{TEST_TIMEOUT, options};
-use servers::{Rabbit, RabbitCluster};
+use servers::RabbitCluster;
 use tokio::time::Instant;
-
-/// Name of the broker that leads the queue.
-fn leader(broker: &Rabbit, queue: &str) -> String {
-    let listed = broker.ctl(&["list_queues", "--no-table-headers", "name", "leader"]).unwrap();
-    let line = listed.lines().find(|line| line.split_whitespace().next() == Some(queue)).unwrap();
-    line.split_whitespace().nth(1).unwrap().to_owned()
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn confirmed_jobs_are_delivered_after_queue_leader_is_killed() {
@@ -39,30 +31,22 @@ async fn confirmed_jobs_are_delivered_after_queue_leader_is_killed() {
     let (one, two) = (open("n1").await, open("n2").await);
     let work = Work::start(one.clone(), &[one.clone(), two.clone()], Queue::Run);
     work.wait_for_progress(TEST_TIMEOUT).await;
-    let mut killed = BTreeSet::new();
     for _ in 0..2 {
         tokio::time::sleep(Duration::from_secs(3)).await;
-        let name = leader(&cluster.brokers[0], "squall.cluster.jobs.run");
-        let broker = cluster.brokers.iter_mut().find(|broker| broker.name() == name).unwrap();
+        let broker = cluster.leader("jobs.run").unwrap();
         broker.process.kill().unwrap();
         let began = Instant::now();
         work.wait_for_progress(Duration::from_secs(20)).await;
-        println!("{name} killed; went on after {:?}", began.elapsed());
+        println!("went on after {:?}", began.elapsed());
         for bus in [&one, &two] {
             bus.ready(TEST_TIMEOUT).await.unwrap();
         }
         println!("ready again after {:?}", began.elapsed());
         work.wait_for_progress(TEST_TIMEOUT).await;
-        cluster.brokers.iter_mut().find(|broker| broker.name() == name).unwrap().start().unwrap();
-        killed.insert(name);
+        broker.start().unwrap();
     }
     let sent = work.finish(TEST_TIMEOUT).await;
-    println!(
-        "killed {killed:?}; {} accepted, {} refused, longest {:?}",
-        sent.accepted.len(),
-        sent.refused,
-        sent.longest
-    );
+    println!("{} accepted, {} refused, longest {:?}", sent.accepted.len(), sent.refused, sent.longest);
     assert_eq!(sent.refused, 0);
     one.close().await;
     two.close().await;

@@ -7,7 +7,7 @@ use crate::nemesis::{Fault, FaultRecord};
 use crate::stalls::Stall;
 
 /// Time after a fault in which calls may fail, also after the machine stood still. In a planned restart, none may.
-const FAILOVER: Micros = 2_000_000;
+pub const FAILOVER: Micros = 2_000_000;
 /// Time in which all nodes must be ready again after a fault was healed.
 const MAX_RECOVERY_TIME: Micros = 30_000_000;
 /// Greatest lateness of the first due tick after a node was lost.
@@ -36,7 +36,7 @@ pub fn check(faults: &[FaultRecord], records: &[Record], stalls: &[Stall], ignor
         if !ignore_times {
             violations.extend(free_permit(fault, next, records, stalls));
         }
-        if fault.is_tolerated && !ignore_times {
+        if fault.is_tolerated() && !ignore_times {
             violations.extend(failed_calls(fault, next, &samples, stalls));
             violations.extend(late_tick(fault, records, stalls));
             violations.extend(late_takeover(fault, records, stalls));
@@ -128,7 +128,7 @@ fn free_permit(fault: &FaultRecord, next: Option<Micros>, records: &[Record], st
 
 /// Returns how late the first due tick was, if the fault was the loss of one node.
 pub fn lateness_after_loss(fault: &FaultRecord, records: &[Record]) -> Option<Micros> {
-    if !fault.is_tolerated || !matches!(fault.fault, Fault::Kill { .. } | Fault::PowerOff { .. }) {
+    if !fault.is_tolerated() || !matches!(fault.fault, Fault::Kill { .. } | Fault::PowerOff { .. }) {
         return None;
     }
     records.iter().find_map(|record| match record {
@@ -144,10 +144,11 @@ mod tests {
     use crate::checker::leases::{Lease, LeasesRecord, StateReport};
     use crate::checker::timers::{Tick, TimerHistory, TimersRecord};
     use crate::history::{Operation, Outcome};
+    use crate::installation::{Server, ServerFault};
 
     const SECOND: Micros = 1_000_000;
 
-    fn fault(is_tolerated: bool) -> FaultRecord {
+    fn fault(is_alone: bool) -> FaultRecord {
         FaultRecord {
             nemesis: "Kill".to_owned(),
             fault: Fault::Kill { node: 0 },
@@ -155,7 +156,7 @@ mod tests {
             effective: 10 * SECOND,
             healed: 20 * SECOND,
             recovered: Some(21 * SECOND),
-            is_tolerated,
+            is_alone,
             had_timers: true,
         }
     }
@@ -171,6 +172,17 @@ mod tests {
         assert!(check(&[fault(true)], &[failed_call(11 * SECOND)], &[], false).is_empty());
         assert_eq!(check(&[fault(true)], &[failed_call(13 * SECOND)], &[], false)[0].guarantee, "clients-are-served");
         assert!(check(&[fault(false)], &[failed_call(13 * SECOND)], &[], false).is_empty());
+    }
+
+    #[test]
+    fn of_single_faults_only_those_of_mongodb_or_all_nodes_may_fail_calls_for_longer() {
+        let is_judged = |single| {
+            let record = FaultRecord { fault: single, ..fault(true) };
+            !check(&[record], &[failed_call(13 * SECOND)], &[], false).is_empty()
+        };
+        let kill = |server| Fault::Server { server, fault: ServerFault::Kill };
+        assert!(is_judged(kill(Server::Rabbitmq)) && is_judged(Fault::Loss { node: 0, percent: 40 }));
+        assert!(!is_judged(kill(Server::Mongodb)) && !is_judged(Fault::Pause { nodes: vec![0, 1, 2] }));
     }
 
     #[test]

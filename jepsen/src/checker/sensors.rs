@@ -38,15 +38,6 @@ pub struct SensorsRecord {
     pub until: i64,
 }
 
-impl SensorsRecord {
-    /// Returns for how long sensors had no process, each time that another one began.
-    pub fn gaps(&self) -> Vec<Micros> {
-        let processes = processes(&self.entries);
-        let pairs = processes.values().flat_map(|processes| processes.windows(2));
-        pairs.map(|pair| (pair[1].first() - pair[0].last()).max(0) * 10_000).collect()
-    }
-}
-
 /// A sensor's process, with the times of its entries in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Process<'a> {
@@ -162,12 +153,6 @@ mod tests {
     #[test]
     fn entry_that_a_process_was_about_to_write_may_come_late() {
         assert!(guarantees(&[entry("a", 1), entry("b", 6), entry("a", 7)], &[]).is_empty());
-    }
-
-    #[test]
-    fn gap_is_the_time_without_a_process() {
-        let entries = vec![entry("a", 1), entry("a", 5), entry("b", 105)];
-        assert_eq!(SensorsRecord { entries, ..SensorsRecord::default() }.gaps(), [1_000_000]);
     }
 
     #[test]

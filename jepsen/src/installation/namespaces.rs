@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use servers::{Mongo, Process};
+use servers::{Mongo, Process, Rabbit};
 use tokio::task::block_in_place;
 
 use super::{Installation, NodePlace, Server, ServerFault};
@@ -38,7 +38,8 @@ impl Namespaces {
         Ok(Some(Self { balancer, cluster, shared, next_bin_dir }))
     }
 
-    /// Returns the process of a server. MongoDB's is that of the primary.
+    /// Returns the process of a server. MongoDB's is that of the primary, RabbitMQ's that of the broker that leads the
+    /// queue of the runners.
     fn process(&mut self, server: Server) -> Result<&mut Process> {
         let cluster = &mut self.cluster;
         Ok(match server {
@@ -46,7 +47,7 @@ impl Namespaces {
                 let primary = cluster.mongo.wait_for_primary()?;
                 &mut cluster.mongo.members[primary].process
             }
-            Server::Rabbitmq => &mut cluster.rabbit.process,
+            Server::Rabbitmq => &mut cluster.rabbit.leader("jobs.run")?.process,
             Server::Postgresql => &mut cluster.postgres.process,
             Server::Redis => &mut cluster.redis.as_mut().context("there is no Redis")?.process,
             Server::Zookeeper => &mut cluster.zookeeper.as_mut().context("there is no ZooKeeper")?.process,
@@ -137,7 +138,7 @@ impl Installation for Namespaces {
         // This starts a killed server and continues a paused one.
         block_in_place(|| match server {
             Server::Mongodb => cluster.mongo.members.iter_mut().try_for_each(Mongo::start),
-            Server::Rabbitmq => cluster.rabbit.start(),
+            Server::Rabbitmq => cluster.rabbit.brokers.iter_mut().try_for_each(Rabbit::start),
             Server::Postgresql => cluster.postgres.start(),
             Server::Redis => cluster.redis.as_mut().context("there is no Redis")?.start(),
             Server::Zookeeper => cluster.zookeeper.as_mut().context("there is no ZooKeeper")?.start(),

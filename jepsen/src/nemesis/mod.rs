@@ -62,7 +62,7 @@ pub enum Nemesis {
     Clock,
     /// MongoDB's primary steps down, or is killed or paused.
     Mongodb,
-    /// A RabbitMQ broker is killed, stopped or paused.
+    /// The RabbitMQ broker that leads the runners' queue is killed, stopped or paused.
     Rabbitmq,
     /// PostgreSQL is killed, stopped or paused.
     Postgresql,
@@ -112,10 +112,23 @@ pub struct FaultRecord {
     pub healed: Micros,
     /// Time at which all nodes were ready again; `None` if they weren't in time.
     pub recovered: Option<Micros>,
-    /// Clients must be served meanwhile: it is the only fault, and hits few enough nodes.
-    pub is_tolerated: bool,
+    /// There was no other fault at that time.
+    pub is_alone: bool,
     /// The chosen node had the timers duty.
     pub had_timers: bool,
+}
+
+impl FaultRecord {
+    /// Returns `true` if clients behind the load balancer must be served during the fault.
+    pub fn is_tolerated(&self) -> bool {
+        self.is_alone
+            && match &self.fault {
+                Fault::Pause { nodes } | Fault::PowerOff { nodes } => nodes.len() == 1,
+                // Nothing can be stored until MongoDB has elected another primary.
+                Fault::Server { server, .. } => *server != Server::Mongodb,
+                _ => true,
+            }
+    }
 }
 
 impl Nemesis {
@@ -200,17 +213,6 @@ impl Nemesis {
 }
 
 impl Fault {
-    /// Returns `true` if clients behind the load balancer must be served during the fault.
-    pub fn is_tolerated(&self) -> bool {
-        match self {
-            Self::Kill { .. } | Self::Restart | Self::Rejoin { .. } | Self::Clock { .. } => true,
-            Self::Pause { nodes } | Self::PowerOff { nodes } => nodes.len() == 1,
-            // If one direction is left, the sender can't know that nobody answers.
-            Self::Partition { cuts } => cuts.iter().all(|(from, to)| cuts.contains(&(*to, *from))),
-            _ => false,
-        }
-    }
-
     /// Causes the fault. It lasts until [`end`](Self::end), and the tools must run until then.
     pub async fn begin(&self, installation: &mut dyn Installation) -> Result<Vec<Tool>> {
         let nodes = installation.nodes();

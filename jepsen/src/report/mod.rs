@@ -142,7 +142,7 @@ mod tests {
             effective: 2_000_000,
             healed: 3_000_000,
             recovered: None,
-            is_tolerated: true,
+            is_alone: true,
             had_timers: false,
         };
         let run = RunRecord { seed: 7, ended: 9_000_000, faults: vec![fault], ..RunRecord::default() };

@@ -11,7 +11,7 @@ use e2e::{Api, binary, eventually};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
-use servers::{Postgres, Rabbit, Redis, ReplicaSet, ZooKeeper};
+use servers::{Postgres, RabbitCluster, Redis, ReplicaSet, ZooKeeper};
 
 use super::clock::{build_clock, set_clock};
 use super::network::Network;
@@ -37,6 +37,7 @@ pub enum Backend {
 pub struct TestClusterOptions {
     pub nodes: usize,
     pub mongo_members: usize,
+    pub brokers: usize,
     pub backend: Backend,
     /// Additional lines for every node's configuration, by section: `("runners", "max_concurrent = 4")`.
     pub config: Vec<(&'static str, String)>,
@@ -69,6 +70,7 @@ impl Default for TestClusterOptions {
         Self {
             nodes: 3,
             mongo_members: 1,
+            brokers: 1,
             backend: Backend::default(),
             config: Vec::new(),
             bin_dir: None,
@@ -126,7 +128,7 @@ pub struct TestCluster {
     // Dropped in this order: nodes end before the servers and the network.
     pub nodes: Vec<Member>,
     pub mongo: ReplicaSet,
-    pub rabbit: Rabbit,
+    pub rabbit: RabbitCluster,
     pub postgres: Postgres,
     pub redis: Option<Redis>,
     pub zookeeper: Option<ZooKeeper>,
@@ -159,7 +161,7 @@ impl TestCluster {
         let address = network.servers();
         let (mongo, rabbit, postgres, redis, zookeeper) = std::thread::scope(|scope| -> Result<_> {
             let mongo = scope.spawn(|| ReplicaSet::start(&dir.join("mongodb"), options.mongo_members, &address));
-            let rabbit = scope.spawn(|| Rabbit::start_new(&dir.join("rabbitmq"), &address));
+            let rabbit = scope.spawn(|| RabbitCluster::start(&dir.join("rabbitmq"), options.brokers, &address));
             let postgres = scope.spawn(|| Postgres::start_new(&dir.join("postgres"), &address));
             let redis = (options.backend == Backend::Redis)
                 .then(|| Redis::start_new(&dir.join("redis"), &address))
@@ -253,7 +255,7 @@ impl TestCluster {
                 ),
             ),
             ("store", format!("url = \"{}\"\n", self.mongo.uri())),
-            ("bus", format!("urls = [\"{}\"]\n", self.rabbit.url())),
+            ("bus", format!("urls = {:?}\n", self.rabbit.urls())),
             ("workflow", format!("url = \"{}\"\n", self.postgres.url())),
             ("coordinator", coordinator),
         ];

@@ -146,11 +146,6 @@ impl Rabbit {
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 
-    /// Returns the broker's Erlang name, as `rabbitmqctl` shows it.
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
     pub fn url(&self) -> String {
         self.url_of("%2f")
     }
@@ -161,7 +156,7 @@ impl Rabbit {
     }
 }
 
-/// A cluster of brokers.
+/// A cluster of one or more brokers.
 #[derive(Debug)]
 pub struct RabbitCluster {
     pub brokers: Vec<Rabbit>,
@@ -170,17 +165,21 @@ pub struct RabbitCluster {
 }
 
 impl RabbitCluster {
+    /// Starts brokers for this test, on the loopback interface.
     pub fn private(size: usize) -> Result<Self> {
-        let dir = private_dir("rabbitmq-cluster")?;
+        Self::start(&private_dir("rabbitmq-cluster")?, size, "127.0.0.1")
+    }
+
+    /// Starts new brokers; `bind` is the address of their AMQP listeners.
+    pub fn start(dir: &Path, size: usize, bind: &str) -> Result<Self> {
         let port = free_port();
         let folder = dir.join("epmd");
         fs::create_dir_all(&folder)?;
         let mut epmd = Process::new("epmd", &folder);
         let program = Server::RabbitMq.find("SQUALL_TEST_BIN_EPMD", "epmd", &[])?;
         epmd.start(Command::new(program).args(["-port", &port.to_string()]), START, || Ok(listens(port)))?;
-        let mut brokers: Vec<Rabbit> = (0..size)
-            .map(|at| Rabbit::prepare(&dir, &dir.join(format!("r{at}")), "127.0.0.1", port))
-            .collect::<Result<_>>()?;
+        let mut brokers: Vec<Rabbit> =
+            (0..size).map(|at| Rabbit::prepare(dir, &dir.join(format!("r{at}")), bind, port)).collect::<Result<_>>()?;
         // The brokers find each other when they start, and the first one creates the cluster.
         let mut peers = "cluster_formation.peer_discovery_backend = classic_config\n".to_owned();
         for (at, broker) in brokers.iter().enumerate() {
@@ -199,15 +198,28 @@ impl RabbitCluster {
                 .collect();
             starts.into_iter().try_for_each(|start| start.join().unwrap_or_else(|_| bail!("a broker's start panicked")))
         })?;
-        let whole = |names: &str| brokers.iter().all(|broker| names.contains(&broker.name));
-        wait_for("all brokers are in the cluster", START, || {
-            Ok(whole(&brokers.first().context("a cluster has brokers")?.ctl(&[
-                "cluster_status",
-                "--formatter",
-                "json",
-            ])?))
-        })?;
+        if let [first, _, ..] = &brokers[..] {
+            wait_for("all brokers are in the cluster", START, || {
+                let status = first.ctl(&["cluster_status", "--formatter", "json"])?;
+                Ok(brokers.iter().all(|broker| status.contains(&broker.name)))
+            })?;
+        }
         Ok(Self { brokers, _epmd: epmd })
+    }
+
+    /// Returns the broker that leads the queue whose name ends like this. All brokers must run.
+    pub fn leader(&mut self, queue: &str) -> Result<&mut Rabbit> {
+        let mut found = 0;
+        if let [first, _, ..] = &self.brokers[..] {
+            wait_for(&format!("the queue {queue} has a leader"), START, || {
+                let listed = first.ctl(&["list_queues", "--no-table-headers", "name", "leader"])?;
+                let mut rows = listed.lines().filter_map(|line| line.split_once('\t'));
+                let (_, leader) = rows.find(|(name, _)| name.ends_with(queue)).context("there is no such queue")?;
+                let leader = self.brokers.iter().position(|broker| broker.name == leader);
+                Ok(leader.map(|leader| found = leader).is_some())
+            })?;
+        }
+        self.brokers.get_mut(found).context("a cluster has brokers")
     }
 
     pub fn urls(&self) -> Vec<String> {
