@@ -26,7 +26,8 @@ build_former() {
     # shellcheck disable=SC2064
     trap "git worktree remove --force '$tree'" EXIT
     git worktree add --quiet --detach "$tree" "$FORMER"
-    (cd "$tree" && cargo build --release --locked -p squall)
+    # By its folder, because the package had another name.
+    (cd "$tree/node" && cargo build --release --locked)
     trap - EXIT
     git worktree remove --force "$tree"
     install -D "$CARGO_TARGET_DIR/release/squall" "$former/squall"
