@@ -13,7 +13,8 @@ use crate::client::Client;
 use crate::load::{one, request_for, succeeded, throughput, wait_for};
 use crate::stats::Samples;
 
-const CLIENTS: usize = 12;
+/// Number of connections: for each of the three nodes as many as a single node gets.
+const CLIENTS: usize = 48;
 /// Interval between checks of many executions.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
