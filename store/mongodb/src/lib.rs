@@ -3,8 +3,8 @@
 //! * [`MongoStore`] is opened with [`MongoOptions`]; the node uses it as a `Store`.
 //! * A document is `{_id, rev, body, k_<field>…, w}`: the JSON text as it was given, the declared keys, and the marker
 //!   of the commit that wrote it.
-//! * A batch of one write is one operation; a longer or fenced one is a transaction (`commit`). All writes are
-//!   journaled and confirmed by a majority; reads return only what a majority has.
+//! * A batch of one write is one operation; a longer or fenced one is a transaction, and under load batches share one
+//!   (`commit`). All writes are journaled and confirmed by a majority; reads return only what a majority has.
 //! * After a change of primary, a lost connection or a write conflict, operations are retried until the deadline. The
 //!   marker shows whether an earlier attempt took effect; where it can't, the result is `Unavailable`.
 //!

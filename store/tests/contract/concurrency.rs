@@ -170,6 +170,25 @@ pub async fn refusals_do_not_touch_others(factory: &impl Factory) {
     assert_eq!(store.get(DOCS, id(0)).await.unwrap().unwrap().rev, 1);
 }
 
+pub async fn grouped_writes_have_their_own_outcomes(factory: &impl Factory) {
+    let store = factory.open("outcomes").await;
+    store.commit(batch((0..100).map(|n| insert(id(n), "old", vec![])))).await.unwrap();
+    let case = |n: u64| match n % 5 {
+        0 => (update(id(n), 1, "new", vec![]), WriteOutcome::Updated { rev: 2 }, Some("new")),
+        1 => (insert_or_ignore(id(n), "new", vec![]), WriteOutcome::AlreadyExists, Some("old")),
+        2 => (insert_or_ignore(id(n + 100), "new", vec![]), WriteOutcome::Inserted, Some("new")),
+        3 => (insert(id(n + 100), "new", vec![]), WriteOutcome::Inserted, Some("new")),
+        _ => (delete(id(n), Some(1)), WriteOutcome::Deleted, None),
+    };
+    // All are sent at once, so that they share transactions if the adapter groups commits.
+    let outcomes = join_all((0..100).map(|n| store.commit(batch([case(n).0])))).await;
+    for ((write, expected, body), outcome) in (0..).map(case).zip(outcomes) {
+        assert_eq!(outcome, Ok(vec![expected]), "{write:?}");
+        let stored = store.get(DOCS, write.id()).await.unwrap();
+        assert_eq!(stored.as_ref().map(|document| document.body.as_str()), body, "{write:?}");
+    }
+}
+
 pub async fn many_readers(factory: &impl Factory) {
     let store = factory.open("readers").await;
     super::queries::fill(&*store).await;

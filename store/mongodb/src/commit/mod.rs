@@ -1,4 +1,4 @@
-//! Commits: a single write is one operation, several writes are a transaction, and fenced batches use group commit.
+//! Commits: a single write is one operation, several writes are a transaction, and those that wait share one.
 
 mod group_commit;
 mod single;
@@ -20,7 +20,7 @@ use crate::documents::{column, value};
 use crate::queries::find_key_owner;
 use crate::schema::index_name;
 use crate::store::Inner;
-use group_commit::{FenceQueue, Outcome};
+use group_commit::{BatchQueue, Outcome};
 pub(crate) use stale_transactions::LastCheck;
 use stale_transactions::with_stale_transactions_aborted;
 pub(crate) use transaction::FENCES;
@@ -33,13 +33,14 @@ pub(crate) use transaction::FENCES;
 pub(crate) struct Committer {
     inner: Arc<Inner>,
     /// Queues by name of a fence.
-    fenced: Mutex<HashMap<String, Arc<FenceQueue>>>,
+    fenced: Mutex<HashMap<String, Arc<BatchQueue>>>,
+    singles: Arc<BatchQueue>,
     running: TaskTracker,
 }
 
 impl Committer {
     pub(crate) fn new(inner: Arc<Inner>) -> Self {
-        Self { inner, fenced: Mutex::default(), running: TaskTracker::new() }
+        Self { inner, fenced: Mutex::default(), singles: Arc::default(), running: TaskTracker::new() }
     }
 
     pub(crate) async fn commit(&self, batch: Batch) -> Outcome {
@@ -48,29 +49,26 @@ impl Committer {
             self.inner.collection(write.collection())?;
         }
         let inner = self.inner.clone();
-        if let Some(fence) = &batch.fence {
-            let queue = self.fenced.lock().entry(fence.name.clone()).or_default().clone();
-            let outcome = queue.push(batch, bytes);
-            self.running.spawn(async move { queue.commit_next(&inner).await });
-            // Each transaction has its own deadline, but earlier ones may take up the caller's.
-            return match timeout(self.inner.deadline, outcome).await {
-                Ok(answer) => answer.unwrap_or_else(|error| Err(cut_short(&error))),
-                Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
-            };
-        }
-        if batch.is_empty() {
-            return Ok(Vec::new());
-        }
-        let task = self.running.spawn(async move {
-            let commit = async {
-                match &batch.writes[..] {
-                    [write] => Ok(vec![single::commit(&inner, write).await?]),
-                    _ => transaction::commit(&inner, &batch).await,
-                }
-            };
-            with_stale_transactions_aborted(&inner, commit).await
+        let queue = match (&batch.fence, batch.writes.len()) {
+            (Some(fence), _) => self.fenced.lock().entry(fence.name.clone()).or_default().clone(),
+            (None, 0) => return Ok(Vec::new()),
+            (None, 1) => self.singles.clone(),
+            (None, _) => {
+                let commit =
+                    async move { with_stale_transactions_aborted(&inner, transaction::commit(&inner, &batch)).await };
+                return self.running.spawn(commit).await.unwrap_or_else(|error| Err(cut_short(&error)));
+            }
+        };
+        let is_fenced = batch.fence.is_some();
+        let outcome = queue.push(batch, bytes);
+        self.running.spawn(async move {
+            if is_fenced { queue.commit_fenced(&inner).await } else { queue.commit_singles(&inner).await }
         });
-        task.await.unwrap_or_else(|error| Err(cut_short(&error)))
+        // Each transaction has its own deadline, but earlier ones may take up the caller's.
+        match timeout(self.inner.deadline, outcome).await {
+            Ok(answer) => answer.unwrap_or_else(|error| Err(cut_short(&error))),
+            Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
+        }
     }
 
     /// Waits for running commits, which end by their deadlines.

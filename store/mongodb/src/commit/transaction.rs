@@ -9,7 +9,7 @@ use model::{Key, Safeguard};
 use mongodb::ClientSession;
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{Document as Fields, doc};
-use mongodb::error::Error;
+use mongodb::error::{Error, UNKNOWN_TRANSACTION_COMMIT_RESULT};
 use mongodb::options::{ReadConcern, ReadPreference, SelectionCriteria};
 use store::batch::{Fence, Write};
 use store::{Batch, Result, StoreError, WriteOutcome};
@@ -34,6 +34,8 @@ const KEY_FRAMING_BYTES: usize = 16;
 enum TransactionError {
     Driver(Error),
     Store(StoreError),
+    /// It may have been committed.
+    Unknown(StoreError),
     /// A command changed fewer documents than it has writes; it is unknown which write was rejected.
     Group,
     /// The unique index of this name rejected a write.
@@ -78,12 +80,9 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
             Ok(Ok(applied)) => return Ok(applied),
             Ok(Err(error)) => error,
         };
-        if let Some(mut session) = open_session {
-            // Releases the locks now; the server would do so only after a minute.
-            let _ = tokio::time::timeout(Duration::from_secs(1), session.abort_transaction()).await;
-        }
+        abort(open_session).await;
         match error {
-            TransactionError::Store(error) => return Err(error),
+            TransactionError::Store(error) | TransactionError::Unknown(error) => return Err(error),
             TransactionError::Group => one_by_one = true,
             TransactionError::Fence => return Err(stale_fence(inner, fence).await?),
             TransactionError::Duplicate { batch, write, index } => match &batches[batch].writes[write] {
@@ -107,6 +106,27 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
                 }
             }
         }
+    }
+}
+
+/// Makes one attempt at a batch without a fence. Returns `None` if nothing took effect, for whatever reason.
+pub(super) async fn try_commit(inner: &Inner, batch: &Batch) -> Result<Option<Vec<WriteOutcome>>> {
+    let (attempts, batches, mut open_session) = (RetryLoop::new(inner.deadline), [batch], None);
+    let attempt = attempt(inner, None, &batches, ObjectId::new(), false, &mut open_session);
+    match timeout_at(attempts.end, attempt).await.map_err(|_| attempts.timeout_error())? {
+        Ok(mut outcomes) => Ok(outcomes.pop()),
+        Err(TransactionError::Unknown(error)) => Err(error),
+        Err(_) => {
+            abort(open_session).await;
+            Ok(None)
+        }
+    }
+}
+
+/// Releases the locks of a failed transaction now; the server would do so only after a minute.
+async fn abort(open_session: Option<ClientSession>) {
+    if let Some(mut session) = open_session {
+        let _ = tokio::time::timeout(Duration::from_secs(1), session.abort_transaction()).await;
     }
 }
 
@@ -140,12 +160,11 @@ async fn attempt(
 async fn commit_session(session: &mut ClientSession, end: Instant) -> Result<(), TransactionError> {
     loop {
         let Err(error) = session.commit_transaction().await else { return Ok(()) };
-        let unknown = error.contains_label(mongodb::error::UNKNOWN_TRANSACTION_COMMIT_RESULT);
-        if !unknown {
+        if !error.contains_label(UNKNOWN_TRANSACTION_COMMIT_RESULT) {
             return Err(error.into());
         }
         if Instant::now() >= end {
-            return Err(StoreError::Unavailable(error.to_string()).into());
+            return Err(TransactionError::Unknown(StoreError::Unavailable(error.to_string())));
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
@@ -186,7 +205,7 @@ async fn stale_fence(inner: &Inner, fence: Option<&Fence>) -> Result<StoreError>
 }
 
 /// Returns the collection and kind of a write. Writes can share a command if both are equal.
-const fn kind(write: &Write) -> (&'static str, &'static str) {
+pub(super) const fn kind(write: &Write) -> (&'static str, &'static str) {
     match write {
         Write::Insert { collection, or_ignore: false, .. } => (collection.name, "insert"),
         Write::Insert { collection, or_ignore: true, .. } => (collection.name, "upsert"),
