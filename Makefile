@@ -59,11 +59,11 @@ test-versions: ## Run the tests of each server with its oldest and newest versio
 differential: ## Compare with the Python libraries on random cases (KIND=pattern SEED=7 CASES=100000)
 	$(CARGO) run --locked -p differential -- $(KIND) $(if $(SEED),--seed $(SEED)) --cases $(CASES)
 
-jepsen-quick: ## Break a cluster for 5 minutes while clients use it, and check what it guarantees (SEED=7)
-	@scripts/deps.sh jepsen
-	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh quick
+jepsen-quick: ## Cause each kind of fault once in a cluster that clients use, as `make test` does (SEED=7)
+	@scripts/deps.sh test
+	@SEED=$(SEED) scripts/jepsen.sh quick
 
-jepsen: ## The same for half an hour, with each coordinator, and with builds that must fail (FORMER=COMMIT to upgrade)
+jepsen: ## Faults by chance for half an hour, with each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
 	@scripts/deps.sh jepsen
 	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh full
 

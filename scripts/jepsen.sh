@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Runs the fault lab with release builds: `jepsen.sh quick` (5 minutes), `jepsen.sh full` (half an hour), `jepsen.sh soak
-# HOURS`. SEED repeats a run. If FORMER names a commit, the nodes begin with it and are upgraded. Histories, reports and
-# the table of results are in target/jepsen.
+# Runs the fault lab. SEED repeats a run.
+#
+# `jepsen.sh quick` runs the part of `make test` that causes each kind of fault once. `jepsen.sh full` (half an hour) and
+# `jepsen.sh soak HOURS` use release builds, and write histories, reports and the table of results to target/jepsen. If
+# FORMER names a commit, their nodes begin with it and are upgraded.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}
+export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
 weakened=$CARGO_TARGET_DIR/weakened
 former=$CARGO_TARGET_DIR/former
 options=(${SEED:+--seed "$SEED"} ${FORMER:+--former-bin-dir "$former"})
@@ -41,8 +44,10 @@ build_weakened() {
 
 case ${1:-} in
 quick)
-    build
-    lab run --minutes 3 "${options[@]}"
+    # The same packages as in `make test`, so that both share their builds.
+    cargo build --workspace --bins --tests --examples --locked
+    env ${SEED:+SQUALL_TEST_SEED="$SEED"} SQUALL_TEST_REQUIRE_LAB=1 SQUALL_TEST_REQUIRE_SERVERS=1 \
+        cargo nextest run --workspace --locked --no-capture -E 'package(jepsen) & binary(faults)'
     ;;
 full)
     build_weakened
