@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::{TryStreamExt, stream};
 use model::Collection;
 use model::resource::Index;
 use mongodb::bson::{Bson, Document as Fields, doc};
@@ -17,6 +18,8 @@ use crate::error::{OpenError, code, is_unsupported_version, unavailable};
 const SCHEMA_VERSION: i64 = 1;
 /// Oldest wire version with snapshot reads: MongoDB 5.0.
 const MIN_WIRE_VERSION: i32 = 13;
+/// Number of collections that are prepared at a time.
+const CONCURRENT_COLLECTIONS: usize = 16;
 /// Time after which the log says that an index is being built.
 const LONG_INDEX_BUILD: Duration = Duration::from_secs(2);
 /// Server codes for an index of the same name with other options or keys.
@@ -80,26 +83,28 @@ pub(crate) async fn prepare(
     collections: &[&'static Collection],
 ) -> Result<(), OpenError> {
     ensure_collection(database, &format!("{prefix}.{FENCES}")).await?;
-    for collection in collections {
-        let full = format!("{prefix}.{}", collection.name);
-        ensure_collection(database, &full).await?;
-        for index in collection.indexes {
-            ensure_index(database, &full, index).await?;
-        }
-        drop_undeclared(database, &full, collection.indexes).await?;
-    }
-    let model = IndexModel::builder().keys(doc! {"upload": 1, "seq": 1}).build();
-    build_index(database, &format!("{prefix}.squall_blob_chunks"), model).await.map_err(|error| unavailable(&error))?;
+    // Each step waits for a majority, also if it changes nothing. One after the other, they take long on a busy server.
+    let declared = stream::iter(collections.iter().copied().map(Ok));
+    declared.try_for_each_concurrent(CONCURRENT_COLLECTIONS, |one| prepare_collection(database, prefix, one)).await?;
+    let by = |keys| vec![IndexModel::builder().keys(keys).build()];
+    build_indexes(database, &format!("{prefix}.squall_blob_chunks"), by(doc! {"upload": 1, "seq": 1})).await?;
     // Used to find interrupted uploads.
-    let model = IndexModel::builder().keys(doc! {"upload": 1}).build();
-    build_index(database, &format!("{prefix}.squall_blobs"), model).await.map_err(|error| unavailable(&error))?;
-    Ok(())
+    build_indexes(database, &format!("{prefix}.squall_blobs"), by(doc! {"upload": 1})).await
 }
 
-/// Builds an index unless it exists. A member of the replica set that is down doesn't hold it up.
-async fn build_index(database: &Database, full: &str, model: IndexModel) -> Result<(), Error> {
+async fn prepare_collection(database: &Database, prefix: &str, collection: &Collection) -> Result<(), OpenError> {
+    let full = format!("{prefix}.{}", collection.name);
+    ensure_collection(database, &full).await?;
+    if !collection.indexes.is_empty() {
+        build_indexes(database, &full, collection.indexes.iter().map(index_model).collect()).await?;
+    }
+    drop_undeclared(database, &full, collection.indexes).await
+}
+
+/// Builds the indexes that don't exist. A member of the replica set that is down doesn't hold it up.
+async fn build_indexes(database: &Database, full: &str, models: Vec<IndexModel>) -> Result<(), OpenError> {
     let stored = database.collection::<Fields>(full);
-    let building = async { stored.create_index(model).commit_quorum(CommitQuorum::Majority).await };
+    let building = async { stored.create_indexes(models).commit_quorum(CommitQuorum::Majority).await };
     tokio::pin!(building);
     let built = match timeout(LONG_INDEX_BUILD, &mut building).await {
         Ok(built) => built,
@@ -108,7 +113,13 @@ async fn build_index(database: &Database, full: &str, model: IndexModel) -> Resu
             building.await
         }
     };
-    built.map(drop)
+    match built {
+        Ok(_) => Ok(()),
+        Err(error) if code(&error).is_some_and(|code| INDEX_CONFLICTS.contains(&code)) => {
+            Err(OpenError::Unusable(format!("an index of {full} is not as this release needs it: {error}")))
+        }
+        Err(error) => Err(unavailable(&error).into()),
+    }
 }
 
 /// Creates a collection, so that no transaction has to.
@@ -116,17 +127,6 @@ async fn ensure_collection(database: &Database, full: &str) -> Result<(), OpenEr
     match database.create_collection(full).await {
         Ok(()) => Ok(()),
         Err(error) if code(&error) == Some(NAMESPACE_EXISTS) => Ok(()),
-        Err(error) => Err(unavailable(&error).into()),
-    }
-}
-
-async fn ensure_index(database: &Database, full: &str, index: &Index) -> Result<(), OpenError> {
-    match build_index(database, full, index_model(index)).await {
-        Ok(()) => Ok(()),
-        Err(error) if code(&error).is_some_and(|code| INDEX_CONFLICTS.contains(&code)) => {
-            let index = index_name(index);
-            Err(OpenError::Unusable(format!("index {index} of {full} is not as this release needs it: {error}")))
-        }
         Err(error) => Err(unavailable(&error).into()),
     }
 }
