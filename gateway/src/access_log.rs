@@ -28,6 +28,8 @@ impl AnsweredRequest {
         let user = self.user.as_deref().unwrap_or_default();
         // The text of a client's error may repeat what the client sent, including secrets.
         let detail = self.error.as_ref().and_then(|error| match &error.detail {
+            // Load balancers ask several times a second, and the node logs once what it misses.
+            _ if *route == "/healthz" => None,
             None if error.status.is_server_error() => Some(&error.fault),
             detail => detail.as_ref(),
         });
