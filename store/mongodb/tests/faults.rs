@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use common::open_when_available;
-use futures::TryStreamExt as _;
+use futures::{StreamExt as _, TryStreamExt as _};
 use model::Id;
 use mongodb::bson::doc;
 use mongodb::bson::oid::ObjectId;
@@ -116,6 +116,41 @@ async fn increments_are_applied_once_across_failovers() {
     let logged = store.count(DOCS, &Query::filter(Condition::Present("rank"))).await.unwrap();
     assert!(logged > 0);
     assert!(tally.slowest.load(Ordering::Relaxed) < 3 * TEST_TIMEOUT.as_millis() as u64);
+}
+
+/// Nodes end sessions that seem to stand still, and hit those of slow nodes at any point, also in a commit.
+#[tokio::test(flavor = "multi_thread")]
+async fn writes_of_ended_sessions_are_applied_once() {
+    if shared::address(shared::MONGODB).is_none() {
+        return;
+    }
+    let set = tokio::task::spawn_blocking(|| ReplicaSet::private(3)).await.unwrap().unwrap();
+    let mut options = MongoOptions::new(set.uri());
+    options.collections = COLLECTIONS.to_vec();
+    let store = open_when_available(options).await;
+    let admin = mongodb::Client::with_uri_str(set.uri()).await.unwrap().database("admin");
+    let ending = async {
+        let find = [doc! {"$currentOp": {"idleSessions": true}}, doc! {"$match": {"transaction": {"$exists": true}}}];
+        loop {
+            let found: Vec<_> = admin.aggregate(find.clone()).await.unwrap().try_collect().await.unwrap();
+            for session in found.iter().map(|found| found.get_document("lsid").unwrap()) {
+                admin.run_command(doc! {"killSessions": [{"id": session.get("id")}]}).await.unwrap();
+            }
+            // Leaves some attempts alone.
+            tokio::time::sleep(Duration::from_millis(rand::random_range(0..50))).await;
+        }
+    };
+    let write = async |number: u64| {
+        // Single writes share transactions, and pairs have their own.
+        let writes = (0..=number % 2).map(|second| insert(id(2 * number + second), "1", vec![]));
+        let outcome = store.commit(batch(writes)).await;
+        assert!(outcome.is_ok(), "{number}: {outcome:?}");
+    };
+    tokio::select! {
+        () = ending => {}
+        () = futures::stream::iter(0..400).for_each_concurrent(8, write) => {}
+    }
+    assert_eq!(store.count(DOCS, &Query::all()).await, Ok(600));
 }
 
 /// Calls with default options outlast an election with the server's default settings.

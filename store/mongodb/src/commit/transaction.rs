@@ -9,7 +9,7 @@ use model::{Key, Safeguard};
 use mongodb::ClientSession;
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{Document as Fields, doc};
-use mongodb::error::{Error, UNKNOWN_TRANSACTION_COMMIT_RESULT};
+use mongodb::error::{Error, TRANSIENT_TRANSACTION_ERROR};
 use mongodb::options::{ReadConcern, ReadPreference, SelectionCriteria};
 use store::batch::{Fence, Write};
 use store::{Batch, Result, StoreError, WriteOutcome};
@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout_at};
 use super::stale_transactions::check_for_blockers;
 use super::{duplicate, stale, success};
 use crate::documents::{CommitMarker, Operation};
-use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in};
+use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in, unavailable};
 use crate::options::majority;
 use crate::store::{Inner, RetryLoop, retry_read};
 
@@ -156,17 +156,17 @@ async fn attempt(
     Ok(outcomes)
 }
 
-/// Commits. A commit without a reply can be repeated, because the server recognises it.
+/// Commits. Only one label says that the transaction was aborted: after any other error, such as the end of the session
+/// while a majority is awaited, it may have been committed. The server recognises a repeated commit, and tells then.
 async fn commit_session(session: &mut ClientSession, end: Instant) -> Result<(), TransactionError> {
     loop {
         let Err(error) = session.commit_transaction().await else { return Ok(()) };
-        if !error.contains_label(UNKNOWN_TRANSACTION_COMMIT_RESULT) {
-            return Err(error.into());
+        match classify(&error) {
+            _ if error.contains_label(TRANSIENT_TRANSACTION_ERROR) => return Err(error.into()),
+            OperationError::Final(error) => return Err(TransactionError::Unknown(error)),
+            _ if Instant::now() >= end => return Err(TransactionError::Unknown(unavailable(&error))),
+            _ => tokio::time::sleep(Duration::from_millis(50)).await,
         }
-        if Instant::now() >= end {
-            return Err(TransactionError::Unknown(StoreError::Unavailable(error.to_string())));
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
