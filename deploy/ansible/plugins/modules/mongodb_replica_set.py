@@ -148,8 +148,10 @@ class ReplicaSet:
     def create(self):
         """Creates the replica set with this server as its only member, and the user admin."""
         members = [{"_id": 0, "host": self.parameters["members"][0]}]
+        # If a member copies from another secondary and that one is cut off, no write gets a majority for ten seconds.
+        settings = {"chainingAllowed": False}
         self.client(self.own).admin.command(
-            "replSetInitiate", {"_id": self.parameters["name"], "members": members}
+            "replSetInitiate", {"_id": self.parameters["name"], "members": members, "settings": settings}
         )
         self.wait("no primary", lambda: self.hello()["ismaster"])
 
