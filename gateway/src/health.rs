@@ -34,7 +34,7 @@ pub async fn serving(State(readiness): State<Arc<dyn Readiness>>) -> Result<Repl
     }
     match readiness.refusal() {
         Some(away) => Err(ApiError::unavailable(format!("Without the {away} nothing can be done, try again."))),
-        None if readiness.is_without_bus() => Err(ApiError::unavailable("Without the bus, other nodes serve better.")),
+        None if readiness.is_cut_off() => Err(ApiError::unavailable("The node is cut off, try again.")),
         None => Ok(Reply::text("ok\n")),
     }
 }

@@ -130,9 +130,9 @@ pub trait Readiness: Debug + Send + Sync {
         None
     }
 
-    /// Returns `true` if the node has lost the bus. It serves, but doesn't hear from other nodes, so clients are better off
-    /// with a node that does.
-    fn is_without_bus(&self) -> bool {
+    /// Returns `true` if the node seems to have lost its network. It still tries to serve, but clients are better off with
+    /// another node.
+    fn is_cut_off(&self) -> bool {
         false
     }
 

@@ -39,14 +39,8 @@ async fn runs(api: &Api) {
     assert_eq!(api.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
 }
 
-/// Checks that nodes ask the load balancer to prefer others, but run executions and notice each other's changes.
+/// Checks that nodes run executions, and notice each other's changes.
 async fn serves_without_bus(clients: &[Api]) -> Result<()> {
-    for api in clients {
-        eventually("the node doesn't ask for calls", TEST_TIMEOUT, || async {
-            (api.health("serving").await.ok()?.status == 503).then_some(())
-        })
-        .await;
-    }
     let action = json!({"pack": "default", "name": "cached", "runner_type": "noop", "enabled": true});
     clients[0].post("/v1/actions", &action).await?;
     let id = clients[1].run("default.cached", json!({})).await?;

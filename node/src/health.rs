@@ -1,5 +1,6 @@
 //! The readiness of the node and its servers, for `/healthz/ready`, and for the API to answer 503 at once.
 
+use std::convert::Infallible;
 use std::fmt::Display;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -18,10 +19,13 @@ use crate::membership::Membership;
 
 /// A server that doesn't answer within this time isn't ready.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Interval between checks of the servers for the API: while all answer, and while one is unavailable or late.
+/// Interval between checks of the store for the API: while it answers, and while it is unavailable or late.
 const PROBE_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(250));
 /// A server that is late this many times in a row counts as unavailable.
 const MAX_CONSECUTIVE_TIMEOUTS: u8 = 3;
+/// Time without an answer of the store after which the node may be cut off, and the interval at which it looks then.
+const CUT_OFF_DELAY: Duration = Duration::from_millis(300);
+const CUT_OFF_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// Readiness results are reused for this time, however many clients ask.
 const READINESS_CACHE_TTL: Duration = Duration::from_millis(250);
 
@@ -39,9 +43,10 @@ pub struct NodeReadiness {
     pub actions: OnceLock<String>,
     pub runners: OnceLock<RunnerLoad>,
     stopping: AtomicBool,
-    /// Whether these servers were unavailable at the last check.
+    /// The store was unavailable at the last check.
     is_store_away: AtomicBool,
-    is_bus_away: AtomicBool,
+    /// Neither the store nor the node's group answers.
+    is_cut_off: AtomicBool,
     last: tokio::sync::Mutex<Option<(Instant, Vec<Dependency>)>>,
 }
 
@@ -64,7 +69,7 @@ impl NodeReadiness {
             runners: OnceLock::new(),
             stopping: AtomicBool::new(false),
             is_store_away: AtomicBool::new(false),
-            is_bus_away: AtomicBool::new(false),
+            is_cut_off: AtomicBool::new(false),
             last: tokio::sync::Mutex::default(),
         }
     }
@@ -74,13 +79,39 @@ impl NodeReadiness {
         self.stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Checks the store and the bus at an interval, so that requests and load balancers needn't wait for a check.
+    /// Checks the store at an interval, so that requests and load balancers needn't wait for one that is known to be
+    /// unavailable.
+    ///
+    /// A store that reports an error is unavailable at once. One that is late is unavailable only after several times in a
+    /// row, because a busy machine is slow, too.
     pub async fn watch(self: Arc<Self>) {
-        let Services { store, bus, .. } = &*self.services;
-        tokio::join!(
-            watch("store", &self.is_store_away, || store.health_check()),
-            watch("bus", &self.is_bus_away, || bus.health_check()),
-        );
+        let mut late = 0_u8;
+        loop {
+            let is_calm = self.refusal().is_none() && late == 0;
+            tokio::time::sleep(if is_calm { PROBE_INTERVALS.0 } else { PROBE_INTERVALS.1 }).await;
+            let state = tokio::select! {
+                state = probe(self.services.store.health_check()) => state,
+                never = self.notice_cut_off() => match never {},
+            };
+            late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
+            self.is_cut_off.fetch_and(late > 0, Ordering::Relaxed);
+            let is_away = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
+            match (self.is_store_away.swap(is_away, Ordering::Relaxed), is_away) {
+                (false, true) => tracing::warn!(away = "store", "the API answers 503 until it is back"),
+                (true, false) => tracing::info!(was_away = "store", "the API serves again"),
+                _ => {}
+            }
+        }
+    }
+
+    /// Runs while the store doesn't answer. If the node has lost its group, too, the cause is most likely its own network,
+    /// and calls that a load balancer sends here until the store counts as unavailable would only hang.
+    async fn notice_cut_off(&self) -> Infallible {
+        tokio::time::sleep(CUT_OFF_DELAY).await;
+        loop {
+            self.is_cut_off.fetch_or(!self.membership.group.has_lease(), Ordering::Relaxed);
+            tokio::time::sleep(CUT_OFF_CHECK_INTERVAL).await;
+        }
     }
 
     async fn probe(&self) -> Vec<Dependency> {
@@ -113,30 +144,6 @@ impl NodeReadiness {
             note("actions", summary.clone());
         }
         lines
-    }
-}
-
-/// Keeps `is_away` up to date. Never returns.
-///
-/// A server that reports an error is unavailable at once. One that is late is unavailable only after several times in a
-/// row, because a busy machine is slow, too.
-async fn watch<E: Display, F: Future<Output = Result<(), E>>>(
-    server: &str,
-    is_away: &AtomicBool,
-    check: impl Fn() -> F,
-) {
-    let mut late = 0_u8;
-    loop {
-        let is_calm = !is_away.load(Ordering::Relaxed) && late == 0;
-        tokio::time::sleep(if is_calm { PROBE_INTERVALS.0 } else { PROBE_INTERVALS.1 }).await;
-        let state = probe(check()).await;
-        late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
-        let now = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
-        match (is_away.swap(now, Ordering::Relaxed), now) {
-            (false, true) => tracing::warn!(server, "a server is away; /healthz/serving answers 503 until it is back"),
-            (true, false) => tracing::info!(server, "a server is back"),
-            _ => {}
-        }
     }
 }
 
@@ -181,8 +188,8 @@ impl Readiness for NodeReadiness {
         self.is_store_away.load(Ordering::Relaxed).then(|| "store".to_owned())
     }
 
-    fn is_without_bus(&self) -> bool {
-        self.is_bus_away.load(Ordering::Relaxed)
+    fn is_cut_off(&self) -> bool {
+        self.is_cut_off.load(Ordering::Relaxed)
     }
 
     fn is_stopping(&self) -> bool {

@@ -30,7 +30,7 @@ mod status;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use model::{Duty, Lease, Session, abort_on_panic};
@@ -142,6 +142,13 @@ impl RaftGroup {
     /// This node's session while it is certainly live; `None` before, between and after sessions.
     pub fn session(&self) -> watch::Receiver<Option<Session>> {
         self.inner.session.subscribe()
+    }
+
+    /// Returns `true` if the group has renewed this node's lease in time. The first sign of a lost network: the session
+    /// lasts longer.
+    pub fn has_lease(&self) -> bool {
+        let lease = self.inner.renewed.borrow().and_then(|renewed| renewed.lease);
+        lease.is_some_and(|(_, until)| until > Instant::now())
     }
 
     /// This node's lease of a duty; `None` while it doesn't hold the duty.
