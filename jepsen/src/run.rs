@@ -179,6 +179,7 @@ async fn strike(
     rng: &mut StdRng,
 ) -> Result<Vec<FaultRecord>> {
     let (mut active, mut outcome) = (Vec::new(), Ok(()));
+    let primary_host = installation.primary_host().await?;
     for nemesis in nemeses {
         let nodes = installation.nodes();
         let victim = choose_victim(&nodes, context, rng).await;
@@ -191,6 +192,7 @@ async fn strike(
         let record = FaultRecord {
             nemesis: nemesis.name(),
             is_alone: nemeses.len() == 1,
+            hit_primary: fault.hits_primary(primary_host),
             had_timers: victim.has_timers,
             fault,
             began,

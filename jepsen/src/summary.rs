@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::checker::availability::{FAILOVER, lateness_after_loss};
 use crate::checker::{Record, Violation};
 use crate::history::Micros;
+use crate::nemesis::Nemesis;
 use crate::run::RunRecord;
 use crate::stats::Times;
 
@@ -86,7 +87,8 @@ impl Summary {
             if let Some(late) = lateness_after_loss(fault, &run.records).filter(|_| fault.had_timers) {
                 self.lateness.add(late);
             }
-            let row = self.nemeses.entry(fault.nemesis.clone()).or_default();
+            let name = if fault.hit_primary { Nemesis::Mongodb.name() } else { fault.nemesis.clone() };
+            let row = self.nemeses.entry(name).or_default();
             row.timed += 1;
             if let Some(recovered) = fault.recovered {
                 row.recovery.add(recovered - fault.healed);
@@ -167,7 +169,8 @@ impl Summary {
     }
 
     fn times_table(&self) -> String {
-        let mut text = "Times after single faults, without the runs that ignore times:\n\n\
+        let mut text = "Times after single faults, without the runs that ignore times. All faults that hit \
+            MongoDB's primary count for `mongodb`:\n\n\
             | nemesis | faults | calls that failed later than 2 s | last failed call after, p50 / longest | \
             all nodes ready again after, p50 / longest |\n|---|---|---|---|---|\n"
             .to_owned();
@@ -217,6 +220,7 @@ mod tests {
             healed: 20,
             recovered: Some(1_500_020),
             is_alone: true,
+            hit_primary: false,
             had_timers: true,
         };
         let read = || Outcome::Ok(RegisterAnswer::Value(None));

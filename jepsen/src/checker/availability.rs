@@ -157,6 +157,7 @@ mod tests {
             healed: 20 * SECOND,
             recovered: Some(21 * SECOND),
             is_alone,
+            hit_primary: false,
             had_timers: true,
         }
     }
@@ -176,8 +177,8 @@ mod tests {
 
     #[test]
     fn of_single_faults_only_those_of_mongodb_or_all_nodes_may_fail_calls_for_longer() {
-        let is_judged = |single| {
-            let record = FaultRecord { fault: single, ..fault(true) };
+        let is_judged = |single: Fault| {
+            let record = FaultRecord { hit_primary: single.hits_primary(None), fault: single, ..fault(true) };
             !check(&[record], &[failed_call(13 * SECOND)], &[], false).is_empty()
         };
         let kill = |server| Fault::Server { server, fault: ServerFault::Kill };

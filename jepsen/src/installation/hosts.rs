@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use async_trait::async_trait;
+use futures::future::try_join_all;
 use model::{Clock, SystemClock};
 use nix::sys::signal::Signal;
 use tokio::process::Command;
@@ -28,7 +29,7 @@ pub struct Hosts {
     is_off: [bool; NODES],
     /// Hosts with a broken server, whose number counts from 1.
     broken: Vec<(Server, usize)>,
-    /// Number of server faults so far. They strike one host after the other, so the leading server is hit, too.
+    /// Number of faults of brokers so far. They strike one host after the other, so the leading one is hit, too.
     server_faults: usize,
     /// Unix time at which this value was created.
     attached_at: i64,
@@ -130,6 +131,13 @@ impl Installation for Hosts {
         vec![Server::Mongodb, Server::Rabbitmq, Server::Postgresql]
     }
 
+    async fn primary_host(&mut self) -> Result<Option<usize>> {
+        // The lines of the log begin with their time.
+        let command = "grep 'Election succeeded' /var/log/mongodb/mongod.log | tail -n 1";
+        let elections = try_join_all((1..=NODES).map(|host| on_host(host, command))).await?;
+        Ok((0..NODES).max_by_key(|node| &elections[*node]))
+    }
+
     /// Packages are upgraded by the playbook.
     fn upgrade(&mut self) {}
 
@@ -159,8 +167,14 @@ impl Installation for Hosts {
     }
 
     async fn break_server(&mut self, server: Server, fault: ServerFault) -> Result<()> {
-        let host = if server == Server::Postgresql { POSTGRESQL_HOST } else { self.server_faults % NODES + 1 };
-        self.server_faults += 1;
+        let host = match server {
+            Server::Postgresql => POSTGRESQL_HOST,
+            Server::Mongodb => self.primary_host().await?.context("MongoDB has no primary")? + 1,
+            _ => {
+                self.server_faults += 1;
+                self.server_faults % NODES + 1
+            }
+        };
         self.broken.push((server, host));
         let command = match fault {
             ServerFault::Kill => "kill --signal=KILL",

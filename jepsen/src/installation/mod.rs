@@ -51,6 +51,9 @@ pub trait Installation: Send {
     /// Returns the servers that can be broken.
     fn servers(&self) -> Vec<Server>;
 
+    /// Returns the node whose host has MongoDB's primary, if it is on any. All hosts must be on.
+    async fn primary_host(&mut self) -> Result<Option<usize>>;
+
     /// Lets nodes start with the current release from now on, if they began with a former one.
     fn upgrade(&mut self);
 

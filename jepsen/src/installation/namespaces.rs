@@ -94,6 +94,10 @@ impl Installation for Namespaces {
         servers
     }
 
+    async fn primary_host(&mut self) -> Result<Option<usize>> {
+        Ok(None)
+    }
+
     fn upgrade(&mut self) {
         if let Some(next) = self.next_bin_dir.take() {
             self.cluster.options.bin_dir = Some(next);

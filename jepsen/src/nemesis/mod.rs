@@ -114,6 +114,8 @@ pub struct FaultRecord {
     pub recovered: Option<Micros>,
     /// There was no other fault at that time.
     pub is_alone: bool,
+    /// MongoDB lost its primary, or the primary its network. Nothing can be stored until another one is elected.
+    pub hit_primary: bool,
     /// The chosen node had the timers duty.
     pub had_timers: bool,
 }
@@ -121,13 +123,8 @@ pub struct FaultRecord {
 impl FaultRecord {
     /// Returns `true` if clients behind the load balancer must be served during the fault.
     pub fn is_tolerated(&self) -> bool {
-        self.is_alone
-            && match &self.fault {
-                Fault::Pause { nodes } | Fault::PowerOff { nodes } => nodes.len() == 1,
-                // Nothing can be stored until MongoDB has elected another primary.
-                Fault::Server { server, .. } => *server != Server::Mongodb,
-                _ => true,
-            }
+        let hit_all = matches!(&self.fault, Fault::Pause { nodes } | Fault::PowerOff { nodes } if nodes.len() > 1);
+        self.is_alone && !self.hit_primary && !hit_all
     }
 }
 
@@ -213,6 +210,18 @@ impl Nemesis {
 }
 
 impl Fault {
+    /// Returns `true` if the fault hits MongoDB's primary, which may be on the host of a node.
+    pub fn hits_primary(&self, host: Option<usize>) -> bool {
+        match self {
+            Self::Server { server, .. } => *server == Server::Mongodb,
+            Self::PowerOff { nodes } => host.is_some_and(|host| nodes.contains(&host)),
+            Self::Rejoin { node } | Self::Loss { node, .. } | Self::Delay { node, .. } => host == Some(*node),
+            // Of three members, it needs one besides itself.
+            Self::Partition { cuts } => cuts.iter().filter(|(_, to)| host == Some(*to)).count() > 1,
+            _ => false,
+        }
+    }
+
     /// Causes the fault. It lasts until [`end`](Self::end), and the tools must run until then.
     pub async fn begin(&self, installation: &mut dyn Installation) -> Result<Vec<Tool>> {
         let nodes = installation.nodes();
@@ -294,6 +303,14 @@ mod tests {
     use rand::SeedableRng;
 
     use super::*;
+
+    #[test]
+    fn primary_is_hit_if_its_host_is_left_alone() {
+        let hits = |cuts: Vec<Cut>, host| Fault::Partition { cuts }.hits_primary(host);
+        assert!(hits(partition::alone(3, 1), Some(1)) && hits(partition::deaf(3, 1), Some(1)));
+        assert!(!hits(partition::alone(3, 1), Some(0)) && !hits(partition::alone(3, 1), None));
+        assert!((0..3).all(|host| !hits(partition::ring(3, 1), Some(host))));
+    }
 
     #[test]
     fn seed_repeats_the_faults() {

@@ -143,6 +143,7 @@ mod tests {
             healed: 3_000_000,
             recovered: None,
             is_alone: true,
+            hit_primary: false,
             had_timers: false,
         };
         let run = RunRecord { seed: 7, ended: 9_000_000, faults: vec![fault], ..RunRecord::default() };
