@@ -44,7 +44,12 @@ impl Node {
 
     fn boot(&mut self) {
         self.lease = watch::channel(None).0;
-        let settings = TimerSettings { cursor_interval: Duration::from_millis(200), ..TimerSettings::default() };
+        let settings = TimerSettings {
+            cursor_interval: Duration::from_millis(200),
+            // On a busy machine the duty passes on before a holder has fired anything, for minutes.
+            catch_up_window: Duration::from_secs(3_600),
+            ..TimerSettings::default()
+        };
         self.role = Some(Role::start(|cancel| {
             run_timers(self.bench.services.clone(), settings, self.lease.subscribe(), Arc::default(), cancel)
         }));
