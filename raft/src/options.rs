@@ -36,8 +36,10 @@ pub struct Options {
     /// Time for which duties and sensors stay with the node after that renewal. Short, so that they soon move from a
     /// dead node. At most `session_ttl`.
     pub lease: Duration,
-    /// Time by which the node stops earlier than both limits, by its own clock.
-    pub margin: Duration,
+    /// Time by which the node stops earlier than the lease ends, by its own clock.
+    pub lease_margin: Duration,
+    /// The same for the session.
+    pub session_margin: Duration,
     /// Timeout of one proposal.
     pub request_timeout: Duration,
     /// Number of entries after which a snapshot is made.
@@ -111,8 +113,9 @@ impl Options {
             election_min: Duration::from_millis(300),
             election_max: Duration::from_millis(500),
             session_ttl: Duration::from_secs(3),
-            lease: Duration::from_millis(1_200),
-            margin: Duration::from_millis(200),
+            lease: Duration::from_secs(1),
+            lease_margin: Duration::from_millis(100),
+            session_margin: Duration::from_millis(200),
             request_timeout: Duration::from_secs(5),
             snapshot_after: 2_000,
             keep_entries: 200,
@@ -124,19 +127,19 @@ impl Options {
     /// Interval between renewals. It is short compared with the lease, so that the leases of other nodes outlast the
     /// election of a new leader.
     pub(crate) fn renew_every(&self) -> Duration {
-        self.lease.saturating_sub(self.margin) / 5
+        self.lease.saturating_sub(self.lease_margin) / 6
     }
 
     /// First timeout of a renewal, after which there is time for two others.
     pub(crate) fn renewal_timeout(&self) -> Duration {
-        self.lease.saturating_sub(self.margin) / 3
+        self.lease.saturating_sub(self.lease_margin) / 3
     }
 
     /// Time for which a renewal counts for this node.
     pub(crate) fn limits(&self) -> LeaseLimits {
         let limits = LeaseLimits {
-            session: self.session_ttl.saturating_sub(self.margin),
-            lease: self.lease.saturating_sub(self.margin),
+            session: self.session_ttl.saturating_sub(self.session_margin),
+            lease: self.lease.saturating_sub(self.lease_margin),
         };
         if Safeguard::LeaseMargin.is_on() {
             return limits;
@@ -145,13 +148,14 @@ impl Options {
     }
 
     pub(crate) fn validate(&self) -> Result<(), RaftError> {
-        let has_margin = self.lease >= self.margin * 2 && !self.margin.is_zero();
+        let margins = [self.lease_margin, self.session_margin];
+        let has_margins = margins.iter().all(|margin| self.lease >= *margin * 2 && !margin.is_zero());
         let rules = [
             ("node_name", (1..=255).contains(&self.node_name.len()), "must have 1 to 255 bytes"),
             ("heartbeat", self.heartbeat >= Duration::from_millis(10), "must be at least 10 ms"),
             ("election_min", self.election_min > self.heartbeat * 2, "must be more than two heartbeats"),
             ("election_max", self.election_max > self.election_min, "must be more than election_min"),
-            ("lease", has_margin, "must be at least twice the margin, and the margin more than zero"),
+            ("lease", has_margins, "must be at least twice each margin, and the margins more than zero"),
             ("session_ttl", self.session_ttl >= self.lease, "must be at least the lease"),
         ];
         match rules.into_iter().find(|(_, is_met, _)| !is_met) {

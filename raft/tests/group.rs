@@ -83,7 +83,6 @@ async fn leases_are_renewed_without_writing() {
     let options = Options {
         lease: Duration::from_secs(5),
         session_ttl: Duration::from_secs(6),
-        margin: Duration::from_millis(300),
         ..Options::new(dir.path(), "box")
     };
     let group = RaftGroup::open(options).await.unwrap();
@@ -92,8 +91,8 @@ async fn leases_are_renewed_without_writing() {
     let before = epochs(&group);
     let mut lease = group.duty(Duty::Timers);
     let mut written = Vec::new();
-    // Renewals come every fifth of the lease, so the sixth is later than the first expiry.
-    for _ in 0..6 {
+    // Renewals come every sixth of the lease, so the seventh is later than the first expiry.
+    for _ in 0..7 {
         let valid_until = lease.borrow_and_update().expect("the lease was lost").valid_until;
         tokio::time::timeout(TEST_TIMEOUT, lease.changed()).await.expect("no renewal").unwrap();
         assert!(lease.borrow().expect("the lease was lost").valid_until > valid_until);
@@ -101,7 +100,7 @@ async fn leases_are_renewed_without_writing() {
     }
     assert_eq!(epochs(&group), before, "renewals keep the epochs");
     // The first renewals may coincide with the last writes of the start: the leader, and this session's lease.
-    assert_eq!(written[5], written[2], "renewals write nothing");
+    assert_eq!(written[6], written[2], "renewals write nothing");
     group.shutdown().await;
 }
 

@@ -345,7 +345,7 @@ fn leases_of_killed_node_are_taken_over_in_time() {
         );
         bounds.push((percentile(&timers, 99), percentile(&all, 99)));
     }
-    assert!(bounds[0].0 <= 1_500 * MS && bounds[1].0 <= 1_500 * MS, "{bounds:?}");
+    assert!(bounds[0].0 <= 1_050 * MS && bounds[1].0 <= 1_500 * MS, "{bounds:?}");
     assert!(bounds[0].1 <= 2_000 * MS && bounds[1].1 <= 2_500 * MS, "{bounds:?}");
 }
 

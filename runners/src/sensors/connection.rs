@@ -172,7 +172,7 @@ impl SensorConnection {
     }
 
     /// Sends the end of the lease, unless the process knows of nearly all of the time left, to spare messages. Each
-    /// renewal adds a fifth.
+    /// renewal adds a sixth.
     fn send_lease(&mut self, state: &mut State) {
         let until = *self.dispatcher.until.borrow_and_update() + self.launcher.options.kill_margin;
         let now = Instant::now();
