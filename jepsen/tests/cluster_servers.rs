@@ -2,7 +2,7 @@
 //! any other server it keeps serving. Afterwards the nodes recover by themselves. `faults.rs` checks that nothing is lost
 //! meanwhile.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use e2e::{Api, eventually};
@@ -96,5 +96,42 @@ async fn missing_servers_are_named_and_nodes_recover() -> Result<()> {
     runs(&clients[0]).await;
     lab.redis.as_mut().context("there is no Redis")?.start()?;
     all_work(&lab, &clients).await;
+    Ok(())
+}
+
+/// Returns the text with which a node first tells the load balancer to use another one.
+async fn first_refusal(api: &Api) -> String {
+    eventually("the node stops serving", TEST_TIMEOUT, || async {
+        api.health("serving").await.ok().filter(|reply| reply.status == 503).map(|reply| reply.text)
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_without_its_network_stops_serving_early_and_others_report_it_briefly() -> Result<()> {
+    let Some(lab) = TestCluster::start(TestClusterOptions::default()).await? else { return Ok(()) };
+    let (api, link) = (lab.admin(0).await, lab.network.link(0));
+    // The refusal is replaced by the one about the store after some seconds, which a busy machine can miss.
+    let end = Instant::now() + TEST_TIMEOUT * 3;
+    loop {
+        link.drop_incoming(&[lab.network.servers(), lab.network.address(1), lab.network.address(2)])?;
+        let refusal = first_refusal(&api).await;
+        let is_reported = || lab.nodes[1..].iter().any(|node| node.log().contains("a node doesn't answer"));
+        eventually("another node reports it", TEST_TIMEOUT, || async { is_reported().then_some(()) }).await;
+        link.heal();
+        eventually("the node serves again", TEST_TIMEOUT, || async {
+            (api.health("serving").await.ok()?.status == 200).then_some(())
+        })
+        .await;
+        if refusal.contains("cut off") {
+            break;
+        }
+        assert!(Instant::now() < end, "the node waits until the store counts as unavailable: {refusal}");
+    }
+    for node in &lab.nodes {
+        let log = node.log();
+        let noise = log.lines().find(|line| line.contains("heartbeat::worker") || line.contains("PRECONDITION_FAILED"));
+        assert_eq!(noise, None, "{}", node.name);
+    }
     Ok(())
 }

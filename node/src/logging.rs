@@ -1,10 +1,10 @@
 //! Structured logs on standard error.
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Write};
 
 use anyhow::Result;
 use tracing::field::Field;
-use tracing::{Event, Subscriber};
+use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::Layer;
 use tracing_subscriber::filter::EnvFilter;
 use tracing_subscriber::layer::{Context, SubscriberExt};
@@ -15,12 +15,26 @@ use crate::config::{Config, LogFormat};
 /// Libraries that log secrets at their more verbose levels (Kerberos session keys).
 const QUIET: [&str; 2] = ["sspi=warn", "picky_krb=warn"];
 
+/// Warnings and errors of libraries that tell an operator nothing: their target, and the texts that identify them.
+const NOISE: [(&str, &[&str]); 6] = [
+    // A new group's first entry is written in term 0, and its first leader, elected in term 1, ignores that the write has
+    // ended.
+    ("openraft::core::raft_core", &["msg sent by vote: <T0-", "(LocalIO Notification)"]),
+    // Each failed call to another node, many times a second. The group reports such a node itself, at a limited rate.
+    ("openraft::core::raft_core", &["while requesting pre-vote, error"]),
+    ("openraft::core::heartbeat::worker", &["failed to send a heartbeat"]),
+    ("openraft::replication", &["recv RPCError"]),
+    ("openraft::engine::handler::replication_handler", &["update progress error"]),
+    // The answer by which the bus recognises a broker that is recent enough.
+    ("lapin::channel", &["invalid arg 'x-dead-letter-strategy' for queue 'amq.gen-"]),
+];
+
 /// Installs the subscriber for the rest of the process.
 pub fn init(config: &Config) -> Result<()> {
     let filter = config.located(config.log.filter())?;
     let quiet = QUIET.iter().filter_map(|quiet| quiet.parse().ok());
     let filter = quiet.fold(filter, EnvFilter::add_directive);
-    let registry = tracing_subscriber::registry().with(filter).with(WithoutFoundingWarning);
+    let registry = tracing_subscriber::registry().with(filter).with(WithoutNoise);
     let layer = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
     match config.log.format {
         LogFormat::Text => registry.with(layer.with_ansi(false)).try_init()?,
@@ -29,42 +43,20 @@ pub fn init(config: &Config) -> Result<()> {
     Ok(())
 }
 
-/// Leaves out a warning that openraft logs whenever a group is founded: the group's first entry is written in term 0,
-/// and its first leader, elected in term 1, ignores that the write has ended. Nothing is wrong then.
-struct WithoutFoundingWarning;
+/// Leaves out the [`NOISE`].
+struct WithoutNoise;
 
-impl<S: Subscriber> Layer<S> for WithoutFoundingWarning {
+impl<S: Subscriber> Layer<S> for WithoutNoise {
     fn event_enabled(&self, event: &Event<'_>, _: Context<'_, S>) -> bool {
-        if event.metadata().target() != "openraft::core::raft_core" {
+        let metadata = event.metadata();
+        if *metadata.level() > Level::WARN {
             return true;
         }
-        let mut is_expected = false;
-        event.record(&mut |field: &Field, value: &dyn Debug| {
-            is_expected |= field.name() == "message" && is_founding_warning(&format!("{value:?}"));
-        });
-        !is_expected
-    }
-}
-
-fn is_founding_warning(message: &str) -> bool {
-    message.contains("msg sent by vote: <T0-") && message.ends_with("(LocalIO Notification)")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_warning_about_the_first_term_is_left_out() {
-        let message = |term: u64| {
-            format!(
-                "A message will be ignored because Leader vote changed: msg sent by vote: <T{term}-N97:Q>; current my \
-                 vote: <T{}-N97:Q>; when (LocalIO Notification)",
-                term + 1
-            )
-        };
-        assert!(is_founding_warning(&message(0)));
-        assert!(!is_founding_warning(&message(1)));
-        assert!(!is_founding_warning("timeout while requesting Vote"));
+        NOISE.iter().filter(|(target, _)| *target == metadata.target()).all(|(_, texts)| {
+            let mut fields = String::new();
+            // Writing to a string can't fail.
+            event.record(&mut |_: &Field, value: &dyn Debug| write!(fields, "{value:?} ").unwrap_or_default());
+            !texts.iter().all(|text| fields.contains(text))
+        })
     }
 }

@@ -58,15 +58,13 @@ async fn expire_sessions(inner: &Inner, core: &Core) -> Option<Instant> {
     due.sort_by_key(|command| !matches!(command, Command::SuspendSession { .. }));
     for command in due {
         let text = command.to_string();
-        match &command {
-            Command::SuspendSession { .. } | Command::ExpireSession { .. } => {
-                tracing::warn!(command = text, "no renewal in time");
-            }
-            _ => tracing::debug!(command = text, "the leader proposes"),
-        }
+        let is_overdue = matches!(command, Command::SuspendSession { .. } | Command::ExpireSession { .. });
         // Not through another leader, because the decision is valid only in this node's term.
         match core.propose_as_leader(command, inner.options.request_timeout).await {
-            Ok(_) => {}
+            Ok(_) if is_overdue => tracing::warn!(command = text, "no renewal in time"),
+            Ok(_) => tracing::debug!(command = text, "the leader has proposed"),
+            // A leader without a majority gets this at each check, and the nodes that don't answer are reported already.
+            Err(RaftError::NotLeader { .. }) => tracing::debug!(command = text, "can't be proposed without a majority"),
             Err(RaftError::Storage(_)) => inner.broken.notify_one(),
             Err(error) => tracing::warn!(%error, command = text, "can't be proposed yet"),
         }
