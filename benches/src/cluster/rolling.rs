@@ -18,7 +18,7 @@ const LATE: Duration = Duration::from_millis(100);
 pub async fn run(lab: &mut TestCluster) -> Result<()> {
     let balancer = Balancer::start(lab).await?.context("haproxy isn't installed")?;
     let api = Api::login(&balancer.base, "st2admin", PASSWORD).await?;
-    let from = ticks::create_timers(&api).await?;
+    let from = ticks::start_timer(&api).await?;
     let context = RunContext::new(api.clone(), Vec::new(), &lab.dir, rand::random());
     let work = RunningWorkloads::start(context, &[WorkloadKind::Executions]).await?;
     let rounds = number("SQUALL_BENCH_RUNS", 3);
@@ -42,7 +42,7 @@ pub async fn run(lab: &mut TestCluster) -> Result<()> {
     }
     let mut late = Samples::default();
     for lateness in ticks::lateness(&api, from).await?.into_values() {
-        late.add(Duration::from_micros(u64::try_from(lateness).unwrap_or(0)));
+        late.add(lateness);
     }
     println!("stop and start of a node under load: {}", restarts.summary());
     let calls = records[0].samples();
