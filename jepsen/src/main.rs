@@ -6,16 +6,30 @@ mod rounds;
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use arguments::{Arguments, Command};
 use clap::Parser;
 use jepsen::checker::Violation;
 use jepsen::results;
 use jepsen::run::RunRecord;
+use tokio::signal::unix::{SignalKind, signal};
 
 #[tokio::main]
 async fn main() -> Result<ExitCode> {
-    let problems = match Arguments::parse().command {
+    let command = Arguments::parse().command;
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    // Dropping the work ends its nodes and servers, and removes their namespaces and disks.
+    let problems = tokio::select! {
+        problems = Box::pin(execute(command)) => problems?,
+        _ = interrupt.recv() => bail!("interrupted"),
+        _ = terminate.recv() => bail!("terminated"),
+    };
+    Ok(if problems == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Returns the number of problems that the command has found.
+async fn execute(command: Command) -> Result<usize> {
+    Ok(match command {
         Command::Run(options) => rounds::run(&options).await?,
         Command::Prove { bin_dir } => prove::run(&bin_dir).await?,
         Command::Check { history } => {
@@ -34,8 +48,7 @@ async fn main() -> Result<ExitCode> {
             }
             0
         }
-    };
-    Ok(if problems == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    })
 }
 
 fn show(violations: &[Violation]) {

@@ -34,9 +34,9 @@ impl Run {
         Self { began, commit: commit(), hardware: hardware(), command, summary: Summary::default() }
     }
 
-    /// Writes the run to its file in the output directory. Later calls replace the file.
+    /// Writes the run to its file in the output directory, which runs can share. Later calls replace the file.
     pub fn save(&self, dir: &Path) -> Result<()> {
-        let name = format!("run-{}.json", self.began.replace([' ', ':'], "-"));
+        let name = format!("run-{}-{}.json", self.began.replace([' ', ':'], "-"), std::process::id());
         Ok(fs::write(dir.join(name), serde_json::to_vec(self)?)?)
     }
 }
@@ -93,7 +93,7 @@ pub fn add(runs: Vec<Run>) -> Result<()> {
 /// Adds the runs that aren't known, or that have continued since.
 fn merge(known: &mut Vec<Run>, runs: Vec<Run>) {
     for run in runs.into_iter().filter(|run| run.summary.rounds > 0) {
-        match known.iter_mut().find(|known| known.began == run.began) {
+        match known.iter_mut().find(|known| known.began == run.began && known.command == run.command) {
             Some(known) if known.summary.rounds < run.summary.rounds => *known = run,
             Some(_) => {}
             None => known.push(run),
@@ -123,7 +123,7 @@ pub fn to_markdown(runs: &[Run]) -> String {
         format!("| {began} | `{commit}` | `{command}` | {hardware} | {hours} | {rounds} | {faults} | {violations} |\n")
     };
     format!(
-        "{} hours in all, with release builds.\n\n{}\n\
+        "{} hours in all, with release builds. Each cluster's time counts; runs that overlap shared a machine.\n\n{}\n\
          | run (UTC) | commit | command | hardware | hours | rounds | faults | violations |\n\
          |---|---|---|---|---|---|---|---|\n{}",
         hours(&totals),
@@ -167,6 +167,13 @@ mod tests {
         longer.summary.rounds = 3;
         merge(&mut known, vec![longer.clone()]);
         assert_eq!(known, [run("1"), longer]);
+    }
+
+    #[test]
+    fn runs_that_began_in_the_same_second_are_both_added() {
+        let mut known = vec![run("1")];
+        merge(&mut known, vec![Run { command: "run --nodes 5".to_owned(), ..run("1") }]);
+        assert_eq!(known.len(), 2);
     }
 
     #[test]

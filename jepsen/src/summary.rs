@@ -102,18 +102,21 @@ impl Summary {
         }
     }
 
-    /// Adds the totals of other rounds.
+    /// Adds the totals of other rounds. If they found a defect that was repaired since, their times are out of date.
     pub fn merge(&mut self, other: &Self) {
         self.rounds += other.rounds;
         self.seconds += other.seconds;
+        let has_current_times = other.repaired.is_empty();
         for (name, added) in &other.nemeses {
             let row = self.nemeses.entry(name.clone()).or_default();
             row.faults += added.faults;
-            row.timed += added.timed;
-            row.late_failures += added.late_failures;
             add_counts(&mut row.operations, &added.operations);
-            row.last_failure.merge(&added.last_failure);
-            row.recovery.merge(&added.recovery);
+            if has_current_times {
+                row.timed += added.timed;
+                row.late_failures += added.late_failures;
+                row.last_failure.merge(&added.last_failure);
+                row.recovery.merge(&added.recovery);
+            }
         }
         add_counts(&mut self.operations, &other.operations);
         for (counts, others) in [(&mut self.violations, &other.violations), (&mut self.repaired, &other.repaired)] {
@@ -121,7 +124,9 @@ impl Summary {
                 add_counts(counts.entry(place.clone()).or_default(), added);
             }
         }
-        self.lateness.merge(&other.lateness);
+        if has_current_times {
+            self.lateness.merge(&other.lateness);
+        }
     }
 
     pub fn faults(&self) -> usize {
@@ -169,8 +174,8 @@ impl Summary {
     }
 
     fn times_table(&self) -> String {
-        let mut text = "Times after single faults, without the runs that ignore times. All faults that hit \
-            MongoDB's primary count for `mongodb`:\n\n\
+        let mut text = "Times after single faults, without the runs that ignore times or found a defect that is \
+            repaired. All faults that hit MongoDB's primary count for `mongodb`:\n\n\
             | nemesis | faults | calls that failed later than 2 s | last failed call after, p50 / longest | \
             all nodes ready again after, p50 / longest |\n|---|---|---|---|---|\n"
             .to_owned();
@@ -253,6 +258,17 @@ mod tests {
         summary.add_times(&run);
         let text = summary.to_markdown();
         assert!(text.contains("| `kill` | 1 | 0 | 0.1 / 0.1 s | 1.5 / 1.5 s |"), "{text}");
+    }
+
+    #[test]
+    fn rounds_with_a_repaired_defect_count_without_their_times() {
+        let (run, violation) = round();
+        let (mut old, mut merged) = (Summary::default(), Summary::default());
+        old.add(&run, &[violation]);
+        old.add_times(&run);
+        old.repaired = std::mem::take(&mut old.violations);
+        merged.merge(&old);
+        assert_eq!((merged.faults(), merged.nemeses["kill"].timed), (1, 0));
     }
 
     #[test]
