@@ -375,6 +375,42 @@ async fn transaction_of_stopped_node_is_aborted() {
     database.drop().await.unwrap();
 }
 
+/// The pauses of a distant or busy node add up to more than the time after which a transaction counts as stale.
+#[tokio::test(flavor = "multi_thread")]
+async fn transaction_that_goes_on_slowly_is_left_alone() {
+    if shared::address(shared::MONGODB).is_none() {
+        return;
+    }
+    // Other tests abort transactions on the shared server.
+    let set = tokio::task::spawn_blocking(|| ReplicaSet::private(1)).await.unwrap().unwrap();
+    let store = open(&set).await;
+    let slow_client = stopped_node(&set.uri()).await;
+    let stored = slow_client.database("squall").collection::<mongodb::bson::Document>(&format!("squall.{}", DOCS.name));
+    for number in 1.. {
+        store.commit(batch([insert(id(number), "1", vec![])])).await.unwrap();
+        let mut session = slow_client.start_session().await.unwrap();
+        session.start_transaction().await.unwrap();
+        let touch = || stored.update_many(doc! {}, doc! {"$inc": {"touched": 1}});
+        let mut began = vec![Instant::now()];
+        touch().session(&mut session).await.unwrap();
+        let slow = async {
+            for _ in 0..30 {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+                began.push(Instant::now());
+                touch().session(&mut session).await?;
+            }
+            session.commit_transaction().await
+        };
+        let blocked = store.commit(batch([Write::Delete { collection: DOCS, id: id(number), rev: None }]));
+        let (committed, _) = tokio::join!(async { (slow.await, Instant::now()) }, blocked);
+        began.push(committed.1);
+        // If the machine itself stood still, the transaction was rightly taken for stale.
+        if committed.0.is_ok() || began.windows(2).all(|pair| pair[1] - pair[0] < Duration::from_millis(240)) {
+            return committed.0.unwrap();
+        }
+    }
+}
+
 /// The next holder of a duty doesn't wait for a commit that the former one has left open.
 #[tokio::test]
 async fn fence_of_stopped_node_is_taken_over_at_once() {

@@ -4,13 +4,17 @@
 //! locked for `transactionLifetimeLimitSeconds`, a minute. A commit that is blocked aborts such transactions. If the
 //! owner was only slow, it finds its transaction aborted and starts over, with its revisions and fences checked again,
 //! so nothing is lost.
+//!
+//! A transaction that goes on must be left alone, however long it takes in all. Otherwise the commits of an overloaded
+//! cluster, or of a distant node, abort each other again and again.
 
 use std::time::Duration;
 
 use futures::TryStreamExt;
 use mongodb::bson::{Bson, Document as Fields, doc};
+use mongodb::error::Result;
 use mongodb::options::ReadConcern;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::options::APP_NAME;
 use crate::store::Inner;
@@ -20,7 +24,7 @@ const BLOCKER_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Time without a statement after which a transaction is stale. A running one pauses for milliseconds, and a lost
 /// node's duties pass to another one only later.
 const STALE_TRANSACTION_AGE: Duration = Duration::from_millis(500);
-const BLOCKER_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+const BLOCKER_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Start of the last check; the lock allows one check at a time for all commits.
 pub(crate) type LastCheck = tokio::sync::Mutex<Option<Instant>>;
@@ -29,7 +33,7 @@ pub(crate) type LastCheck = tokio::sync::Mutex<Option<Instant>>;
 pub(super) async fn with_stale_transactions_aborted<T>(inner: &Inner, commit: impl Future<Output = T>) -> T {
     let clear_blockers = async {
         loop {
-            tokio::time::sleep(BLOCKER_CHECK_INTERVAL).await;
+            sleep(BLOCKER_CHECK_INTERVAL).await;
             check_for_blockers(inner).await;
         }
     };
@@ -39,41 +43,59 @@ pub(super) async fn with_stale_transactions_aborted<T>(inner: &Inner, commit: im
     }
 }
 
-/// Aborts stale transactions, unless there was a check a short time ago.
-pub(super) async fn check_for_blockers(inner: &Inner) {
+/// Aborts transactions that make no statement for [`STALE_TRANSACTION_AGE`], unless there was a check a short time ago.
+async fn check_for_blockers(inner: &Inner) {
     let Ok(mut last) = inner.last_check.try_lock() else { return };
     if last.is_some_and(|last| last.elapsed() < BLOCKER_CHECK_INTERVAL) {
         return;
     }
     *last = Some(Instant::now());
-    match tokio::time::timeout(BLOCKER_CHECK_TIMEOUT, abort_stale(inner)).await {
-        Ok(Ok(0)) | Err(_) => {}
-        Ok(Ok(aborted)) => tracing::warn!(aborted, "transactions of nodes that stand still were in the way"),
-        Ok(Err(error)) => tracing::debug!(%error, "can't look for abandoned transactions"),
-    }
+    abort(inner, async {
+        let mut idle = idle_transactions(inner, Duration::ZERO).await?;
+        if !idle.is_empty() {
+            sleep(STALE_TRANSACTION_AGE).await;
+            let later = idle_transactions(inner, STALE_TRANSACTION_AGE).await?;
+            idle.retain(|transaction| later.contains(transaction));
+        }
+        Ok(idle)
+    })
+    .await;
 }
 
-/// Aborts stale transactions and returns their number. It sees only those of the same user, which needs no privileges.
-async fn abort_stale(inner: &Inner) -> mongodb::error::Result<usize> {
-    let idle = i64::try_from(STALE_TRANSACTION_AGE.as_micros()).unwrap_or(i64::MAX);
+/// Aborts a transaction that the former holder of a fence has left open, without the time to see whether it goes on. The
+/// server doesn't tell which one has the fence, so this also hits others that have paused for long in all.
+pub(super) async fn abort_former_holder(inner: &Inner) {
+    abort(inner, idle_transactions(inner, STALE_TRANSACTION_AGE)).await;
+}
+
+/// Returns the transactions that are between two statements, and have been for more than `paused` in all. An entry is
+/// the same until the transaction's next statement. Only those of the same user are seen, which needs no privileges.
+async fn idle_transactions(inner: &Inner, paused: Duration) -> Result<Vec<Fields>> {
+    let paused = i64::try_from(paused.as_micros()).unwrap_or(i64::MAX);
     let pipeline = [
         doc! {"$currentOp": {"idleSessions": true}},
         doc! {"$match": {
             "type": "idleSession",
             "appName": APP_NAME,
-            "transaction.timeInactiveMicros": {"$gt": idle},
+            "transaction.timeInactiveMicros": {"$gt": paused},
         }},
-        doc! {"$project": {"lsid.id": 1}},
+        doc! {"$project": {"lsid.id": 1, "transaction.parameters.txnNumber": 1, "transaction.timeActiveMicros": 1}},
     ];
-    let admin = inner.client.database("admin");
-    let found: Vec<Fields> = admin.aggregate(pipeline).read_concern(ReadConcern::local()).await?.try_collect().await?;
-    let sessions: Vec<Bson> = found
-        .iter()
-        .filter_map(|found| found.get_document("lsid").ok()?.get("id").cloned())
-        .map(|id| doc! {"id": id}.into())
-        .collect();
-    if !sessions.is_empty() {
-        admin.run_command(doc! {"killSessions": &sessions}).await?;
+    inner.client.database("admin").aggregate(pipeline).read_concern(ReadConcern::local()).await?.try_collect().await
+}
+
+/// Aborts the transactions that `find` returns.
+async fn abort(inner: &Inner, find: impl Future<Output = Result<Vec<Fields>>>) {
+    let aborting = async {
+        let found = find.await?;
+        let sessions: Vec<Bson> = found.iter().filter_map(|found| found.get("lsid").cloned()).collect();
+        if !sessions.is_empty() {
+            inner.client.database("admin").run_command(doc! {"killSessions": &sessions}).await?;
+            tracing::warn!(aborted = sessions.len(), "transactions of nodes that stand still were in the way");
+        }
+        Result::Ok(())
+    };
+    if let Ok(Err(error)) = timeout(BLOCKER_CHECK_TIMEOUT, aborting).await {
+        tracing::debug!(%error, "can't look for abandoned transactions");
     }
-    Ok(sessions.len())
 }

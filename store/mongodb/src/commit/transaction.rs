@@ -15,7 +15,7 @@ use store::batch::{Fence, Write};
 use store::{Batch, Result, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout_at};
 
-use super::stale_transactions::check_for_blockers;
+use super::stale_transactions::abort_former_holder;
 use super::{duplicate, stale, success};
 use crate::documents::{CommitMarker, Operation};
 use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in, unavailable};
@@ -92,19 +92,12 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
                 }
                 write => return Err(duplicate(inner, write, &index).await),
             },
-            TransactionError::Driver(error) => {
-                if fence.is_some() && code(&error) == Some(WRITE_CONFLICT) {
-                    // Commits of one node under a fence don't run concurrently, so this may be one that the former
-                    // holder left open when it died.
-                    check_for_blockers(inner).await;
-                }
-                match classify(&error) {
-                    OperationError::Transient(text)
-                    | OperationError::OutcomeUnknown(text)
-                    | OperationError::Duplicate(text) => attempts.wait_before_retry(text).await?,
-                    OperationError::Final(error) => return Err(error),
-                }
-            }
+            TransactionError::Driver(error) => match classify(&error) {
+                OperationError::Transient(text)
+                | OperationError::OutcomeUnknown(text)
+                | OperationError::Duplicate(text) => attempts.wait_before_retry(text).await?,
+                OperationError::Final(error) => return Err(error),
+            },
         }
     }
 }
@@ -182,9 +175,13 @@ async fn advance_fence(inner: &Inner, session: &mut ClientSession, fence: &Fence
             "upsert": true,
         }],
     };
-    let reply = inner.database.run_command(command).session(session).await?;
+    let reply = inner.database.run_command(command).session(session).await;
+    if reply.as_ref().is_err_and(|error| code(error) == Some(WRITE_CONFLICT)) {
+        // Commits of one node under a fence don't run concurrently.
+        abort_former_holder(inner).await;
+    }
     // A higher epoch doesn't match the filter, and the upsert then fails because the id exists.
-    match first_error(&reply) {
+    match first_error(&reply?) {
         Some((_, DUPLICATE_KEY, _)) => Err(TransactionError::Fence),
         Some((_, _, text)) => Err(StoreError::Unavailable(text).into()),
         None => Ok(()),
