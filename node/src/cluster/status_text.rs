@@ -15,6 +15,10 @@ pub fn status(status: &Value) -> String {
     if let Some(trouble) = status["trouble"].as_str() {
         out.push_str(&format!("Trouble: {trouble}\n"));
     }
+    if lacks_majority(status) {
+        let node = cell(&status["node"]);
+        out.push_str(&format!("Trouble: {node} reaches no leader with a majority, and shows what it knew last\n"));
+    }
     out.push('\n');
     let columns = |names: &[&'static str]| names.to_vec();
     for (key, title, names) in [
@@ -35,6 +39,18 @@ pub fn status(status: &Value) -> String {
         }
     }
     out.trim_end().to_owned()
+}
+
+/// Returns `true` if the node that answers has no leader that a majority follows. It goes on naming the last one.
+fn lacks_majority(status: &Value) -> bool {
+    let members = || status["members"].as_array().into_iter().flatten();
+    let is_lost = |member: &&Value| member["reachable"] == false;
+    let leader = &status["leader"];
+    if *leader != status["node"] {
+        return leader.is_null() || members().filter(is_lost).any(|member| member["name"] == *leader);
+    }
+    let voters = || members().filter(|member| member["voter"] == true);
+    2 * voters().filter(is_lost).count() >= voters().count().max(1)
 }
 
 fn cell(value: &Value) -> String {
@@ -67,6 +83,17 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn node_without_a_majority_says_so() {
+        let warns = |leader: Option<&str>, lost: &[&str]| {
+            let member = |name| json!({"name": name, "voter": true, "reachable": !lost.contains(&name)});
+            let members = ["n1", "n2", "n3"].map(member);
+            status(&json!({"node": "n1", "leader": leader, "members": members})).contains("n1 reaches no leader")
+        };
+        assert!(warns(None, &[]) && warns(Some("n1"), &["n2", "n3"]) && warns(Some("n2"), &["n2"]));
+        assert!(!warns(Some("n1"), &["n2"]) && !warns(Some("n2"), &["n3"]));
+    }
 
     #[test]
     fn tables_are_aligned_and_gaps_are_shown() {
