@@ -12,7 +12,8 @@ use crate::binaries::{self, Server};
 use crate::ports::{free_port, free_ports};
 use crate::process::{Process, listens, private_dir, wait_for};
 
-const START: Duration = Duration::from_secs(120);
+/// On a machine that is overloaded, a start has taken more than four minutes.
+const START: Duration = Duration::from_secs(480);
 
 /// A broker with its own Erlang name server (epmd), so that other brokers on the machine don't see it.
 #[derive(Debug)]
