@@ -6,7 +6,7 @@ mod rounds;
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use arguments::{Arguments, Command};
 use clap::Parser;
 use jepsen::checker::Violation;
@@ -20,11 +20,11 @@ async fn main() -> Result<ExitCode> {
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     // Dropping the work ends its nodes and servers, and removes their namespaces and disks.
     let problems = tokio::select! {
-        problems = Box::pin(execute(command)) => problems?,
-        _ = interrupt.recv() => bail!("interrupted"),
-        _ = terminate.recv() => bail!("terminated"),
+        problems = Box::pin(execute(command)) => Some(problems?),
+        _ = interrupt.recv() => None,
+        _ = terminate.recv() => None,
     };
-    Ok(if problems == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if problems == Some(0) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Returns the number of problems that the command has found.
