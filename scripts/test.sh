@@ -25,7 +25,9 @@ step "web UI" scripts/build-web.sh
 # One build for programs and tests: each selection of packages has features of its own, so a second one would compile the
 # dependencies again.
 step build cargo build --workspace --bins --tests --examples --locked
-servers=$PWD/target/servers
+# Everything below this directory is ended, so it differs from that of a fault lab that runs meanwhile.
+servers=$PWD/target/tested
+export SQUALL_TEST_SERVERS_DIR=$servers
 export SQUALL_TEST_SKIPPED=$CARGO_TARGET_DIR/skipped.txt
 rm -f "$SQUALL_TEST_SKIPPED"
 end() {
