@@ -49,14 +49,30 @@ struct WithoutNoise;
 impl<S: Subscriber> Layer<S> for WithoutNoise {
     fn event_enabled(&self, event: &Event<'_>, _: Context<'_, S>) -> bool {
         let metadata = event.metadata();
-        if *metadata.level() > Level::WARN {
+        if *metadata.level() > Level::WARN || NOISE.iter().all(|(target, _)| *target != metadata.target()) {
             return true;
         }
-        NOISE.iter().filter(|(target, _)| *target == metadata.target()).all(|(_, texts)| {
-            let mut fields = String::new();
-            // Writing to a string can't fail.
-            event.record(&mut |_: &Field, value: &dyn Debug| write!(fields, "{value:?} ").unwrap_or_default());
-            !texts.iter().all(|text| fields.contains(text))
-        })
+        let mut fields = String::new();
+        // Writing to a string can't fail.
+        event.record(&mut |_: &Field, value: &dyn Debug| write!(fields, "{value:?} ").unwrap_or_default());
+        !is_noise(metadata.target(), &fields)
+    }
+}
+
+fn is_noise(target: &str, fields: &str) -> bool {
+    NOISE.iter().any(|(noisy, texts)| *noisy == target && texts.iter().all(|text| fields.contains(text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_warning_about_the_first_term_is_left_out() {
+        let is_left_out = |message: &str| is_noise("openraft::core::raft_core", message);
+        let message = |term: u64| format!("ignored: msg sent by vote: <T{term}-N97:Q>; when (LocalIO Notification)");
+        assert!(is_left_out(&message(0)));
+        assert!(!is_left_out(&message(1)));
+        assert!(!is_left_out("timeout while requesting Vote"));
     }
 }
