@@ -8,17 +8,21 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}
 export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+current=$CARGO_TARGET_DIR/current
 weakened=$CARGO_TARGET_DIR/weakened
 former=$CARGO_TARGET_DIR/former
 options=(${SEED:+--seed "$SEED"} ${FORMER:+--former-bin-dir "$former"})
 
-lab() { "$CARGO_TARGET_DIR/release/squall-jepsen" "$@"; }
+lab() { "$current/squall-jepsen" "$@"; }
 
+# The lab uses copies of the programs, so that a build beside it doesn't change the nodes in the middle of a run.
 build() {
     if [ -n "${FORMER:-}" ]; then
         build_former
     fi
-    cargo build --release --locked -p squall -p jepsen
+    # With `st2`, the dependencies have the same features as in `make build`, and aren't compiled again.
+    cargo build --release --locked -p squall -p st2 -p jepsen
+    install -D -t "$current" "$CARGO_TARGET_DIR"/release/{squall,squall-jepsen}
 }
 
 # Builds the node of another commit. The next build replaces it in the target directory.
@@ -38,7 +42,7 @@ build_former() {
 
 # Builds a node whose safeguards can be switched off. The next build replaces it in the target directory.
 build_weakened() {
-    cargo build --release --locked -p squall --features weakened
+    cargo build --release --locked -p squall -p st2 --features squall/weakened
     install -D "$CARGO_TARGET_DIR/release/squall" "$weakened/squall"
 }
 
