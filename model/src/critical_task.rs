@@ -8,13 +8,15 @@ use std::pin::pin;
 /// that it is restarted and recovers as after a power failure. Otherwise it would stay up and reject every request.
 pub async fn abort_on_panic<F: Future>(name: &'static str, task: F) -> F::Output {
     let mut task = pin!(task);
-    poll_fn(|context| {
-        catch_unwind(AssertUnwindSafe(|| task.as_mut().poll(context))).unwrap_or_else(|_| {
-            eprintln!("squall: {name} panicked; the process ends, to be started again");
-            std::process::abort()
-        })
+    poll_fn(|context| call_or_abort(name, || task.as_mut().poll(context))).await
+}
+
+/// Like [`abort_on_panic`], for the work of a thread.
+pub fn call_or_abort<T>(name: &'static str, work: impl FnOnce() -> T) -> T {
+    catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|_| {
+        eprintln!("squall: {name} panicked; the process ends, to be started again");
+        std::process::abort()
     })
-    .await
 }
 
 #[cfg(test)]

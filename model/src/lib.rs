@@ -51,7 +51,7 @@ pub use bulk_operation::{BulkChange, BulkFailure, BulkOperation};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
 pub use config_duration::ConfigDuration;
 pub use credentials::{ApiKey, Presence, ProviderAccess, Token, User};
-pub use critical_task::abort_on_panic;
+pub use critical_task::{abort_on_panic, call_or_abort};
 pub use duty::{Duty, Lease, Session};
 pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, ResultValue, RunnerInfo, StatusChange, TriggeredBy,

@@ -30,11 +30,8 @@ async fn open(path: &Path) -> SqliteStore {
 }
 
 /// Runs a statement on the database without the store.
-async fn meddle(path: &Path, sql: &'static str) {
-    use sqlx::{ConnectOptions as _, Connection as _};
-    let mut connection = sqlx::sqlite::SqliteConnectOptions::new().filename(path).connect().await.unwrap();
-    sqlx::query(sql).execute(&mut connection).await.unwrap();
-    connection.close().await.unwrap();
+fn meddle(path: &Path, sql: &str) {
+    rusqlite::Connection::open(path).unwrap().execute_batch(sql).unwrap();
 }
 
 /// Not a test: writes pairs of documents until it is killed, and prints the id of each acknowledged pair.
@@ -256,7 +253,7 @@ async fn a_newer_format_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("squall.db");
     open(&path).await.close().await;
-    meddle(&path, "UPDATE squall_meta SET value = 99 WHERE name = 'format'").await;
+    meddle(&path, "UPDATE squall_meta SET value = 99 WHERE name = 'format'");
     let error = SqliteStore::open(options(&path)).await.unwrap_err();
     assert!(matches!(error, OpenError::Newer { found: 99, known: 1 }));
     assert!(error.to_string().contains("format 99"), "{error}");
@@ -278,9 +275,9 @@ async fn sorted_lists_are_whole_after_a_failed_write_and_a_restart() {
     let path = folder.path().join("squall.db");
     let store = open(&path).await;
     let without_rank = || batch([insert(fresh(), "{}", vec![])]);
-    meddle(&path, "CREATE TRIGGER refuse BEFORE INSERT ON contract_docs BEGIN SELECT RAISE(ABORT, 'no'); END").await;
+    meddle(&path, "CREATE TRIGGER refuse BEFORE INSERT ON contract_docs BEGIN SELECT RAISE(ABORT, 'no'); END");
     store.commit(without_rank()).await.unwrap_err();
-    meddle(&path, "DROP TRIGGER refuse").await;
+    meddle(&path, "DROP TRIGGER refuse");
     store.commit(without_rank()).await.unwrap();
     store.commit(batch([insert(fresh(), "{}", vec![("rank", Key::Int(1))])])).await.unwrap();
     let by_rank = Query::all().order(Order::Asc("rank"));
@@ -297,7 +294,7 @@ async fn a_blob_that_lost_a_chunk_is_corrupt() {
     let path = folder.path().join("squall.db");
     let store = open(&path).await;
     store.put_blob(id(1), vec![7; 9 << 20]).await.unwrap();
-    meddle(&path, "DELETE FROM squall_blob_chunks WHERE seq = 1").await;
+    meddle(&path, "DELETE FROM squall_blob_chunks WHERE seq = 1");
     let read = store.get_blob(id(1)).await;
     assert!(matches!(read, Err(StoreError::Corrupt { .. })), "{read:?}");
     store.delete_blob(id(1)).await.unwrap();
@@ -334,24 +331,22 @@ async fn the_log_stays_bounded_under_load() {
 /// prevents the log from restarting.
 #[tokio::test]
 async fn a_query_that_nobody_waits_for_ends() {
-    use sqlx::ConnectOptions as _;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("squall.db");
     let mut options = options(&path);
     (options.readers, options.timeout) = (1, Duration::from_secs(3));
     let store = SqliteStore::open(options).await.unwrap();
     // Reading this view takes forever and returns no row.
-    meddle(&path, "ALTER TABLE contract_notes RENAME TO notes").await;
+    meddle(&path, "ALTER TABLE contract_notes RENAME TO notes");
     let endless = "CREATE VIEW contract_notes AS WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)
         SELECT x'00' AS id, i AS rev, '' AS body FROM n WHERE i < 0";
-    meddle(&path, endless).await;
+    meddle(&path, endless);
     let late = store.find(NOTES, &Query::all()).await;
     assert!(matches!(late, Err(StoreError::Unavailable(_))), "{late:?}");
     store.commit(batch([insert(id(1), "{}", vec![])])).await.unwrap();
     assert_eq!(all(&store).await.len(), 1);
-    let mut other = sqlx::sqlite::SqliteConnectOptions::new().filename(&path).connect().await.unwrap();
-    let restart = sqlx::query_as::<_, (i64, i64, i64)>("PRAGMA wal_checkpoint(RESTART)");
-    let (is_busy, ..) = restart.fetch_one(&mut other).await.unwrap();
+    let other = rusqlite::Connection::open(&path).unwrap();
+    let is_busy: i64 = other.query_one("PRAGMA wal_checkpoint(RESTART)", [], |row| row.get(0)).unwrap();
     assert_eq!(is_busy, 0, "somebody still reads");
     store.close().await;
 }

@@ -136,8 +136,8 @@ pub enum Deletion {
 /// Totals of an adapter's work since the state was opened, for tests that limit its growth.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// Statements sent to the database.
-    pub statements: u64,
+    /// Times that the adapter waited for the database: for a statement on PostgreSQL, for a read or a write on SQLite.
+    pub calls: u64,
     /// Bytes of bodies, names and compressed documents written.
     pub bytes_written: u64,
     pub rows_read: u64,

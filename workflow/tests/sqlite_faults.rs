@@ -18,8 +18,7 @@ async fn a_stale_revision_is_refused() {
     begin(&*state, id(1)).await;
     state.deliver(id(1), &message(1)).await.unwrap();
     let drain = drain_of(&*state, Some(id(1))).await;
-    let mut beside = database.connect().await;
-    sqlx::query("UPDATE workflows SET rev = rev + 1").execute(&mut beside).await.unwrap();
+    database.connect().execute_batch("UPDATE workflows SET rev = rev + 1").unwrap();
     let mut change = using_all(&*drain);
     change.event("never", "1");
     let refused = drain.commit(change, HOLD).await;
@@ -73,12 +72,7 @@ async fn other_files_are_refused() {
     let state = SqliteState::open(SqliteOptions::new(&path)).await.unwrap();
     assert_eq!(state.head(id(1)).await.unwrap().unwrap().rev, 1);
     state.close().await;
-    {
-        use sqlx::ConnectOptions as _;
-        let options = sqlx::sqlite::SqliteConnectOptions::new().filename(&path);
-        let mut connection = options.connect().await.unwrap();
-        sqlx::query("UPDATE workflow_format SET format = 99").execute(&mut connection).await.unwrap();
-    }
+    rusqlite::Connection::open(&path).unwrap().execute_batch("UPDATE workflow_format SET format = 99").unwrap();
     let error = SqliteState::open(SqliteOptions::new(&path)).await.unwrap_err();
     assert!(matches!(error, OpenError::Newer { found: 99, known: FORMAT }), "{error}");
     let other = folder.path().join("text.db");

@@ -7,19 +7,21 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use model::Id;
-use sqlx::SqliteConnection;
+use rusqlite::Connection;
+use rusqlite::types::Value;
 
-use super::writer::WriteRequest;
-use super::{SqliteStore, Statement};
+use super::SqliteStore;
+use super::statement::Statement;
+use super::writer::Work;
 use crate::batch::WriteOutcome;
 use crate::chunks::{self, corrupt};
 use crate::error::Result;
 use crate::limits::check_blob;
 
 /// Returns the next upload number; each is used once.
-pub(super) async fn load_next_upload(connection: &mut SqliteConnection) -> Result<AtomicI64> {
-    let last = sqlx::query_scalar::<_, Option<i64>>("SELECT max(upload) FROM squall_blobs");
-    Ok(AtomicI64::new(last.fetch_one(connection).await?.unwrap_or(0) + 1))
+pub(super) fn load_next_upload(connection: &Connection) -> Result<AtomicI64> {
+    let last: Option<i64> = connection.query_one("SELECT max(upload) FROM squall_blobs", [], |row| row.get(0))?;
+    Ok(AtomicI64::new(last.unwrap_or(0) + 1))
 }
 
 pub(super) async fn put(store: &SqliteStore, id: Id, bytes: Vec<u8>) -> Result<()> {
@@ -35,17 +37,17 @@ pub(super) async fn put(store: &SqliteStore, id: Id, bytes: Vec<u8>) -> Result<(
     for (seq, chunk) in (0..count).zip(0..) {
         let data = chunks::compress(&bytes, chunk).await?;
         let cost = data.len();
-        let insert = sqlx::query("INSERT INTO squall_blob_chunks (upload, seq, data) VALUES (?, ?, ?)");
-        let mut statements = vec![insert.bind(upload).bind(seq).bind(data)];
+        let insert = "INSERT INTO squall_blob_chunks (upload, seq, data) VALUES (?, ?, ?)";
+        let mut statements = vec![Statement::new(insert, [upload.into(), seq.into(), data.into()])];
         if seq + 1 == count {
             let head = "INSERT INTO squall_blobs (id, upload, size, chunks) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING";
-            statements.push(sqlx::query(head).bind(&id.as_bytes()[..]).bind(upload).bind(size).bind(count));
+            statements.push(Statement::new(head, [value_of(id), upload.into(), size.into(), count.into()]));
             // Another caller may have stored the blob in the meantime.
             statements.push(drop_upload(upload));
         }
-        if let Err(error) = store.write(WriteRequest::Run(statements, WriteOutcome::Inserted), cost).await {
+        if let Err(error) = store.write(Work::Run(statements, WriteOutcome::Inserted), cost).await {
             // The outcome of the last write may be unknown: if the head was stored, the chunks are kept.
-            let _ = store.write(WriteRequest::Run(vec![drop_upload(upload)], WriteOutcome::Deleted), 0).await;
+            let _ = store.write(Work::Run(vec![drop_upload(upload)], WriteOutcome::Deleted), 0).await;
             return Err(error);
         }
     }
@@ -56,16 +58,17 @@ pub(super) async fn put(store: &SqliteStore, id: Id, bytes: Vec<u8>) -> Result<(
 fn drop_upload(upload: i64) -> Statement {
     let sql = "DELETE FROM squall_blob_chunks WHERE upload = ?1
         AND NOT EXISTS (SELECT 1 FROM squall_blobs WHERE upload = ?1)";
-    sqlx::query(sql).bind(upload)
+    Statement::new(sql, [upload.into()])
+}
+
+fn value_of(id: Id) -> Value {
+    id.as_bytes().to_vec().into()
 }
 
 /// Returns upload, size and number of chunks of a blob.
 async fn head(store: &SqliteStore, id: Id) -> Result<Option<(i64, i64, i64)>> {
-    let mut reader = store.readers.acquire().await?;
-    let head = sqlx::query_as::<_, (i64, i64, i64)>("SELECT upload, size, chunks FROM squall_blobs WHERE id = ?")
-        .bind(&id.as_bytes()[..]);
-    let found = head.fetch_optional(&mut reader.connection.sqlite).await;
-    reader.finish_query(found)
+    let head = Statement::new("SELECT upload, size, chunks FROM squall_blobs WHERE id = ?", [value_of(id)]);
+    Ok(store.rows(head, |row| row.try_into()).await?.pop())
 }
 
 pub(super) async fn get(store: &SqliteStore, id: Id) -> Result<Option<Vec<u8>>> {
@@ -89,11 +92,9 @@ pub(super) async fn get(store: &SqliteStore, id: Id) -> Result<Option<Vec<u8>>> 
 async fn read_upload(store: &SqliteStore, id: Id, upload: i64, size: i64, count: i64) -> Result<Option<Vec<u8>>> {
     let mut bytes = Vec::with_capacity(usize::try_from(size).unwrap_or(0));
     for seq in 0..count {
-        let mut reader = store.readers.acquire().await?;
-        let chunk =
-            sqlx::query_scalar::<_, Vec<u8>>("SELECT data FROM squall_blob_chunks WHERE upload = ? AND seq = ?");
-        let chunk = chunk.bind(upload).bind(seq).fetch_optional(&mut reader.connection.sqlite).await;
-        let Some(chunk) = reader.finish_query(chunk)? else { return Ok(None) };
+        let select = "SELECT data FROM squall_blob_chunks WHERE upload = ? AND seq = ?";
+        let select = Statement::new(select, [upload.into(), seq.into()]);
+        let Some(chunk) = store.rows(select, |row| row.get(0)).await?.pop() else { return Ok(None) };
         bytes = chunks::decompress(id, chunk, bytes).await?;
     }
     Ok(Some(bytes))
@@ -102,6 +103,6 @@ async fn read_upload(store: &SqliteStore, id: Id, upload: i64, size: i64, count:
 pub(super) async fn delete(store: &SqliteStore, id: Id) -> Result<()> {
     let chunks = "DELETE FROM squall_blob_chunks WHERE upload = (SELECT upload FROM squall_blobs WHERE id = ?)";
     let statements = [chunks, "DELETE FROM squall_blobs WHERE id = ?"];
-    let statements = statements.map(|sql| sqlx::query(sql).bind(&id.as_bytes()[..]));
-    store.write(WriteRequest::Run(statements.into(), WriteOutcome::Deleted), 0).await.map(drop)
+    let statements = statements.map(|sql| Statement::new(sql, [value_of(id)]));
+    store.write(Work::Run(statements.into(), WriteOutcome::Deleted), 0).await.map(drop)
 }

@@ -5,12 +5,11 @@
 //! writer keeps adding to it. So rounds are repeated until little is left, which the writer then copies itself between
 //! two transactions.
 
-use sqlx::sqlite::SqliteConnectOptions;
-use sqlx::{ConnectOptions as _, Connection as _, SqliteConnection};
-use tokio::task::JoinHandle;
+use std::thread::JoinHandle;
 
-use super::run;
-use crate::error::{Result, StoreError};
+use rusqlite::Connection;
+
+use super::connect::{ConnectOptions, run};
 
 /// Size of the log at which a checkpoint starts, in bytes.
 const CHECKPOINT_THRESHOLD_BYTES: u64 = 24 << 20;
@@ -29,17 +28,17 @@ const COPY: &str = "PRAGMA wal_checkpoint(PASSIVE)";
 /// Decides when to run a checkpoint; owned by the writer.
 #[derive(Debug)]
 pub(super) struct Checkpoints {
-    options: SqliteConnectOptions,
+    options: ConnectOptions,
     /// Estimated number of bytes written to the log since the last round started.
     logged: u64,
     /// Estimated number of bytes in the log since it restarted.
     length: u64,
-    round: Option<JoinHandle<Result<()>>>,
+    round: Option<JoinHandle<rusqlite::Result<()>>>,
     rounds: u32,
 }
 
 impl Checkpoints {
-    pub(super) const fn new(options: SqliteConnectOptions) -> Self {
+    pub(super) const fn new(options: ConnectOptions) -> Self {
         Self { options, logged: 0, length: 0, round: None, rounds: 0 }
     }
 
@@ -51,18 +50,18 @@ impl Checkpoints {
     }
 
     /// Starts, continues or finishes a checkpoint if necessary. Called between two transactions.
-    pub(super) async fn checkpoint_if_due(&mut self, connection: &mut SqliteConnection) {
+    pub(super) fn checkpoint_if_due(&mut self, connection: &Connection) {
         let pressing = self.length >= MAX_WAL_BYTES;
         match self.round.take() {
             None if self.logged >= CHECKPOINT_THRESHOLD_BYTES => self.begin(),
             Some(round) if pressing || round.is_finished() => {
-                let copied = finished(round).await;
+                let copied = finished(round);
                 if copied && !pressing && self.logged > MAX_INLINE_CHECKPOINT_BYTES && self.rounds < MAX_ROUNDS {
                     self.begin();
                     return;
                 }
                 // After a failure, such as a full disk, the next attempt follows after as many bytes.
-                if copied && let Err(error) = run(connection, COPY).await {
+                if copied && let Err(error) = run(connection, COPY) {
                     tracing::warn!(%error, "a checkpoint failed");
                 }
                 (self.logged, self.length, self.rounds) = (0, 0, 0);
@@ -72,9 +71,9 @@ impl Checkpoints {
     }
 
     /// Waits for the current round, if there is one.
-    pub(super) async fn wait_for_checkpoint(&mut self) {
+    pub(super) fn wait_for_checkpoint(&mut self) {
         if let Some(round) = self.round.take() {
-            finished(round).await;
+            finished(round);
         }
     }
 
@@ -82,15 +81,13 @@ impl Checkpoints {
         self.logged = 0;
         self.rounds += 1;
         let options = self.options.clone();
-        self.round = Some(tokio::spawn(async move {
-            let mut connection = options.connect().await?;
-            run(&mut connection, COPY).await?;
-            Ok(connection.close().await?)
-        }));
+        let thread = std::thread::Builder::new().name("store-checkpoint".to_owned());
+        let round = thread.spawn(move || run(&options.connect()?, COPY));
+        self.round = round.inspect_err(|error| tracing::warn!(%error, "a checkpoint can't start")).ok();
     }
 }
 
-async fn finished(round: JoinHandle<Result<()>>) -> bool {
-    let outcome = round.await.map_err(|error| StoreError::Unavailable(error.to_string()));
-    outcome.flatten().inspect_err(|error| tracing::warn!(%error, "a checkpoint failed")).is_ok()
+/// Waits for a round. Returns `true` if it has succeeded.
+fn finished(round: JoinHandle<rusqlite::Result<()>>) -> bool {
+    round.join().is_ok_and(|copied| copied.inspect_err(|error| tracing::warn!(%error, "a checkpoint failed")).is_ok())
 }

@@ -1,38 +1,65 @@
 //! Connections to an SQLite file, for the store and for the workflow state.
 
-use std::path::Path;
+use std::path::PathBuf;
 use std::time::Duration;
 
-use sqlx::ConnectOptions as _;
-use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqliteSynchronous};
+use rusqlite::{Connection, OpenFlags};
 
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
+const CACHED_STATEMENTS: usize = 64;
 /// Size to which the log is truncated when it restarts.
 const MAX_RESTARTED_WAL_BYTES: u64 = 64 << 20;
 
-/// Returns the options for the only writing connection, which creates the file. Unless it is `durable`, acknowledged
-/// writes survive a crash of the process, but not a power failure. `thread` names the connection's thread.
-pub fn writer_options(path: &Path, durable: bool, cache_kib: u32, thread: &'static str) -> SqliteConnectOptions {
-    options(path, cache_kib, thread)
-        .create_if_missing(true)
-        .journal_mode(SqliteJournalMode::Wal)
-        .synchronous(if durable { SqliteSynchronous::Full } else { SqliteSynchronous::Off })
-        .pragma("journal_size_limit", MAX_RESTARTED_WAL_BYTES.to_string())
+/// How to open connections. All calls on them block.
+#[derive(Debug, Clone)]
+pub struct ConnectOptions {
+    path: PathBuf,
+    flags: OpenFlags,
+    /// Statements that set up a new connection, in order.
+    setup: Vec<String>,
 }
 
-pub fn reader_options(path: &Path, cache_kib: u32, thread: &'static str) -> SqliteConnectOptions {
-    options(path, cache_kib, thread).read_only(true)
+impl ConnectOptions {
+    pub fn reader(path: impl Into<PathBuf>, cache_kib: u32) -> Self {
+        let setup = format!(
+            "PRAGMA temp_store = MEMORY; PRAGMA mmap_size = 0; PRAGMA cache_size = -{cache_kib}; PRAGMA foreign_keys = OFF"
+        );
+        Self { path: path.into(), flags: OpenFlags::SQLITE_OPEN_READ_ONLY, setup: vec![setup] }
+    }
+
+    /// Returns the options for a writing connection, which creates the file.
+    pub fn writer(path: impl Into<PathBuf>, cache_kib: u32) -> Self {
+        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE;
+        Self { flags, ..Self::reader(path, cache_kib) }
+            .and_then("PRAGMA journal_mode = WAL")
+            .and_then(format!("PRAGMA journal_size_limit = {MAX_RESTARTED_WAL_BYTES}"))
+    }
+
+    /// Adds a statement to the end of the setup.
+    pub(super) fn and_then(mut self, sql: impl Into<String>) -> Self {
+        self.setup.push(sql.into());
+        self
+    }
+
+    /// Adds a statement to the start of the setup, where a new file is still empty.
+    pub(super) fn at_first(mut self, sql: &str) -> Self {
+        self.setup.insert(0, sql.to_owned());
+        self
+    }
+
+    pub(super) fn connect(&self) -> rusqlite::Result<Connection> {
+        let connection = Connection::open_with_flags(&self.path, self.flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
+        connection.busy_timeout(BUSY_TIMEOUT)?;
+        connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS);
+        self.setup.iter().try_for_each(|sql| connection.execute_batch(sql))?;
+        Ok(connection)
+    }
 }
 
-fn options(path: &Path, cache_kib: u32, thread: &'static str) -> SqliteConnectOptions {
-    SqliteConnectOptions::new()
-        .filename(path)
-        .pragma("temp_store", "MEMORY")
-        .pragma("mmap_size", "0")
-        .pragma("cache_size", format!("-{cache_kib}"))
-        .foreign_keys(false)
-        .busy_timeout(BUSY_TIMEOUT)
-        .statement_cache_capacity(64)
-        .thread_name(move |_| thread.to_owned())
-        .disable_statement_logging()
+/// Runs a statement without parameters to its end, and caches its prepared form.
+pub(super) fn run(connection: &Connection, sql: &'static str) -> rusqlite::Result<()> {
+    let mut statement = connection.prepare_cached(sql)?;
+    let mut rows = statement.raw_query();
+    while rows.next()?.is_some() {}
+    Ok(())
 }

@@ -6,7 +6,6 @@ use crate::error::StoreError;
 const BUSY: i32 = 5;
 const FULL: i32 = 13;
 const CONSTRAINT: i32 = 19;
-const CONSTRAINT_CHECK: i32 = 275;
 const CONSTRAINT_PRIMARY_KEY: i32 = 1555;
 const CONSTRAINT_UNIQUE: i32 = 2067;
 const IOERR_WRITE: i32 = 778;
@@ -23,23 +22,21 @@ pub enum OpenError {
 }
 
 /// Returns SQLite's extended result code, if the error has one.
-fn code_of(error: &sqlx::Error) -> Option<i32> {
-    error.as_database_error()?.code()?.parse().ok()
+fn code_of(error: &rusqlite::Error) -> Option<i32> {
+    error.sqlite_error().map(|error| error.extended_code)
 }
 
 /// Returns `true` if an id or unique key exists already.
-pub(super) fn is_duplicate(error: &sqlx::Error) -> bool {
+pub(super) fn is_duplicate(error: &rusqlite::Error) -> bool {
     matches!(code_of(error), Some(CONSTRAINT_PRIMARY_KEY | CONSTRAINT_UNIQUE))
 }
 
-/// Returns `true` if a guard in a script failed, because the write before it changed nothing. Guards use the only CHECK
-/// constraint in the schema.
-pub(super) fn is_guard(error: &sqlx::Error) -> bool {
-    code_of(error) == Some(CONSTRAINT_CHECK)
+pub(super) fn closed() -> StoreError {
+    StoreError::Unavailable("the database is closed".to_owned())
 }
 
-impl From<sqlx::Error> for StoreError {
-    fn from(error: sqlx::Error) -> Self {
+impl From<rusqlite::Error> for StoreError {
+    fn from(error: rusqlite::Error) -> Self {
         match code_of(&error) {
             // A write to a full device gives FULL. A quota, or a WAL index that can't grow, gives an IOERR.
             Some(code @ (FULL | IOERR_WRITE | IOERR_SHM_SIZE)) => {

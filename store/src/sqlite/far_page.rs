@@ -7,7 +7,8 @@
 use model::resource::Index;
 
 use super::clamp;
-use super::select::{Select, push_limit, push_matches, push_order};
+use super::select::{push_limit, push_matches, push_order};
+use super::statement::Statement;
 use super::table::Table;
 use crate::query::{Condition, Order, Query};
 
@@ -18,7 +19,7 @@ const MIN_OFFSET: u64 = 500;
 /// if no index covers the conditions and the sort order.
 ///
 /// This is a single statement, so that all of its parts see the same state of the database.
-pub(super) fn far_page(what: &str, table: &Table, query: &Query) -> Option<Select> {
+pub(super) fn far_page(what: &str, table: &Table, query: &Query) -> Option<Statement> {
     let (field, direction, before, up_to) = match query.order.first()? {
         Order::Asc(field) => (*field, "ASC", "<", ">="),
         Order::Desc(field) => (*field, "DESC", ">", "<="),
@@ -29,7 +30,7 @@ pub(super) fn far_page(what: &str, table: &Table, query: &Query) -> Option<Selec
     if !is_served {
         return None;
     }
-    let mut select = Select::default();
+    let mut select = Statement::default();
     push_matches(&mut select, &format!("WITH edge(value, id) AS MATERIALIZED (SELECT k_{field}, id"), table, query);
     select.push(format_args!(" AND k_{field} IS NOT NULL ORDER BY k_{field} {direction}, id {direction}"));
     select.push(" LIMIT 1 OFFSET ").push_bind(clamp(query.offset)).push(") ");

@@ -1,7 +1,7 @@
-//! The embedded adapter, based on SQLite and sqlx.
+//! The embedded adapter, based on SQLite.
 //!
 //! * Each collection is a table with a column per declared field ([`table`], [`schema`]).
-//! * One connection writes, with group commit ([`writer`], [`script`]); a few others read ([`read_pool`], [`select`]).
+//! * One thread writes, with group commit ([`writer`], [`prepared`]); a few connections read ([`read_pool`], [`select`]).
 //! * Space that large deletions free is returned to the file system ([`vacuum`]).
 //! * The write-ahead log is used with `synchronous=FULL`, so acknowledged writes survive a power failure, except
 //!   [those that can be lost](Batch::can_be_lost).
@@ -12,15 +12,18 @@ mod checkpoint;
 mod connect;
 mod error;
 mod far_page;
+mod fences;
 mod lock;
 mod prepared;
 mod read_pool;
 mod schema;
-mod script;
 mod select;
+mod statement;
 mod table;
 mod vacuum;
+mod write_connection;
 mod writer;
+mod writer_thread;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,13 +31,8 @@ use std::sync::atomic::AtomicI64;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use futures::{StreamExt as _, TryStreamExt as _};
 use model::{Collection, Id, Key, KeyKind};
-use parking_lot::Mutex;
-use sqlx::sqlite::{SqliteArguments, SqliteAutoVacuum, SqliteConnectOptions, SqliteRow};
-use sqlx::{ConnectOptions as _, Row as _, Sqlite, SqliteConnection};
-use tokio::sync::{Semaphore, mpsc, oneshot};
-use tokio::task::JoinHandle;
+use rusqlite::Row;
 use tokio::time::timeout;
 
 use crate::batch::{Batch, WriteOutcome};
@@ -44,23 +42,20 @@ use crate::keys::{check_query, kind_of};
 use crate::limits::check_batch;
 use crate::port::{Document, Store};
 use crate::query::{Condition, Query};
-pub use connect::{reader_options, writer_options};
+pub use connect::ConnectOptions;
 pub use error::OpenError;
 pub use lock::{DatabaseLock, LockError};
-use prepared::PreparedBatch;
-use read_pool::{ReadPool, closed};
-use select::Select;
+use prepared::{Outcome, PreparedBatch};
+pub use read_pool::ReadPool;
+use statement::Statement;
 use table::{Table, Tables};
-use writer::{Outcome, QueuedWrite, WriteRequest, Writer};
+pub use write_connection::WriteConnection;
+use writer::{Work, WriteRequest, Writer};
+pub use writer_thread::{Queued, WriterThread};
 
-/// Statement with its parameters.
-type Statement = sqlx::query::Query<'static, Sqlite, SqliteArguments>;
-
-/// Maximum number of requests in the writer's queue.
-const QUEUE_CAPACITY: usize = 1_024;
-/// Maximum size of the requests in the writer's queue, in units of [`QUEUE_UNIT_BYTES`] bytes.
-const QUEUE_UNITS: usize = (96 << 20) / QUEUE_UNIT_BYTES;
-const QUEUE_UNIT_BYTES: usize = 4 << 10;
+/// Number of places in the writer's queue. A request takes one, and another one for each [`QUEUE_PLACE_BYTES`] of its size.
+const QUEUE_PLACES: u32 = 1_024;
+const QUEUE_PLACE_BYTES: usize = 96 << 10;
 /// Sizes of the page caches of the writing connection and of each reading one.
 const WRITER_CACHE_KIB: u32 = 6 << 10;
 const READER_CACHE_KIB: u32 = 1 << 10;
@@ -91,19 +86,27 @@ impl SqliteOptions {
         }
     }
 
-    fn write_options(&self) -> SqliteConnectOptions {
-        writer_options(&self.path, self.durable, WRITER_CACHE_KIB, "store-writer")
-            // The `checkpoint` module does this instead.
-            .pragma("wal_autocheckpoint", "0")
-            .statement_cache_capacity(64)
+    fn write_options(&self) -> ConnectOptions {
+        // The `checkpoint` module does this instead.
+        ConnectOptions::writer(&self.path, WRITER_CACHE_KIB).and_then("PRAGMA wal_autocheckpoint = 0")
     }
 
-    /// Returns the options for the first connection. Only a new database can be configured to release space later, as
-    /// the `vacuum` module does. For an existing one this would cause a useless write, which fails on a full disk.
-    fn first_options(&self) -> SqliteConnectOptions {
-        let is_new = std::fs::metadata(&self.path).map_or(true, |file| file.len() == 0);
-        let options = self.write_options();
-        if is_new { options.auto_vacuum(SqliteAutoVacuum::Incremental) } else { options }
+    /// Returns the options for the connections that copy the log.
+    fn checkpoint_options(&self) -> ConnectOptions {
+        self.write_options().and_then(if self.durable {
+            "PRAGMA synchronous = FULL"
+        } else {
+            "PRAGMA synchronous = OFF"
+        })
+    }
+
+    /// Creates the database if it is missing. Only then can it be configured to release space later, as the `vacuum`
+    /// module does. For an existing one this would cause a useless write, which fails on a full disk.
+    fn create(&self) -> Result<()> {
+        if std::fs::metadata(&self.path).map_or(true, |file| file.len() == 0) {
+            self.checkpoint_options().at_first("PRAGMA auto_vacuum = INCREMENTAL").connect()?;
+        }
+        Ok(())
     }
 }
 
@@ -111,10 +114,7 @@ impl SqliteOptions {
 #[derive(Debug)]
 pub struct SqliteStore {
     tables: Tables,
-    /// `None` once the store is closed.
-    requests: Mutex<Option<mpsc::Sender<QueuedWrite>>>,
-    writer: Mutex<Option<JoinHandle<()>>>,
-    memory: Arc<Semaphore>,
+    writer: WriterThread<WriteRequest, Outcome>,
     readers: Arc<ReadPool>,
     next_upload: AtomicI64,
     timeout: Duration,
@@ -123,22 +123,25 @@ pub struct SqliteStore {
 }
 
 impl SqliteStore {
-    /// Opens the database, creates or extends its tables, and starts the writer on the current runtime.
+    /// Opens the database, creates or extends its tables, and starts the writer.
     pub async fn open(options: SqliteOptions) -> Result<Self, OpenError> {
-        let tables = Tables::new(&options.collections);
         let lock = DatabaseLock::acquire(&options.path).await?;
-        let mut connection = options.first_options().connect().await.map_err(StoreError::from)?;
-        schema::prepare(&mut connection, &tables).await?;
-        let fences = writer::load_fences(&mut connection).await?;
-        let next_upload = blobs::load_next_upload(&mut connection).await?;
-        let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
-        let writer = Writer::new(options.write_options(), options.durable, receiver, connection, fences, lock);
+        let opening = tokio::task::spawn_blocking(move || Self::open_locked(&options, lock));
+        opening.await.map_err(|error| StoreError::Unavailable(error.to_string()))?
+    }
+
+    fn open_locked(options: &SqliteOptions, lock: DatabaseLock) -> Result<Self, OpenError> {
+        let tables = Tables::new(&options.collections);
+        options.create()?;
+        let mut connection = WriteConnection::new(options.write_options(), options.durable, lock);
+        let first = connection.connect(false).map_err(StoreError::from)?;
+        schema::prepare(first, &tables)?;
+        let next_upload = blobs::load_next_upload(first)?;
+        let writer = Writer::new(connection, options.checkpoint_options());
         Ok(Self {
             tables,
-            requests: Mutex::new(Some(sender)),
-            writer: Mutex::new(Some(tokio::spawn(model::abort_on_panic("the writer of the store", writer.run())))),
-            memory: Arc::new(Semaphore::new(QUEUE_UNITS)),
-            readers: ReadPool::new(reader_options(&options.path, READER_CACHE_KIB, "store-reader"), options.readers),
+            writer: WriterThread::start("store-writer", QUEUE_PLACES, move |requests| writer.run(&requests))?,
+            readers: ReadPool::new(ConnectOptions::reader(&options.path, READER_CACHE_KIB), options.readers),
             next_upload,
             timeout: options.timeout,
             #[cfg(feature = "contract")]
@@ -159,15 +162,9 @@ impl SqliteStore {
 
     /// Finishes queued writes, closes all connections and releases the database. Later calls fail with `Unavailable`.
     pub async fn close(&self) {
-        drop(self.requests.lock().take());
-        let writer = self.writer.lock().take();
         let stop = async {
             self.readers.close().await;
-            if let Some(writer) = writer
-                && let Err(error) = writer.await
-            {
-                tracing::error!(%error, "the store's writer ended badly");
-            }
+            self.writer.close().await;
         };
         if timeout(self.timeout, stop).await.is_err() {
             tracing::error!("the database did not close in time; what was acknowledged is safe");
@@ -175,17 +172,10 @@ impl SqliteStore {
     }
 
     /// Sends a request to the writer and waits until it is committed.
-    async fn write(&self, work: WriteRequest, bytes: usize) -> Outcome {
-        let write = async {
-            let units = u32::try_from((bytes / QUEUE_UNIT_BYTES + 1).min(QUEUE_UNITS)).unwrap_or(1);
-            let memory = Arc::clone(&self.memory).acquire_many_owned(units).await.map_err(|_| closed())?;
-            let sender = self.requests.lock().clone().ok_or_else(closed)?;
-            let (reply, answer) = oneshot::channel();
-            sender.send(QueuedWrite { work, reply, bytes, _memory: memory }).await.map_err(|_| closed())?;
-            drop(sender);
-            answer.await.map_err(|_| StoreError::Unavailable("the writer ended before it answered".to_owned()))?
-        };
-        timeout(self.timeout, write).await.unwrap_or_else(|_| Err(self.timeout_error()))
+    async fn write(&self, work: Work, bytes: usize) -> Outcome {
+        let places = u32::try_from(1 + bytes / QUEUE_PLACE_BYTES).unwrap_or(u32::MAX);
+        let write = self.writer.call(WriteRequest { work, bytes }, places);
+        timeout(self.timeout, write).await.unwrap_or_else(|_| Err(self.timeout_error()))?
     }
 
     fn timeout_error(&self) -> StoreError {
@@ -198,18 +188,13 @@ impl SqliteStore {
         self.tables.get(collection).map(|table| &**table)
     }
 
-    /// Returns what `read` makes of each row. Every row is dropped before the next one is fetched, because a row in
-    /// sqlx takes several times the memory of its content.
-    async fn rows<T: Send>(
+    /// Returns what `read` makes of each row.
+    async fn rows<T: Send + 'static>(
         &self,
-        mut select: Select,
-        read: impl Fn(&SqliteRow) -> Result<T, sqlx::Error> + Send + Sync,
+        select: Statement,
+        read: fn(&Row<'_>) -> rusqlite::Result<T>,
     ) -> Result<Vec<T>> {
-        let query = async {
-            let mut reader = self.readers.acquire().await?;
-            let found = select.build().fetch(&mut reader.connection.sqlite).map(|row| read(&row?)).try_collect().await;
-            reader.finish_query(found)
-        };
+        let query = self.readers.read(move |connection| Ok(select.fetch(connection, read)?));
         timeout(self.timeout, query).await.unwrap_or_else(|_| Err(self.timeout_error()))
     }
 }
@@ -219,7 +204,7 @@ impl Store for SqliteStore {
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>> {
         let bytes = check_batch(&batch)?;
         let batch = PreparedBatch::new(batch, &self.tables)?;
-        self.write(WriteRequest::Commit(batch), bytes).await
+        self.write(Work::Commit(batch), bytes).await
     }
 
     async fn get(&self, collection: &'static Collection, id: Id) -> Result<Option<Document>> {
@@ -228,10 +213,7 @@ impl Store for SqliteStore {
 
     async fn find(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Document>> {
         let select = select::ordered("SELECT id, rev, body", self.table(collection, query)?, query);
-        let document = |row: &SqliteRow| {
-            Ok::<_, sqlx::Error>(Document { id: row_id(row)?, rev: row_revision(row)?, body: row.try_get(2)? })
-        };
-        self.rows(select, document).await
+        self.rows(select, |row| Ok(Document { id: row_id(row)?, rev: row_revision(row)?, body: row.get(2)? })).await
     }
 
     async fn ids(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Id>> {
@@ -252,7 +234,7 @@ impl Store for SqliteStore {
         if let Some(rows) = table.rows().filter(|_| query.conds.is_empty()) {
             return Ok(rows);
         }
-        let counted = self.rows(select::count(table, query, most), |row| row.try_get::<i64, _>(0)).await?;
+        let counted = self.rows(select::count(table, query, most), |row| row.get::<_, i64>(0)).await?;
         Ok(counted.first().and_then(|count| u64::try_from(*count).ok()).unwrap_or(0))
     }
 
@@ -269,8 +251,8 @@ impl Store for SqliteStore {
     ) -> Result<Vec<Key>> {
         let select = select::distinct(self.table(collection, query)?, field, query, limit);
         match kind_of(collection, field)? {
-            KeyKind::Text => self.rows(select, |row| row.try_get(0).map(Key::Text)).await,
-            KeyKind::Int => self.rows(select, |row| row.try_get(0).map(Key::Int)).await,
+            KeyKind::Text => self.rows(select, |row| row.get(0).map(Key::Text)).await,
+            KeyKind::Int => self.rows(select, |row| row.get(0).map(Key::Int)).await,
         }
     }
 
@@ -283,11 +265,11 @@ impl Store for SqliteStore {
         kind_of(collection, histogram.by)?;
         let query = histogram.part(query, 0, histogram.steps);
         let select = select::histogram(self.table(collection, &query)?, &query, histogram);
-        let step_count = |row: &SqliteRow| {
-            let (step, count) = (row.try_get::<i64, _>(0)?, row.try_get::<i64, _>(2)?);
-            Ok::<_, sqlx::Error>(StepCount {
+        let step_count = |row: &Row<'_>| {
+            let (step, count) = (row.get::<_, i64>(0)?, row.get::<_, i64>(2)?);
+            Ok(StepCount {
                 step: u32::try_from(step).unwrap_or(u32::MAX),
-                value: row.try_get(1)?,
+                value: row.get(1)?,
                 count: u64::try_from(count).unwrap_or(0),
             })
         };
@@ -309,14 +291,8 @@ impl Store for SqliteStore {
     async fn health_check(&self) -> Result<()> {
         let write = "INSERT INTO squall_meta (name, value) VALUES ('probe', 1)
             ON CONFLICT (name) DO UPDATE SET value = value + 1";
-        self.write(WriteRequest::Run(vec![sqlx::query(write)], WriteOutcome::Inserted), 0).await.map(drop)
+        self.write(Work::Run(vec![Statement::new(write, [])], WriteOutcome::Inserted), 0).await.map(drop)
     }
-}
-
-/// Runs a statement without parameters, and caches its prepared form.
-async fn run(connection: &mut SqliteConnection, sql: &'static str) -> Result<()> {
-    sqlx::query(sql).execute(connection).await?;
-    Ok(())
 }
 
 /// Converts a number for SQLite. Larger ones than it can store match nothing and limit nothing.
@@ -324,16 +300,12 @@ fn clamp(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-fn row_id(row: &SqliteRow) -> Result<Id, sqlx::Error> {
-    stored_id(row.try_get(0)?)
+/// Returns the id from the first column.
+fn row_id(row: &Row<'_>) -> rusqlite::Result<Id> {
+    row.get(0).map(Id::from_bytes)
 }
 
 /// Returns the revision from the second column.
-fn row_revision(row: &SqliteRow) -> Result<u64, sqlx::Error> {
-    Ok(u64::try_from(row.try_get::<i64, _>(1)?).unwrap_or(0))
-}
-
-fn stored_id(bytes: Vec<u8>) -> Result<Id, sqlx::Error> {
-    let bytes = <[u8; 12]>::try_from(bytes);
-    bytes.map(Id::from_bytes).map_err(|_| sqlx::Error::Decode("a stored id is not 12 bytes".into()))
+fn row_revision(row: &Row<'_>) -> rusqlite::Result<u64> {
+    Ok(u64::try_from(row.get::<_, i64>(1)?).unwrap_or(0))
 }

@@ -1,15 +1,22 @@
-//! Writes with their tables: their statements, parameters and results.
+//! Batches whose writes know their tables, and how they are run.
 
 use std::sync::Arc;
 
 use model::{Key, Keys};
-use sqlx::SqliteConnection;
+use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::{Connection, params_from_iter};
 
+use super::connect::run;
+use super::error::is_duplicate;
+use super::fences::Fences;
 use super::table::{Table, Tables};
-use super::{Statement, clamp, select, stored_id};
+use super::{clamp, row_id, select};
 use crate::batch::{Batch, Fence, Write, WriteOutcome};
 use crate::error::{Result, StoreError};
 use crate::query::{Condition, Query};
+
+/// Results of a request's writes, or the reason why none of them took effect.
+pub(super) type Outcome = Result<Vec<WriteOutcome>>;
 
 #[derive(Debug)]
 pub(super) struct PreparedWrite {
@@ -20,7 +27,7 @@ pub(super) struct PreparedWrite {
 #[derive(Debug)]
 pub(super) struct PreparedBatch {
     pub(super) writes: Vec<PreparedWrite>,
-    pub(super) fence: Option<Fence>,
+    fence: Option<Fence>,
     pub(super) can_be_lost: bool,
 }
 
@@ -30,44 +37,85 @@ impl PreparedBatch {
         let writes = batch.writes.into_iter().map(prepare).collect::<Result<_>>()?;
         Ok(Self { writes, fence: batch.fence, can_be_lost: batch.can_be_lost })
     }
+
+    /// Runs the batch in the open transaction, in which a rejected one changes no document. After an error, the
+    /// transaction has to be rolled back.
+    pub(super) fn run(&self, connection: &Connection, fences: &mut Fences) -> Result<Outcome> {
+        if let Some(stale) = self.fence.as_ref().and_then(|fence| fences.rejection(fence)) {
+            return Ok(Err(stale));
+        }
+        // Outside of the savepoint, because the tables remember that they have stored this.
+        self.writes.iter().try_for_each(|write| write.note_lacking(connection))?;
+        // A single statement is atomic by itself.
+        let has_savepoint = self.writes.len() > 1;
+        if has_savepoint {
+            run(connection, "SAVEPOINT batch")?;
+        }
+        let outcome = self.run_until_rejected(connection)?;
+        if has_savepoint {
+            if outcome.is_err() {
+                run(connection, "ROLLBACK TO batch")?;
+            }
+            run(connection, "RELEASE batch")?;
+        }
+        if let (Some(fence), Ok(_)) = (&self.fence, &outcome) {
+            fences.raise(connection, fence)?;
+        }
+        Ok(outcome)
+    }
+
+    fn run_until_rejected(&self, connection: &Connection) -> Result<Outcome> {
+        let mut outcomes = Vec::with_capacity(self.writes.len());
+        for write in &self.writes {
+            let outcome = match write.execute(connection) {
+                Ok(changed) => write.outcome(changed),
+                Err(error) if is_duplicate(&error) => Err(write.duplicate(connection)?),
+                Err(error) => return Err(error.into()),
+            };
+            match outcome {
+                Ok(outcome) => outcomes.push(outcome),
+                Err(rejection) => return Ok(Err(rejection)),
+            }
+        }
+        Ok(Ok(outcomes))
+    }
 }
 
 impl PreparedWrite {
-    pub(super) fn sql(&self) -> &str {
-        match &self.write {
-            Write::Insert { or_ignore: false, .. } => &self.table.insert,
-            Write::Insert { or_ignore: true, .. } => &self.table.insert_or_ignore,
-            Write::Update { .. } => &self.table.update,
-            Write::Delete { rev: None, .. } => &self.table.delete,
-            Write::Delete { rev: Some(_), .. } => &self.table.delete_at,
-        }
-    }
-
-    /// Adds the parameters of the statement in their order.
-    pub(super) fn bind(&self, statement: Statement) -> Statement {
-        match &self.write {
-            Write::Insert { id, body, keys, .. } => {
-                let fields = self.table.collection.fields.iter().map(|(field, _)| *field);
-                bind_keys(statement.bind(&id.as_bytes()[..]), fields, keys).bind(body.as_str())
+    /// Runs the write's statement, and returns the number of documents that it changed.
+    fn execute(&self, connection: &Connection) -> rusqlite::Result<usize> {
+        let (table, id) = (&*self.table, self.write.id());
+        let id = ValueRef::Blob(id.as_bytes());
+        let revision = |rev: &u64| ValueRef::Integer(clamp(*rev));
+        let mut values = Vec::with_capacity(table.collection.fields.len() + 3);
+        let sql = match &self.write {
+            Write::Insert { body, keys, or_ignore, .. } => {
+                values.push(id);
+                values.extend(table.collection.fields.iter().map(|(field, _)| value_of(keys, field)));
+                values.push(body.as_str().into());
+                if *or_ignore { &table.insert_or_ignore } else { &table.insert }
             }
-            Write::Update { id, rev, body, keys, .. } => {
-                let statement = bind_keys(statement, self.table.changing.iter().copied(), keys);
-                statement.bind(body.as_str()).bind(&id.as_bytes()[..]).bind(clamp(*rev))
+            Write::Update { rev, body, keys, .. } => {
+                values.extend(table.changing.iter().map(|field| value_of(keys, field)));
+                values.extend([body.as_str().into(), id, revision(rev)]);
+                &table.update
             }
-            Write::Delete { id, rev: None, .. } => statement.bind(&id.as_bytes()[..]),
-            Write::Delete { id, rev: Some(rev), .. } => statement.bind(&id.as_bytes()[..]).bind(clamp(*rev)),
-        }
-    }
-
-    /// Returns `true` if the write is rejected unless it changes exactly one document.
-    pub(super) const fn is_conditional(&self) -> bool {
-        matches!(self.write, Write::Update { .. } | Write::Delete { rev: Some(_), .. })
+            Write::Delete { rev, .. } => {
+                values.push(id);
+                values.extend(rev.as_ref().map(revision));
+                if rev.is_some() { &table.delete_at } else { &table.delete }
+            }
+        };
+        connection.prepare_cached(sql)?.execute(params_from_iter(values.into_iter().map(ToSqlOutput::Borrowed)))
     }
 
     /// Returns the result of the statement, given the number of documents that it changed.
-    pub(super) fn outcome(&self, changed: u64) -> Result<WriteOutcome> {
+    fn outcome(&self, changed: usize) -> Result<WriteOutcome> {
         match &self.write {
-            _ if changed == 0 && self.is_conditional() => Err(self.stale()),
+            // The document has another revision, or doesn't exist.
+            Write::Update { rev, .. } | Write::Delete { rev: Some(rev), .. } if changed == 0 => {
+                Err(StoreError::Stale { collection: self.table.collection.name, id: self.write.id(), expected: *rev })
+            }
             Write::Insert { .. } if changed == 0 => Ok(WriteOutcome::AlreadyExists),
             Write::Insert { .. } => Ok(WriteOutcome::Inserted),
             Write::Update { rev, .. } => Ok(WriteOutcome::Updated { rev: rev + 1 }),
@@ -76,25 +124,19 @@ impl PreparedWrite {
         }
     }
 
-    /// Returns the error for a conditional write whose document has another revision, or doesn't exist.
-    pub(super) fn stale(&self) -> StoreError {
-        let expected = match &self.write {
-            Write::Update { rev, .. } | Write::Delete { rev: Some(rev), .. } => *rev,
-            Write::Insert { .. } | Write::Delete { rev: None, .. } => 0,
-        };
-        StoreError::Stale { collection: self.table.collection.name, id: self.write.id(), expected }
-    }
-
-    /// Returns leading fields of the table that the document lacks and that aren't yet stored as lacking.
-    pub(super) fn newly_lacking(&self) -> Vec<&'static str> {
-        match &self.write {
-            Write::Insert { keys, .. } | Write::Update { keys, .. } => self.table.newly_lacking(keys),
-            Write::Delete { .. } => Vec::new(),
+    /// Records that documents may lack leading fields, in the same transaction and before the document becomes visible.
+    fn note_lacking(&self, connection: &Connection) -> Result<()> {
+        let (Write::Insert { keys, .. } | Write::Update { keys, .. }) = &self.write else { return Ok(()) };
+        for field in self.table.newly_lacking(keys) {
+            let note = "INSERT OR IGNORE INTO squall_lacking (collection, field) VALUES (?, ?)";
+            connection.execute(note, (self.table.collection.name, field))?;
+            self.table.record_lacking(field);
         }
+        Ok(())
     }
 
     /// Returns the error for a write whose id or unique key another document has, and finds that document.
-    pub(super) async fn duplicate(&self, connection: &mut SqliteConnection) -> Result<StoreError> {
+    fn duplicate(&self, connection: &Connection) -> Result<StoreError> {
         let collection = self.table.collection;
         let mut candidates = Vec::new();
         if let Write::Insert { id, or_ignore: false, .. } = &self.write {
@@ -109,10 +151,8 @@ impl PreparedWrite {
         }
         for (fields, conds) in candidates {
             let query = Query { conds, ..Query::default() };
-            let mut select = select::ordered("SELECT id", &self.table, &query);
-            let found =
-                select.build_query_scalar::<Vec<u8>>().persistent(false).fetch_optional(&mut *connection).await?;
-            let existing = found.map(stored_id).transpose()?;
+            let found = select::ordered("SELECT id", &self.table, &query).fetch(connection, row_id)?;
+            let existing = found.first().copied();
             // The document itself may have the unique key.
             if existing.is_some_and(|existing| fields == "id" || existing != self.write.id()) {
                 return Ok(StoreError::Duplicate { collection: collection.name, fields, existing });
@@ -126,10 +166,10 @@ fn key_of<'k>(keys: &'k Keys, field: &str) -> Option<&'k Key> {
     keys.iter().find(|(name, _)| *name == field).map(|(_, key)| key)
 }
 
-fn bind_keys(statement: Statement, fields: impl Iterator<Item = &'static str>, keys: &Keys) -> Statement {
-    fields.fold(statement, |statement, field| match key_of(keys, field) {
-        Some(Key::Text(text)) => statement.bind(text.as_str()),
-        Some(Key::Int(number)) => statement.bind(*number),
-        None => statement.bind(None::<i64>),
-    })
+fn value_of<'k>(keys: &'k Keys, field: &str) -> ValueRef<'k> {
+    match key_of(keys, field) {
+        Some(Key::Text(text)) => text.as_str().into(),
+        Some(Key::Int(number)) => ValueRef::Integer(*number),
+        None => ValueRef::Null,
+    }
 }

@@ -1,11 +1,11 @@
 //! Creates and extends the tables at startup.
 
 use std::collections::HashSet;
-use std::fmt::Write as _;
 
-use sqlx::{AssertSqlSafe, SqliteConnection};
+use rusqlite::{Connection, OptionalExtension as _};
 
 use super::error::OpenError;
+use super::statement::Statement;
 use super::table::{Table, Tables, column};
 use crate::error::{Result, StoreError};
 
@@ -16,7 +16,6 @@ pub(super) const SCHEMA_VERSION: i64 = 1;
 const INTERNAL_TABLES_SQL: &str = "
     CREATE TABLE IF NOT EXISTS squall_meta (name TEXT PRIMARY KEY NOT NULL, value INTEGER NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS squall_fences (name TEXT PRIMARY KEY NOT NULL, epoch INTEGER NOT NULL) STRICT;
-    CREATE TABLE IF NOT EXISTS squall_guard (ok INTEGER CHECK (ok)) STRICT;
     CREATE TABLE IF NOT EXISTS squall_lacking (
         collection TEXT NOT NULL, field TEXT NOT NULL, PRIMARY KEY (collection, field)) STRICT, WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS squall_blobs (
@@ -32,43 +31,40 @@ const DROP_LEFTOVERS: &str = "DELETE FROM squall_blob_chunks WHERE upload IN (
     SELECT upload FROM squall_blob_chunks WHERE upload NOT IN (SELECT upload FROM squall_blobs))";
 
 /// Adapts the database to this version's tables, in one transaction.
-pub(super) async fn prepare(connection: &mut SqliteConnection, tables: &Tables) -> Result<(), OpenError> {
+pub(super) fn prepare(connection: &Connection, tables: &Tables) -> Result<(), OpenError> {
     // Creating an index sorts it first, which would take hundreds of megabytes of memory for millions of documents.
-    run(connection, "PRAGMA temp_store = FILE; BEGIN IMMEDIATE").await?;
+    run(connection, "PRAGMA temp_store = FILE; BEGIN IMMEDIATE")?;
     // If an error leaves the transaction open, it is rolled back when the connection closes.
-    run(connection, INTERNAL_TABLES_SQL).await?;
-    check_format(connection).await?;
-    create_tables(connection, tables).await?;
-    load_lacking(connection, tables).await?;
-    count_rows(connection, tables).await?;
-    run(connection, DROP_LEFTOVERS).await?;
-    Ok(run(connection, "COMMIT; PRAGMA temp_store = MEMORY").await?)
+    run(connection, INTERNAL_TABLES_SQL)?;
+    check_format(connection)?;
+    create_tables(connection, tables)?;
+    load_lacking(connection, tables)?;
+    count_rows(connection, tables)?;
+    run(connection, DROP_LEFTOVERS)?;
+    Ok(run(connection, "COMMIT; PRAGMA temp_store = MEMORY")?)
 }
 
-async fn check_format(connection: &mut SqliteConnection) -> Result<(), OpenError> {
-    let found = sqlx::query_scalar("SELECT value FROM squall_meta WHERE name = 'format'");
-    match found.fetch_optional(&mut *connection).await.map_err(StoreError::from)? {
+fn check_format(connection: &Connection) -> Result<(), OpenError> {
+    let found = connection.query_one("SELECT value FROM squall_meta WHERE name = 'format'", [], |row| row.get(0));
+    match found.optional().map_err(StoreError::from)? {
         Some(found) if found > SCHEMA_VERSION => Err(OpenError::Newer { found, known: SCHEMA_VERSION }),
         Some(SCHEMA_VERSION) => Ok(()),
         _ => {
             let sql = format!("INSERT OR REPLACE INTO squall_meta (name, value) VALUES ('format', {SCHEMA_VERSION})");
-            Ok(run(connection, &sql).await?)
+            Ok(run(connection, &sql)?)
         }
     }
 }
 
-async fn create_tables(connection: &mut SqliteConnection, tables: &Tables) -> Result<()> {
-    let present = names(connection, "SELECT name FROM sqlite_schema WHERE type = 'table'").await?;
-    let indexed = names(connection, "SELECT name FROM sqlite_schema WHERE type = 'index'").await?;
-    // All changes are run as one text, because each separate statement would cost a switch to the connection's thread.
-    let mut changes = String::new();
+fn create_tables(connection: &Connection, tables: &Tables) -> Result<()> {
+    let present = names(connection, "SELECT name FROM sqlite_schema WHERE type = 'table'")?;
+    let indexed = names(connection, "SELECT name FROM sqlite_schema WHERE type = 'index'")?;
     for table in tables.0.values() {
         let is_present = present.contains(table.collection.name);
         if is_present {
-            extend(connection, table, &mut changes).await?;
+            extend(connection, table)?;
         } else {
-            changes.push_str(&table.create());
-            changes.push(';');
+            run(connection, &table.create())?;
         }
         let mut wanted = HashSet::new();
         for (name, sql) in table.indexes() {
@@ -76,56 +72,61 @@ async fn create_tables(connection: &mut SqliteConnection, tables: &Tables) -> Re
                 if is_present {
                     tracing::info!(index = name, "a new index is made; with millions of documents that takes minutes");
                 }
-                changes.push_str(&sql);
-                changes.push(';');
+                run(connection, &sql)?;
             }
             wanted.insert(name);
         }
-        drop_undeclared(table, &indexed, &wanted, &mut changes);
+        drop_undeclared(connection, table, &indexed, &wanted)?;
     }
-    run(connection, &changes).await
+    Ok(())
 }
 
 /// Adds the columns that this version declares and the table lacks.
-async fn extend(connection: &mut SqliteConnection, table: &Table, changes: &mut String) -> Result<()> {
+fn extend(connection: &Connection, table: &Table) -> Result<()> {
     let name = table.collection.name;
-    let columns = names(connection, &format!("SELECT name FROM pragma_table_info('{name}')")).await?;
+    let columns = names(connection, &format!("SELECT name FROM pragma_table_info('{name}')"))?;
     for (field, kind) in table.collection.fields {
         if !columns.contains(&format!("k_{field}")) {
             // Existing documents lack the field until they are written again, and forever if updates leave it out.
-            let _ = write!(
-                changes,
+            let add = format!(
                 "ALTER TABLE {name} ADD COLUMN {}; INSERT OR IGNORE INTO squall_lacking
                     SELECT '{name}', '{field}' WHERE EXISTS (SELECT 1 FROM {name});",
                 column(field, *kind)
             );
+            run(connection, &add)?;
         }
     }
     Ok(())
 }
 
 /// Counts the documents of each table. Afterwards the writer keeps the counts up to date.
-async fn count_rows(connection: &mut SqliteConnection, tables: &Tables) -> Result<()> {
+fn count_rows(connection: &Connection, tables: &Tables) -> Result<()> {
     for table in tables.0.values() {
         let count = format!("SELECT count(*) FROM {}", table.collection.name);
-        let rows: i64 = sqlx::query_scalar(AssertSqlSafe(count)).fetch_one(&mut *connection).await?;
+        let rows: i64 = connection.query_one(&count, [], |row| row.get(0))?;
         table.set_rows(u64::try_from(rows).ok());
     }
     Ok(())
 }
 
 /// Drops indexes that this version doesn't declare. They cost time, and a unique one might reject valid writes.
-fn drop_undeclared(table: &Table, indexed: &HashSet<String>, wanted: &HashSet<String>, changes: &mut String) {
+fn drop_undeclared(
+    connection: &Connection,
+    table: &Table,
+    indexed: &HashSet<String>,
+    wanted: &HashSet<String>,
+) -> Result<()> {
     let name = table.collection.name;
     let ours = |index: &&String| ["i", "u", "a", "v"].iter().any(|kind| index.starts_with(&format!("{kind}_{name}__")));
     for index in indexed.iter().filter(ours).filter(|index| !wanted.contains(*index)) {
-        let _ = write!(changes, "DROP INDEX {index};");
+        run(connection, &format!("DROP INDEX {index}"))?;
     }
+    Ok(())
 }
 
-async fn load_lacking(connection: &mut SqliteConnection, tables: &Tables) -> Result<()> {
-    let lacking = sqlx::query_as::<_, (String, String)>("SELECT collection, field FROM squall_lacking");
-    for (collection, field) in lacking.fetch_all(&mut *connection).await? {
+fn load_lacking(connection: &Connection, tables: &Tables) -> Result<()> {
+    let lacking = Statement::new("SELECT collection, field FROM squall_lacking", []);
+    for (collection, field) in lacking.fetch(connection, |row| <(String, String)>::try_from(row))? {
         if let Some(table) = tables.0.get(&*collection) {
             table.record_lacking(&field);
         }
@@ -133,37 +134,31 @@ async fn load_lacking(connection: &mut SqliteConnection, tables: &Tables) -> Res
     Ok(())
 }
 
-async fn names(connection: &mut SqliteConnection, sql: &str) -> Result<HashSet<String>> {
-    let names = sqlx::query_scalar::<_, String>(AssertSqlSafe(sql)).persistent(false).fetch_all(&mut *connection);
-    Ok(names.await?.into_iter().collect())
+fn names(connection: &Connection, sql: &str) -> Result<HashSet<String>> {
+    Ok(connection.prepare(sql)?.query_map([], |row| row.get(0))?.collect::<rusqlite::Result<_>>()?)
 }
 
-async fn run(connection: &mut SqliteConnection, sql: &str) -> Result<()> {
-    sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *connection).await?;
-    Ok(())
+fn run(connection: &Connection, sql: &str) -> Result<()> {
+    Ok(connection.execute_batch(sql)?)
 }
 
 #[cfg(test)]
 mod tests {
-    use sqlx::sqlite::SqliteConnectOptions;
-    use sqlx::{ConnectOptions as _, Row as _};
-
     use super::*;
 
-    #[tokio::test]
-    async fn leftovers_of_uploads_are_found_without_reading_blobs() {
-        let mut connection = SqliteConnectOptions::new().in_memory(true).connect().await.unwrap();
-        run(&mut connection, INTERNAL_TABLES_SQL).await.unwrap();
+    #[test]
+    fn leftovers_of_uploads_are_found_without_reading_blobs() {
+        let connection = Connection::open_in_memory().unwrap();
+        run(&connection, INTERNAL_TABLES_SQL).unwrap();
         let chunks = "INSERT INTO squall_blob_chunks VALUES (1, 0, x'00'), (1, 1, x'00'), (2, 0, x'00'), (2, 1, x'00')";
-        run(&mut connection, chunks).await.unwrap();
-        run(&mut connection, "INSERT INTO squall_blobs VALUES (x'00', 2, 2, 2)").await.unwrap();
-        let plan = sqlx::query(AssertSqlSafe(format!("EXPLAIN QUERY PLAN {DROP_LEFTOVERS}")));
-        for step in plan.fetch_all(&mut connection).await.unwrap() {
-            let step: String = step.get("detail");
+        run(&connection, chunks).unwrap();
+        run(&connection, "INSERT INTO squall_blobs VALUES (x'00', 2, 2, 2)").unwrap();
+        let plan = Statement::new(&format!("EXPLAIN QUERY PLAN {DROP_LEFTOVERS}"), []);
+        for step in plan.fetch(&connection, |step| step.get::<_, String>("detail")).unwrap() {
             assert!(!step.starts_with("SCAN") || step.contains("COVERING INDEX"), "{step}");
         }
-        run(&mut connection, DROP_LEFTOVERS).await.unwrap();
-        let left = sqlx::query_scalar::<_, i64>("SELECT DISTINCT upload FROM squall_blob_chunks");
-        assert_eq!(left.fetch_all(&mut connection).await.unwrap(), [2]);
+        run(&connection, DROP_LEFTOVERS).unwrap();
+        let left = Statement::new("SELECT DISTINCT upload FROM squall_blob_chunks", []);
+        assert_eq!(left.fetch(&connection, |row| row.get::<_, i64>(0)).unwrap(), [2]);
     }
 }

@@ -2,23 +2,20 @@
 
 use model::{Collection, Id, Key};
 use serde_json::Value;
-use sqlx::{QueryBuilder, Sqlite};
 
 use super::clamp;
 use super::far_page::far_page;
+use super::statement::Statement;
 use super::table::Table;
 use crate::histogram::Histogram;
 use crate::query::{Condition, Order, Query, prefix_upper_bound};
 
-/// An SQL text and its parameters.
-pub(super) type Select = QueryBuilder<Sqlite>;
-
 /// Selects from the matching documents in the query's order. `what` is the start of the statement, up to its columns.
-pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Select {
+pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Statement {
     if let Some(select) = far_page(what, table, query) {
         return select;
     }
-    let mut select = Select::default();
+    let mut select = Statement::default();
     push_matches(&mut select, what, table, query);
     push_order(&mut select, table, query);
     if query.limit.is_some() || query.offset > 0 {
@@ -29,8 +26,8 @@ pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Select {
 }
 
 /// Counts the matching documents, up to `most`.
-pub(super) fn count(table: &Table, query: &Query, most: u64) -> Select {
-    let mut select = Select::default();
+pub(super) fn count(table: &Table, query: &Query, most: u64) -> Statement {
+    let mut select = Statement::default();
     if let [Condition::Absent(field)] = query.conds[..]
         && table.is_left_out(field)
     {
@@ -48,9 +45,9 @@ pub(super) fn count(table: &Table, query: &Query, most: u64) -> Select {
 }
 
 /// Selects the distinct values of a field in the matching documents.
-pub(super) fn distinct(table: &Table, field: &str, query: &Query, limit: u64) -> Select {
+pub(super) fn distinct(table: &Table, field: &str, query: &Query, limit: u64) -> Statement {
     let name = table.collection.name;
-    let mut select = Select::default();
+    let mut select = Statement::default();
     if let Some(also) = table.listing_condition(field).filter(|_| query.conds.is_empty()) {
         // Goes from value to value in the index, instead of reading every document.
         select.push(format_args!(
@@ -67,9 +64,9 @@ pub(super) fn distinct(table: &Table, field: &str, query: &Query, limit: u64) ->
 }
 
 /// Counts the matching documents by step and value. `query` is limited to the histogram's steps.
-pub(super) fn histogram(table: &Table, query: &Query, histogram: &Histogram) -> Select {
+pub(super) fn histogram(table: &Table, query: &Query, histogram: &Histogram) -> Statement {
     let Histogram { field, from, step, by, .. } = *histogram;
-    let mut select = Select::default();
+    let mut select = Statement::default();
     select.push(format_args!("SELECT (k_{field} - ")).push_bind(from).push(") / ").push_bind(step);
     push_matches(&mut select, &format!(", k_{by}, count(*)"), table, query);
     select.push(format_args!(" AND k_{by} IS NOT NULL GROUP BY 1, 2 ORDER BY 1, 2"));
@@ -77,7 +74,7 @@ pub(super) fn histogram(table: &Table, query: &Query, histogram: &Histogram) -> 
 }
 
 /// Adds a `SELECT` up to its last condition.
-pub(super) fn push_matches(select: &mut Select, what: &str, table: &Table, query: &Query) {
+pub(super) fn push_matches(select: &mut Statement, what: &str, table: &Table, query: &Query) {
     let Collection { name, .. } = table.collection;
     select.push(format_args!("{what} FROM {name}"));
     if query.conds.iter().any(|cond| matches!(cond, Condition::IdIn(_) | Condition::IdRange(..))) {
@@ -112,7 +109,7 @@ fn covered_in_order(table: &Table, query: &Query) -> &'static [&'static str] {
 }
 
 /// Adds the sort order. Must follow a condition.
-pub(super) fn push_order(select: &mut Select, table: &Table, query: &Query) {
+pub(super) fn push_order(select: &mut Statement, table: &Table, query: &Query) {
     if let Some(Order::Asc(field) | Order::Desc(field)) = query.order.first()
         && table.is_always_indexed(field)
     {
@@ -131,12 +128,12 @@ pub(super) fn push_order(select: &mut Select, table: &Table, query: &Query) {
 
 /// Adds a limit, if any. SQLite takes a parameter after `LIMIT` into account when it plans a statement, and therefore
 /// compiles the statement again for each run; the value of an expression doesn't count.
-pub(super) fn push_limit(select: &mut Select, limit: Option<u64>) {
+pub(super) fn push_limit(select: &mut Statement, limit: Option<u64>) {
     select.push(" LIMIT ").push_bind(limit.map_or(-1, clamp)).push(" + 0");
 }
 
 /// Adds a condition. Names of columns start with `k_`, or with `+k_` to exclude their indexes.
-fn push_condition(select: &mut Select, cond: &Condition, start: &str) {
+fn push_condition(select: &mut Statement, cond: &Condition, start: &str) {
     match cond {
         Condition::Eq(field, key) => push_comparison(select, start, field, "=", key),
         Condition::Ne(field, key) => push_comparison(select, start, field, "IS NOT", key),
@@ -162,7 +159,7 @@ fn push_condition(select: &mut Select, cond: &Condition, start: &str) {
         }
         // A range can use an index, because text is sorted by code points.
         Condition::Prefix(field, prefix) => {
-            select.push(format_args!(" AND {start}{field} >= ")).push_bind(prefix.as_str());
+            select.push(format_args!(" AND {start}{field} >= ")).push_bind(prefix.clone());
             if let Some(end) = prefix_upper_bound(prefix) {
                 select.push(format_args!(" AND {start}{field} < ")).push_bind(end);
             }
@@ -174,26 +171,26 @@ fn push_condition(select: &mut Select, cond: &Condition, start: &str) {
             select.push(format_args!(" AND {start}{field} IS NOT NULL"));
         }
         Condition::IdIn(ids) if ids.len() == 1 => {
-            select.push(" AND id = ").push_bind(&ids[0].as_bytes()[..]);
+            select.push(" AND id = ").push_bind(ids[0].as_bytes().to_vec());
         }
         Condition::IdIn(ids) => {
             let ids: Value = ids.iter().map(Id::to_string).collect();
             select.push(" AND id IN (SELECT unhex(value) FROM json_each(").push_bind(ids.to_string()).push("))");
         }
         Condition::IdRange(first, last) => {
-            select.push(" AND id >= ").push_bind(&first.as_bytes()[..]);
-            select.push(" AND id <= ").push_bind(&last.as_bytes()[..]);
+            select.push(" AND id >= ").push_bind(first.as_bytes().to_vec());
+            select.push(" AND id <= ").push_bind(last.as_bytes().to_vec());
         }
         Condition::IdAfter(id) => {
-            select.push(" AND id > ").push_bind(&id.as_bytes()[..]);
+            select.push(" AND id > ").push_bind(id.as_bytes().to_vec());
         }
     }
 }
 
-fn push_comparison(select: &mut Select, start: &str, field: &str, operator: &str, key: &Key) {
+fn push_comparison(select: &mut Statement, start: &str, field: &str, operator: &str, key: &Key) {
     select.push(format_args!(" AND {start}{field} {operator} "));
     match key {
-        Key::Text(text) => select.push_bind(text.as_str()),
+        Key::Text(text) => select.push_bind(text.clone()),
         Key::Int(number) => select.push_bind(*number),
     };
 }
@@ -201,37 +198,33 @@ fn push_comparison(select: &mut Select, start: &str, field: &str, operator: &str
 #[cfg(test)]
 mod tests {
     use model::{Execution, Resource as _, Status};
-    use sqlx::sqlite::SqliteConnectOptions;
-    use sqlx::{AssertSqlSafe, ConnectOptions as _, Execute as _, Row as _, SqliteConnection};
+    use rusqlite::Connection;
 
     use super::super::schema;
     use super::super::table::Tables;
     use super::*;
 
     /// Returns SQLite's query plan without statistics, which nodes don't have either.
-    async fn plan(connection: &mut SqliteConnection, mut select: Select) -> String {
-        let mut query = select.build();
-        let parameters = query.take_arguments().unwrap().unwrap();
-        let text = format!("EXPLAIN QUERY PLAN {}", query.sql().as_str());
-        let steps = sqlx::query_with(AssertSqlSafe(text), parameters).fetch_all(connection).await.unwrap();
-        steps.iter().map(|step| step.get::<String, _>("detail") + "\n").collect()
+    fn plan(connection: &Connection, mut select: Statement) -> String {
+        select.sql.insert_str(0, "EXPLAIN QUERY PLAN ");
+        select.fetch(connection, |step| step.get::<_, String>("detail")).unwrap().join("\n")
     }
 
-    fn documents(table: &Table, query: &Query) -> Select {
+    fn documents(table: &Table, query: &Query) -> Statement {
         ordered("SELECT id, rev, body", table, query)
     }
 
-    async fn executions() -> (Tables, SqliteConnection) {
+    fn executions() -> (Tables, Connection) {
         let tables = Tables::new(&[Execution::COLLECTION]);
-        let mut connection = SqliteConnectOptions::new().in_memory(true).connect().await.unwrap();
-        schema::prepare(&mut connection, &tables).await.unwrap();
+        let connection = Connection::open_in_memory().unwrap();
+        schema::prepare(&connection, &tables).unwrap();
         (tables, connection)
     }
 
     /// The history of a year is too long to be scanned or sorted for a page.
-    #[tokio::test]
-    async fn lists_of_executions_are_read_from_indexes() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn lists_of_executions_are_read_from_indexes() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         let top = Query::filter(Condition::Absent("parent"));
         let succeeded = Query::eq("status", Status::Succeeded);
@@ -248,37 +241,37 @@ mod tests {
         ];
         for (list, index) in lists {
             let page = list.order(Order::Desc("start_timestamp")).order(Order::Asc("action")).limit(50);
-            let plan = plan(&mut connection, documents(table, &page)).await;
+            let plan = plan(&connection, documents(table, &page));
             assert!(plan.contains(index) && !plan.contains("TEMP B-TREE FOR ORDER BY"), "{page:?}: {plan}");
         }
         let failed = top.clone().and(Condition::In("status", vec!["failed".into(), "timeout".into()]));
         for list in [failed, Query::eq("action", "core.local").and(Condition::Absent("parent"))] {
-            let plan = plan(&mut connection, count(table, &list, 100)).await;
+            let plan = plan(&connection, count(table, &list, 100));
             assert!(plan.contains("SEARCH executions USING COVERING INDEX"), "{list:?}: {plan}");
         }
-        let caused = plan(&mut connection, documents(table, &of_ana("trigger_instance"))).await;
+        let caused = plan(&connection, documents(table, &of_ana("trigger_instance")));
         assert!(caused.contains("(k_trigger_instance=?)"), "{caused}");
-        let counted = plan(&mut connection, count(table, &top, 100)).await;
+        let counted = plan(&connection, count(table, &top, 100));
         assert!(counted.contains("COVERING INDEX a_executions__parent"), "{counted}");
     }
 
     /// The scheduler asks for them, and an action may have a long history.
-    #[tokio::test]
-    async fn running_executions_of_an_action_are_found_by_status() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn running_executions_of_an_action_are_found_by_status() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         let running = Query::filter(Condition::In("status", vec!["scheduled".into(), "running".into()]))
             .and(Condition::Ge("action", "core.local".into()))
             .and(Condition::Le("action", "core.local".into()))
             .limit(50);
-        let plan = plan(&mut connection, documents(table, &running)).await;
+        let plan = plan(&connection, documents(table, &running));
         assert!(plan.contains("i_executions__status") && plan.contains("(k_status=?)"), "{plan}");
     }
 
     /// Whatever else a list asks for, the longest executions come first in the index of durations.
-    #[tokio::test]
-    async fn longest_executions_are_read_from_their_index() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn longest_executions_are_read_from_their_index() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         let completed = Query::filter(Condition::Present("elapsed")).order(Order::Desc("elapsed")).limit(50);
         for cond in [
@@ -289,16 +282,16 @@ mod tests {
             Condition::Eq("user", "ana".into()),
         ] {
             let list = completed.clone().and(cond);
-            let page = plan(&mut connection, documents(table, &list)).await;
+            let page = plan(&connection, documents(table, &list));
             assert!(page.contains("i_executions__elapsed") && !page.contains("FOR ORDER BY"), "{list:?}: {page}");
-            let counted = plan(&mut connection, count(table, &list, 100)).await;
+            let counted = plan(&connection, count(table, &list, 100));
             assert!(counted.contains("COVERING INDEX i_executions__elapsed"), "{list:?}: {counted}");
         }
     }
 
-    #[tokio::test]
-    async fn far_pages_of_executions_skip_in_an_index() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn far_pages_of_executions_skip_in_an_index() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         for (list, index) in [
             (Query::all(), "i_executions__start_timestamp"),
@@ -306,43 +299,43 @@ mod tests {
             (Query::eq("action", "core.local"), "i_executions__action"),
         ] {
             let far = list.order(Order::Desc("start_timestamp")).order(Order::Asc("action")).offset(10_000).limit(50);
-            let plan = plan(&mut connection, documents(table, &far)).await;
+            let plan = plan(&connection, documents(table, &far));
             // The index finds the value at which the page starts. Any index counts the few documents with this value.
             assert!(plan.contains(&format!("COVERING INDEX {index}")), "{far:?}: {plan}");
             assert!(plan.contains("k_start_timestamp<?)") && !plan.contains("SCAN executions"), "{far:?}: {plan}");
         }
     }
 
-    #[tokio::test]
-    async fn documents_named_by_id_are_found_by_it() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn documents_named_by_id_are_found_by_it() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         let ids = (0..200).map(|n| Id::of_content(&[n])).collect();
         let page = Query::filter(Condition::IdIn(ids)).and(Condition::Eq("action", "core.local".into()));
-        let plan = plan(&mut connection, documents(table, &page)).await;
+        let plan = plan(&connection, documents(table, &page));
         assert!(plan.contains("sqlite_autoindex_executions_1 (id=?)") && !plan.contains("k_action=?"), "{plan}");
     }
 
-    #[tokio::test]
-    async fn values_of_filters_are_read_from_indexes() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn values_of_filters_are_read_from_indexes() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         for field in ["action", "status", "rule", "runner", "trigger", "trigger_type", "user"] {
-            let plan = plan(&mut connection, distinct(table, field, &Query::all(), 9)).await;
+            let plan = plan(&connection, distinct(table, field, &Query::all(), 9));
             assert_eq!(plan.matches("SEARCH executions USING COVERING INDEX").count(), 2, "{field}: {plan}");
         }
         let without_rule = Query::filter(Condition::Absent("rule"));
-        let plan = plan(&mut connection, count(table, &without_rule, 1)).await;
+        let plan = plan(&connection, count(table, &without_rule, 1));
         assert_eq!(plan.matches("COVERING INDEX").count(), 2, "{plan}");
     }
 
     /// An index that only lists values would find the documents, but not in a useful order.
-    #[tokio::test]
-    async fn lists_by_runner_are_read_in_their_order() {
-        let (tables, mut connection) = executions().await;
+    #[test]
+    fn lists_by_runner_are_read_in_their_order() {
+        let (tables, connection) = executions();
         let table = tables.get(Execution::COLLECTION).unwrap();
         let list = Query::eq("runner", "noop").order(Order::Desc("start_timestamp")).limit(50);
-        let plan = plan(&mut connection, documents(table, &list)).await;
+        let plan = plan(&connection, documents(table, &list));
         assert!(plan.contains("i_executions__start_timestamp") && !plan.contains("B-TREE FOR ORDER BY"), "{plan}");
     }
 }

@@ -4,10 +4,10 @@
 //! however, the file would keep its size. The writer then moves pages from the end of the file to free ones, a few at a
 //! time and while no request waits. Databases that were created before this module existed need a `VACUUM` first.
 
-use sqlx::SqliteConnection;
+use rusqlite::Connection;
 
-use super::run;
-use super::writer::Outcome;
+use super::connect::run;
+use super::prepared::Outcome;
 use crate::batch::WriteOutcome;
 use crate::error::Result;
 
@@ -33,25 +33,27 @@ impl Vacuum {
     }
 
     /// Runs a step if many pages are free; returns the number of bytes that it wrote. Called between two transactions.
-    pub(super) async fn vacuum_step(&mut self, connection: &mut SqliteConnection) -> usize {
+    pub(super) fn vacuum_step(&mut self, connection: &Connection) -> usize {
         if !self.may_be_free {
             return 0;
         }
-        let step = async {
-            self.may_be_free = is_much_free(connection).await?;
-            if self.may_be_free { run(connection, STEP).await } else { Ok(()) }
-        };
-        if let Err(error) = step.await {
+        let step = is_much_free(connection).and_then(|is_due| {
+            if is_due {
+                run(connection, STEP)?;
+            }
+            Ok(is_due)
+        });
+        self.may_be_free = step.unwrap_or_else(|error| {
             tracing::debug!(%error, "free space stays in the database for now");
-            self.may_be_free = false;
-        }
+            false
+        });
         if self.may_be_free { STEP_BYTES } else { 0 }
     }
 }
 
-async fn is_much_free(connection: &mut SqliteConnection) -> Result<bool> {
+fn is_much_free(connection: &Connection) -> Result<bool> {
     let sql = "SELECT auto_vacuum, freelist_count, page_count
         FROM pragma_auto_vacuum, pragma_freelist_count, pragma_page_count";
-    let (mode, free, all) = sqlx::query_as::<_, (i64, i64, i64)>(sql).fetch_one(connection).await?;
+    let (mode, free, all) = connection.prepare_cached(sql)?.query_one([], |row| <(i64, i64, i64)>::try_from(row))?;
     Ok(mode != 0 && free > MIN_FREE_PAGES && free > all / MIN_FREE_PAGES_DIVISOR)
 }

@@ -12,7 +12,8 @@ use sqlx::postgres::{PgConnectOptions, PgListener, PgPoolOptions};
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
-use crate::sql::{Pool, Select, Statement};
+use super::pool::Pool;
+use crate::sql::{Select, Statement};
 
 /// Minimum interval between two notifications.
 const NOTIFY_COALESCE_INTERVAL: Duration = Duration::from_millis(2);

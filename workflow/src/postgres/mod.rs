@@ -7,6 +7,8 @@
 
 mod cluster_wake;
 mod options;
+mod pool;
+mod session;
 mod startup;
 mod state;
 mod transaction;

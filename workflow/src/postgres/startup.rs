@@ -1,10 +1,11 @@
 //! Check of the server at startup, and creation and migration of the tables, by one node at a time.
 
 use sqlx::postgres::{PgConnectOptions, PgConnection, PgRow};
-use sqlx::{AssertSqlSafe, ConnectOptions as _, Connection as _, Row as _};
+use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
+use super::pool::Pool;
 use crate::OpenError;
-use crate::sql::{self, Pool, Select, SqlError, Statement};
+use crate::sql::{self, Select, Session as _, SqlError, Statement};
 
 /// Migrations in order. Number *n*, counted from 1, produces format *n*.
 const MIGRATIONS: &[&str] = &[include_str!("migrations/0001.sql")];
@@ -23,7 +24,7 @@ pub(super) async fn migrate(pool: &Pool, schema: &str) -> Result<(), OpenError> 
     // `CREATE SCHEMA IF NOT EXISTS` needs the right to create schemas even if the schema exists.
     let existing = with_schema("SELECT 1 FROM pg_namespace WHERE nspname = $1");
     if session.fetch(&existing).await?.is_empty() {
-        session.run(AssertSqlSafe(format!("CREATE SCHEMA \"{schema}\""))).await?;
+        session.run(&format!("CREATE SCHEMA \"{schema}\"")).await?;
     }
     // Without it, the tables would go to another schema.
     let in_schema = with_schema("SELECT 1 WHERE current_schema()::text = $1");

@@ -12,16 +12,15 @@ use tokio::time::timeout;
 
 use super::cluster_wake::ClusterWaker;
 use super::options::PostgresOptions;
+use super::pool::Pool;
 use super::startup::{check_server, migrate};
 use super::transaction::{OpenTransaction, PostgresTransaction, search};
-use crate::sql::{self, ConnectOptions, Fetch, Pool, Select, SqlError, Statement, reader};
+use crate::sql::{self, Fetch, Select, Session as _, SqlError, Statement, reader};
 use crate::{
     Deletion, InboxMessage, LeasedOutboxEntry, Message, NewWorkflow, OpenError, Result, StateError, Stats, WorkflowRow,
     WorkflowState, WorkflowTransaction, failpoint,
 };
 
-/// Connections that were idle for this long are closed.
-const MAX_IDLE_TIME: Duration = Duration::from_secs(300);
 const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_millis(900);
 
 /// The [`WorkflowState`] on PostgreSQL. Stop it with [`WorkflowState::close`].
@@ -41,9 +40,7 @@ impl PostgresState {
     /// Connects, creates or migrates the tables, and starts to listen for other nodes on the current runtime.
     pub async fn open(options: PostgresOptions) -> Result<Self, OpenError> {
         let connect = options.connect_options()?;
-        let connections = ConnectOptions::Postgres { options: connect.clone(), setup: options.session() };
-        let (size, counters) = (options.max_connections, Arc::default());
-        let pool = Pool::new(connections, size, options.timeout, MAX_IDLE_TIME, counters);
+        let pool = Pool::new(connect.clone(), options.session(), options.max_connections, options.timeout);
         let prepare = async {
             check_server(&connect).await?;
             migrate(&pool, &options.schema).await
@@ -90,7 +87,7 @@ async fn roll_back_abandoned(mut abandoned: mpsc::Receiver<OpenTransaction>, wak
 }
 
 impl Fetch for PostgresState {
-    async fn fetch<T: Send>(&self, select: &Select<T>) -> Result<Vec<T>> {
+    async fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> Result<Vec<T>> {
         self.pool.fetch(select).await
     }
 }
@@ -270,12 +267,12 @@ mod tests {
         let mut session = state.pool.connect().await.unwrap();
         for (rev, good) in [(1, true), (1, false), (0, false), (3, false), (2, true)] {
             head.rev = rev;
-            let outcome = sql::update(&mut session, Vec::new(), &head, &prepared).await.map_err(StateError::from);
+            let outcome = sql::update(&mut session, &head, &prepared).await.map_err(StateError::from);
             let stale = Err(StateError::Stale { workflow, expected: rev });
             assert_eq!(outcome, if good { Ok(()) } else { stale });
         }
         state.close().await;
         let drop = format!("SET client_min_messages = error; DROP SCHEMA {schema} CASCADE");
-        session.run(sqlx::AssertSqlSafe(drop)).await.unwrap();
+        session.run(&drop).await.unwrap();
     }
 }

@@ -9,8 +9,10 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::timeout_at;
 
 use super::cluster_wake::ClusterWaker;
+use super::pool::{Pool, PooledSession};
+use super::session::PostgresSession;
 use crate::sql::reader::{self, read_head, select_heads};
-use crate::sql::{self, Fetch, Pool, PooledSession, Select, Session, SqlError, Statement, closed};
+use crate::sql::{self, Fetch, Select, Session as _, SqlError, Statement, closed};
 use crate::{InboxMessage, Result, StateError, WorkflowChanges, WorkflowRow, WorkflowTransaction, failpoint};
 
 /// Connection with an open transaction. Dropping it closes the connection, by which the server rolls the transaction
@@ -30,7 +32,7 @@ impl OpenTransaction {
         Ok(Self { pooled, _permit: permit })
     }
 
-    pub const fn session(&mut self) -> &mut Session {
+    pub const fn session(&mut self) -> &mut PostgresSession {
         &mut self.pooled.session
     }
 
@@ -79,7 +81,7 @@ impl Drop for PostgresTransaction {
 }
 
 impl Fetch for PostgresTransaction {
-    async fn fetch<T: Send>(&self, select: &Select<T>) -> Result<Vec<T>> {
+    async fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> Result<Vec<T>> {
         let mut slot = self.open.lock().await;
         // The transaction is put back only after success. After an error or a dropped future its connection is closed,
         // because it is unusable.
@@ -108,7 +110,7 @@ impl WorkflowTransaction for PostgresTransaction {
         let mut open = self.open.get_mut().take().ok_or_else(lost)?;
         let pool = Arc::clone(open.pooled.pool());
         let write = async {
-            sql::update(open.session(), Vec::new(), &self.head, &prepared).await?;
+            sql::update(open.session(), &self.head, &prepared).await?;
             failpoint::hit(failpoint::BEFORE_COMMIT);
             open.session().run("COMMIT").await?;
             failpoint::hit(failpoint::COMMITTED);

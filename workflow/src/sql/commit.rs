@@ -1,5 +1,5 @@
 //! Writes of a commit, in a transaction of the caller. Each kind of row takes one statement, however many rows there
-//! are, and SQLite gets all of them at once.
+//! are.
 
 use model::{Id, Timestamp};
 use serde::Serialize;
@@ -9,16 +9,17 @@ use super::error::SqlError;
 use super::session::Session;
 use super::statement::{Sql, Statement, rows};
 use crate::changes::PreparedChanges;
-use crate::document::CompressedDocument;
 use crate::{StateError, WorkflowChanges, WorkflowRow};
 
 type Result<T, E = SqlError> = std::result::Result<T, E>;
 
-/// Maximum number of chunks of documents in one call to SQLite.
-const MAX_JOINED_CHUNKS: usize = 8;
-
 /// Creates a workflow. Returns `false` if it exists.
-pub async fn create(session: &mut Session, workflow: Id, engine: &str, prepared: &PreparedChanges) -> Result<bool> {
+pub async fn create(
+    session: &mut impl Session,
+    workflow: Id,
+    engine: &str,
+    prepared: &PreparedChanges,
+) -> Result<bool> {
     const SQL: &str = "INSERT INTO workflows
         (id, engine, execution, status, rev, events, created, updated, finished, body)
         VALUES ($1, $2, $3, $4, 1, $5, $6, $6, $7, $8) ON CONFLICT (id) DO NOTHING";
@@ -26,41 +27,25 @@ pub async fn create(session: &mut Session, workflow: Id, engine: &str, prepared:
     if session.execute(&insert).await? == 0 {
         return Ok(false);
     }
-    let mut writer = RowWriter { workflow, statements: Vec::new() };
-    writer.add_rows(prepared, 0);
-    session.execute_all(&writer.statements, &mut Vec::new()).await?;
-    write_long_documents(session, workflow, prepared).await?;
+    write_rows(session, workflow, prepared, 0).await?;
     Ok(true)
 }
 
-/// Changes a workflow. Fails with `Stale` if it isn't at the revision of `head` any more. `before` is run first, in the same
-/// call to SQLite.
-pub async fn update(
-    session: &mut Session,
-    before: Vec<Statement>,
-    head: &WorkflowRow,
-    prepared: &PreparedChanges,
-) -> Result<()> {
+/// Changes a workflow. Fails with `Stale` if it isn't at the revision of `head` any more.
+pub async fn update(session: &mut impl Session, head: &WorkflowRow, prepared: &PreparedChanges) -> Result<()> {
     const SQL: &str = "UPDATE workflows SET execution = $3, status = $4, rev = rev + 1, events = events + $5,
         updated = $6, finished = $7, body = $8 WHERE id = $1 AND rev = $2 AND NOT doomed";
     let update = Statement::new(SQL).text(head.id).number(head.rev.cast_signed());
-    let place = before.len();
-    let mut writer = RowWriter { workflow: head.id, statements: before };
-    writer.statements.push(with_head(update, &prepared.changes));
-    let messages = writer.add_messages(prepared, head.rev + 1);
-    writer.add_rows(prepared, head.events);
-    let mut affected = Vec::with_capacity(writer.statements.len());
-    let written = session.execute_all(&writer.statements, &mut affected).await;
-    // The rows of a stale change may conflict with stored ones, so their error means nothing.
-    if affected.get(place) == Some(&0) {
+    if session.execute(&with_head(update, &prepared.changes)).await? == 0 {
         return Err(StateError::Stale { workflow: head.id, expected: head.rev }.into());
     }
-    written?;
-    if affected[place + 1..].iter().zip(&messages).any(|(found, expected)| found != expected) {
-        let text = format!("a message that workflow {} has used or never had can't be used", head.id);
-        return Err(StateError::Misuse(text).into());
+    for (statement, expected) in use_messages(head.id, prepared, head.rev + 1) {
+        if session.execute(&statement).await? != expected {
+            let text = format!("a message that workflow {} has used or never had can't be used", head.id);
+            return Err(StateError::Misuse(text).into());
+        }
     }
-    write_long_documents(session, head.id, prepared).await
+    write_rows(session, head.id, prepared, head.events).await
 }
 
 fn with_head(statement: Statement, changes: &WorkflowChanges) -> Statement {
@@ -128,37 +113,44 @@ const PUT_DOCUMENTS: Sql = rows!(
     "$2",
     "ON CONFLICT (workflow, key) DO UPDATE SET size = excluded.size, hash = excluded.hash",
 );
+const INSERT_CHUNK: &str = "INSERT INTO chunks (workflow, key, chunk, data) VALUES ($1, $2, $3, $4)";
 
-/// Returns `true` if the documents are written chunk by chunk, because a joined statement would copy all of them.
-fn has_long_documents(prepared: &PreparedChanges) -> bool {
-    prepared.documents.iter().map(|document| document.chunks.len()).sum::<usize>() > MAX_JOINED_CHUNKS
+/// Returns the statements for the messages that a change applies, and the number of rows that each one must affect.
+fn use_messages(workflow: Id, prepared: &PreparedChanges, rev: u64) -> Vec<(Statement, u64)> {
+    let mut statements = Vec::new();
+    let used = &prepared.changes.used;
+    if let Some(message) = &prepared.message {
+        let is_used = used.contains(&0);
+        let insert = Statement::new(INSERT_MESSAGE).text(workflow).text(message.source);
+        let insert = insert.number(i64::from(message.attempt)).text(&message.kind).number(message.at.as_micros());
+        let insert = insert.number(is_used.then_some(rev.cast_signed()));
+        statements.push((insert.text(if is_used { "" } else { message.body.as_str() }), 1));
+    }
+    let stored: Vec<_> = used.iter().filter(|seq| **seq > 0).map(|seq| (seq,)).collect();
+    if !stored.is_empty() {
+        let update = Statement::new(USE_MESSAGES).text(workflow).number(rev.cast_signed());
+        statements.push((update.rows(&stored), stored.len() as u64));
+    }
+    statements
 }
 
-/// Writes the documents that aren't part of the rows' statements, and counts the bytes of the whole change.
-async fn write_long_documents(session: &mut Session, workflow: Id, prepared: &PreparedChanges) -> Result<()> {
-    if has_long_documents(prepared) {
-        session.execute_all(&put_documents(workflow, &prepared.documents), &mut Vec::new()).await?;
-        for document in &prepared.documents {
-            for (number, chunk) in (0_i64..).zip(&document.chunks) {
-                session.execute(&insert_chunk(workflow, document, number, chunk)).await?;
-            }
+/// Writes everything except the head and the messages, and counts the bytes of the whole change. `events` is the number
+/// of earlier events.
+async fn write_rows(session: &mut impl Session, workflow: Id, prepared: &PreparedChanges, events: u64) -> Result<()> {
+    let mut writer = RowWriter { workflow, statements: Vec::new() };
+    writer.add_rows(prepared, events);
+    for statement in writer.statements {
+        session.execute(&statement).await?;
+    }
+    // One by one, because a statement has a copy of its chunk.
+    for document in &prepared.documents {
+        for (number, chunk) in (0_i64..).zip(&document.chunks) {
+            let insert = Statement::new(INSERT_CHUNK).text(workflow).text(&document.key).number(number);
+            session.execute(&insert.bytes(chunk.clone())).await?;
         }
     }
-    session.counters.lock().bytes_written += prepared.bytes as u64;
+    session.counters().lock().bytes_written += prepared.bytes as u64;
     Ok(())
-}
-
-/// Returns the statements that write documents without their chunks.
-fn put_documents(workflow: Id, documents: &[CompressedDocument]) -> [Statement; 2] {
-    let keys: Vec<_> = documents.iter().map(|document| (&document.key,)).collect();
-    let rows: Vec<_> = documents.iter().map(|document| (&document.key, document.size, document.hash)).collect();
-    let remove = Statement::new(REMOVE_CHUNKS).text(workflow).rows(&keys);
-    [remove, Statement::new(PUT_DOCUMENTS).text(workflow).rows(&rows)]
-}
-
-fn insert_chunk(workflow: Id, document: &CompressedDocument, number: i64, chunk: &[u8]) -> Statement {
-    const SQL: &str = "INSERT INTO chunks (workflow, key, chunk, data) VALUES ($1, $2, $3, $4)";
-    Statement::new(SQL).text(workflow).text(&document.key).number(number).bytes(chunk.to_vec())
 }
 
 /// Statements that write the rows of a change.
@@ -168,28 +160,6 @@ struct RowWriter {
 }
 
 impl RowWriter {
-    /// Adds the statements for the messages that a change applies. Returns the number of rows that each one must affect.
-    fn add_messages(&mut self, prepared: &PreparedChanges, rev: u64) -> Vec<u64> {
-        let mut expected = Vec::new();
-        let used = &prepared.changes.used;
-        if let Some(message) = &prepared.message {
-            let is_used = used.contains(&0);
-            let insert = self.statement(INSERT_MESSAGE).text(message.source).number(i64::from(message.attempt));
-            let insert = insert.text(&message.kind).number(message.at.as_micros());
-            let insert = insert.number(is_used.then_some(rev.cast_signed()));
-            self.statements.push(insert.text(if is_used { "" } else { message.body.as_str() }));
-            expected.push(1);
-        }
-        let stored: Vec<_> = used.iter().filter(|seq| **seq > 0).map(|seq| (seq,)).collect();
-        if !stored.is_empty() {
-            self.statements.push(self.statement(USE_MESSAGES).number(rev.cast_signed()).rows(&stored));
-            expected.push(stored.len() as u64);
-        }
-        expected
-    }
-
-    /// Adds the statements for everything except the head, the messages and long documents. `events` is the number of
-    /// earlier events.
     fn add_rows(&mut self, prepared: &PreparedChanges, events: u64) {
         let WorkflowChanges {
             at,
@@ -222,14 +192,12 @@ impl RowWriter {
             .chain(delayed)
             .map(|(due, at, launch)| (due.as_micros(), at.as_micros(), launch.id, &launch.kind, &launch.body));
         self.put(self.statement(INSERT_LAUNCHES), entries);
-        if prepared.documents.is_empty() || has_long_documents(prepared) {
-            return;
-        }
-        self.statements.extend(put_documents(self.workflow, &prepared.documents));
-        for document in &prepared.documents {
-            let chunks = (0_i64..).zip(&document.chunks);
-            self.statements.extend(chunks.map(|(number, chunk)| insert_chunk(self.workflow, document, number, chunk)));
-        }
+        let documents = prepared.documents.iter();
+        self.put(self.statement(REMOVE_CHUNKS), documents.clone().map(|document| (&document.key,)));
+        self.put(
+            self.statement(PUT_DOCUMENTS),
+            documents.map(|document| (&document.key, document.size, document.hash)),
+        );
     }
 
     /// Creates a statement whose first parameter is the workflow.

@@ -25,7 +25,7 @@ const TABLES: [&str; 8] = [
 ];
 
 /// Deletes at most `rows` rows of a workflow that the caller has locked.
-pub async fn delete(session: &mut Session, workflow: Id, rows: u32) -> Result<Deletion, SqlError> {
+pub async fn delete(session: &mut impl Session, workflow: Id, rows: u32) -> Result<Deletion, SqlError> {
     const DOOM: &str = "UPDATE workflows SET doomed = true WHERE id = $1 AND NOT doomed";
     session.execute(&Statement::new(DOOM).text(workflow)).await?;
     let mut left = u64::from(rows.max(1));

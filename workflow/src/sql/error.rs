@@ -40,6 +40,12 @@ impl From<SqlError> for OpenError {
     }
 }
 
+impl From<rusqlite::Error> for OpenError {
+    fn from(error: rusqlite::Error) -> Self {
+        SqlError::from(error).into()
+    }
+}
+
 impl SqlError {
     /// Converts an error of PostgreSQL. Its texts contain names of tables and conditions, never credentials.
     pub fn of_postgres(error: Error) -> Self {
@@ -69,9 +75,18 @@ impl SqlError {
         };
         Self { error, cause }
     }
+}
 
-    pub fn of_sqlite(error: Error) -> Self {
-        Self::from(match StoreError::from(error) {
+impl From<rusqlite::Error> for SqlError {
+    fn from(error: rusqlite::Error) -> Self {
+        StoreError::from(error).into()
+    }
+}
+
+/// Converts an error of the code for SQLite that the store shares.
+impl From<StoreError> for SqlError {
+    fn from(error: StoreError) -> Self {
+        Self::from(match error {
             StoreError::Full(text) => StateError::Full(text),
             StoreError::Misuse(text) => StateError::Misuse(text),
             StoreError::Unavailable(text) => StateError::Unavailable(format!("SQLite: {text}")),

@@ -7,7 +7,7 @@ use crate::OpenError;
 /// Runs the migrations that the tables lack, in a transaction of the caller. Migration number *n*, counted from 1,
 /// gives the tables format *n*. Migrations must only add to the tables, so that nodes of the previous version keep
 /// working during an upgrade.
-pub async fn migrate(session: &mut Session, migrations: &[&'static str]) -> Result<(), OpenError> {
+pub async fn migrate(session: &mut impl Session, migrations: &[&str]) -> Result<(), OpenError> {
     const INSERT: Sql = Sql {
         postgres: "INSERT INTO workflow_format (only_row, format) VALUES (true, $1)",
         sqlite: "INSERT INTO workflow_format (format) VALUES ($1)",
@@ -23,7 +23,7 @@ pub async fn migrate(session: &mut Session, migrations: &[&'static str]) -> Resu
     }
     for (format, migration) in (1..).zip(migrations).skip(usize::try_from(found).unwrap_or(0)) {
         tracing::info!(format, "migrating the workflow state");
-        session.run(*migration).await?;
+        session.run(migration).await?;
     }
     session.run("DELETE FROM workflow_format").await?;
     session.execute(&Statement::new(INSERT).number(known)).await?;

@@ -6,6 +6,7 @@
 use async_trait::async_trait;
 use model::Id;
 
+use super::error::SqlError;
 use super::row::Row;
 use super::statement::{Select, Statement};
 use crate::document::{Chunk, decompress};
@@ -27,7 +28,7 @@ macro_rules! select_heads {
 pub(crate) use select_heads;
 
 pub trait Fetch: Send + Sync + std::fmt::Debug {
-    fn fetch<T: Send>(&self, select: &Select<T>) -> impl Future<Output = Result<Vec<T>>> + Send;
+    fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> impl Future<Output = Result<Vec<T>>> + Send;
 }
 
 #[async_trait]
@@ -129,7 +130,7 @@ fn after(number: Option<u32>) -> i64 {
     number.map_or(-1, i64::from)
 }
 
-pub fn read_head(row: &mut Row<'_>) -> Result<WorkflowRow, sqlx::Error> {
+pub fn read_head(row: &mut Row<'_>) -> Result<WorkflowRow, SqlError> {
     Ok(WorkflowRow {
         id: row.id()?,
         engine: row.text()?,
@@ -144,7 +145,7 @@ pub fn read_head(row: &mut Row<'_>) -> Result<WorkflowRow, sqlx::Error> {
     })
 }
 
-pub fn read_outbox_entry(row: &mut Row<'_>) -> Result<LeasedOutboxEntry, sqlx::Error> {
+pub fn read_outbox_entry(row: &mut Row<'_>) -> Result<LeasedOutboxEntry, SqlError> {
     let workflow = row.id()?;
     let launch = OutboxEntry { id: row.id()?, kind: row.text()?, body: row.text()? };
     Ok(LeasedOutboxEntry { workflow, launch, committed: row.time()?, tries: row.number()? })

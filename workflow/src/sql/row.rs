@@ -1,9 +1,16 @@
 //! Rows of either database.
 
+use std::fmt::Display;
+
 use model::{Id, Timestamp};
+use rusqlite::types::FromSql;
 use sqlx::postgres::PgRow;
-use sqlx::sqlite::SqliteRow;
-use sqlx::{Decode, Error, Postgres, Row as _, Sqlite, Type};
+use sqlx::{Decode, Postgres, Row as _, Type};
+
+use super::error::SqlError;
+use crate::StateError;
+
+type Result<T> = std::result::Result<T, SqlError>;
 
 /// Row whose columns are read from left to right.
 pub struct Row<'r> {
@@ -18,48 +25,52 @@ impl<'r> Row<'r> {
         Self { columns, next: 0, size: 0 }
     }
 
-    fn take<T>(&mut self) -> Result<T, Error>
+    fn take<T>(&mut self) -> Result<T>
     where
-        T: for<'d> Decode<'d, Postgres> + Type<Postgres> + for<'d> Decode<'d, Sqlite> + Type<Sqlite>,
+        T: for<'d> Decode<'d, Postgres> + Type<Postgres> + FromSql,
     {
         self.next += 1;
         match self.columns {
-            Columns::Postgres(row) => row.try_get(self.next - 1),
-            Columns::Sqlite(row) => row.try_get(self.next - 1),
+            Columns::Postgres(row) => row.try_get(self.next - 1).map_err(SqlError::of_postgres),
+            Columns::Sqlite(row) => Ok(row.get(self.next - 1)?),
         }
     }
 
-    pub fn text(&mut self) -> Result<String, Error> {
+    pub fn text(&mut self) -> Result<String> {
         let text: String = self.take()?;
         self.size += text.len();
         Ok(text)
     }
 
-    pub fn bytes(&mut self) -> Result<Vec<u8>, Error> {
+    pub fn bytes(&mut self) -> Result<Vec<u8>> {
         let bytes: Vec<u8> = self.take()?;
         self.size += bytes.len();
         Ok(bytes)
     }
 
-    pub fn id(&mut self) -> Result<Id, Error> {
-        self.text()?.parse().map_err(|error| Error::Decode(Box::new(error)))
+    pub fn id(&mut self) -> Result<Id> {
+        self.text()?.parse().map_err(unreadable)
     }
 
-    pub fn number<N: TryFrom<i64>>(&mut self) -> Result<N, Error> {
+    pub fn number<N: TryFrom<i64>>(&mut self) -> Result<N> {
         let number = self.take::<Option<i64>>()?.unwrap_or_default();
-        N::try_from(number).map_err(|_| Error::Decode(format!("{number} is out of range").into()))
+        N::try_from(number).map_err(|_| unreadable(format!("{number} is out of range")))
     }
 
-    pub fn time(&mut self) -> Result<Timestamp, Error> {
+    pub fn time(&mut self) -> Result<Timestamp> {
         self.number().map(Timestamp::from_micros)
     }
 
-    pub fn optional_time(&mut self) -> Result<Option<Timestamp>, Error> {
+    pub fn optional_time(&mut self) -> Result<Option<Timestamp>> {
         Ok(self.take::<Option<i64>>()?.map(Timestamp::from_micros))
     }
 }
 
-pub(super) enum Columns<'r> {
+fn unreadable(reason: impl Display) -> SqlError {
+    StateError::Unavailable(format!("a stored value can't be read: {reason}")).into()
+}
+
+pub enum Columns<'r> {
     Postgres(&'r PgRow),
-    Sqlite(&'r SqliteRow),
+    Sqlite(&'r rusqlite::Row<'r>),
 }

@@ -1,14 +1,11 @@
 //! Statements with their parameters.
 
-use std::fmt::Write as _;
-
+use parking_lot::Mutex;
 use serde::Serialize;
-use sqlx::postgres::PgArguments;
-use sqlx::query::Query;
-use sqlx::sqlite::SqliteArguments;
-use sqlx::{AssertSqlSafe, Postgres, Sqlite};
 
-use super::row::Row;
+use super::error::SqlError;
+use super::row::{Columns, Row};
+use crate::Stats;
 
 /// Text of a statement for each database. Parameters are `$1`, `$2` and so on.
 #[derive(Debug, Clone, Copy)]
@@ -36,14 +33,14 @@ macro_rules! rows {
 }
 pub(super) use rows;
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Statement {
-    sql: Sql,
-    parameters: Vec<Parameter>,
+    pub sql: Sql,
+    pub parameters: Vec<Parameter>,
 }
 
-#[derive(Debug)]
-enum Parameter {
+#[derive(Debug, Clone)]
+pub enum Parameter {
     Number(Option<i64>),
     Text(String),
     Bytes(Vec<u8>),
@@ -76,70 +73,35 @@ impl Statement {
         self.parameters.push(parameter);
         self
     }
-
-    pub(super) fn for_postgres(&self) -> Query<'_, Postgres, PgArguments> {
-        let mut query = sqlx::query(self.sql.postgres);
-        for parameter in &self.parameters {
-            query = match parameter {
-                Parameter::Number(number) => query.bind(number),
-                Parameter::Text(text) => query.bind(text),
-                Parameter::Bytes(bytes) => query.bind(bytes),
-            };
-        }
-        query
-    }
-
-    pub(super) fn for_sqlite(&self) -> Query<'_, Sqlite, SqliteArguments> {
-        self.bind_for_sqlite(sqlx::query(self.sql.sqlite))
-    }
-
-    fn bind_for_sqlite<'q>(&self, mut query: Query<'q, Sqlite, SqliteArguments>) -> Query<'q, Sqlite, SqliteArguments> {
-        for parameter in &self.parameters {
-            query = match parameter {
-                Parameter::Number(number) => query.bind(number),
-                Parameter::Text(text) => query.bind(text),
-                Parameter::Bytes(bytes) => query.bind(bytes),
-            };
-        }
-        query
-    }
-}
-
-/// Joins statements to one text for SQLite.
-pub(super) fn joined_for_sqlite(statements: &[Statement]) -> Query<'static, Sqlite, SqliteArguments> {
-    let mut text = String::new();
-    let mut count = 0;
-    for statement in statements {
-        if !text.is_empty() {
-            text.push(';');
-        }
-        push_numbered(&mut text, statement.sql.sqlite, count);
-        count += statement.parameters.len();
-    }
-    statements.iter().fold(sqlx::query(AssertSqlSafe(text)), |query, statement| statement.bind_for_sqlite(query))
-}
-
-/// Adds an SQL text, whose parameter `$1` gets the number after `before`, and so on.
-fn push_numbered(text: &mut String, sql: &str, before: usize) {
-    let mut parts = sql.split('$');
-    text.push_str(parts.next().unwrap_or_default());
-    for part in parts {
-        let digits = part.bytes().take_while(u8::is_ascii_digit).count();
-        let number: usize = part[..digits].parse().unwrap_or_default();
-        let _ = write!(text, "${}{}", number + before, &part[digits..]);
-    }
 }
 
 /// Statement that returns rows, and the function that reads them.
 #[derive(Debug)]
 pub struct Select<T> {
-    pub(super) statement: Statement,
-    pub(super) read: fn(&mut Row<'_>) -> Result<T, sqlx::Error>,
+    pub statement: Statement,
+    read: fn(&mut Row<'_>) -> Result<T, SqlError>,
 }
 
 impl<T> Select<T> {
-    pub const fn new(statement: Statement, read: fn(&mut Row<'_>) -> Result<T, sqlx::Error>) -> Self {
+    pub const fn new(statement: Statement, read: fn(&mut Row<'_>) -> Result<T, SqlError>) -> Self {
         Self { statement, read }
+    }
+
+    /// Reads one of the rows, and counts it.
+    pub fn read(&self, columns: Columns<'_>, counters: &Mutex<Stats>) -> Result<T, SqlError> {
+        let mut row = Row::new(columns);
+        let read = (self.read)(&mut row)?;
+        let mut stats = counters.lock();
+        stats.rows_read += 1;
+        stats.bytes_read += row.size as u64;
+        Ok(read)
+    }
+}
+
+// Not derived, because `T` needn't be `Clone`.
+impl<T> Clone for Select<T> {
+    fn clone(&self) -> Self {
+        Self::new(self.statement.clone(), self.read)
     }
 }
 
@@ -147,18 +109,5 @@ impl Select<()> {
     /// Creates a statement whose rows are only counted.
     pub const fn any(statement: Statement) -> Self {
         Self::new(statement, |_| Ok(()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parameters_of_joined_texts_are_numbered_on() {
-        let mut text = String::new();
-        push_numbered(&mut text, "a = $1 AND b = $12", 0);
-        push_numbered(&mut text, "; c = $2, $1", 12);
-        assert_eq!(text, "a = $1 AND b = $12; c = $14, $13");
     }
 }

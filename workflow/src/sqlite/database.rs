@@ -6,34 +6,44 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::TryFutureExt as _;
 use model::Id;
 use parking_lot::Mutex;
-use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::timeout_at;
+use store::sqlite::{ReadPool, WriterThread};
+use tokio::sync::watch;
+use tokio::time::timeout;
 
-use super::writer::{QueuedWrite, WriteReply, WriteRequest};
-use crate::sql::{Fetch, Pool, Select, Statement, closed, reader};
-use crate::{InboxMessage, Result, StateError, WorkflowChanges, WorkflowRow, WorkflowTransaction};
+use super::session;
+use super::writer::{WriteReply, WriteRequest};
+use crate::sql::{Fetch, Select, SqlError, Statement, closed, reader};
+use crate::{InboxMessage, Result, StateError, Stats, WorkflowChanges, WorkflowRow, WorkflowTransaction};
+
+/// Maximum duration of a call, including waits.
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(super) struct Database {
-    /// `None` once closed.
-    pub requests: Mutex<Option<mpsc::Sender<QueuedWrite>>>,
-    pub readers: Arc<Pool>,
+    pub writer: WriterThread<WriteRequest, Result<WriteReply>>,
+    pub readers: Arc<ReadPool>,
     pub locks: Arc<WorkflowLocks>,
+    pub counters: Arc<Mutex<Stats>>,
 }
 
 impl Database {
+    async fn call<T>(&self, call: impl Future<Output = Result<T, SqlError>>) -> Result<T> {
+        self.counters.lock().calls += 1;
+        let late = |_| StateError::Unavailable(format!("no answer within {CALL_TIMEOUT:?}"));
+        Ok(timeout(CALL_TIMEOUT, call).await.map_err(late)??)
+    }
+
+    pub async fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> Result<Vec<T>> {
+        let (select, counters) = (select.clone(), Arc::clone(&self.counters));
+        self.call(self.readers.read(move |connection| session::fetch(connection, &select, &counters))).await
+    }
+
     /// Sends a request to the writer and waits for the commit.
     pub async fn write(&self, request: WriteRequest) -> Result<WriteReply> {
-        let written = async {
-            let sender = self.requests.lock().clone().ok_or_else(closed)?;
-            let (reply, replied) = oneshot::channel();
-            sender.send(QueuedWrite { request, reply }).await.map_err(|_| closed())?;
-            drop(sender);
-            replied.await.map_err(|_| StateError::Unavailable("the writer ended before it answered".to_owned()))?
-        };
-        timeout_at(self.readers.deadline(), written).await.unwrap_or_else(|_| Err(self.readers.timeout_error()))
+        self.call(self.writer.call(request, 1).err_into()).await?
     }
 
     /// Runs a statement and returns the number of affected rows.
@@ -45,7 +55,7 @@ impl Database {
     }
 
     async fn has_messages(&self, workflow: Id) -> Result<bool> {
-        Ok(!self.readers.fetch(&reader::any_message_of(workflow)).await?.is_empty())
+        Ok(!self.fetch(&reader::any_message_of(workflow)).await?.is_empty())
     }
 }
 
@@ -121,8 +131,8 @@ pub(super) struct SqliteTransaction {
 }
 
 impl Fetch for SqliteTransaction {
-    async fn fetch<T: Send>(&self, select: &Select<T>) -> Result<Vec<T>> {
-        self.database.readers.fetch(select).await
+    async fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> Result<Vec<T>> {
+        self.database.fetch(select).await
     }
 }
 

@@ -1,12 +1,13 @@
 //! Adapter for a single node, on an SQLite file of its own.
 //!
-//! * One connection writes with group commit ([`writer`]); a few others read.
+//! * One thread writes with group commit ([`writer`]); a few connections read.
 //! * The write-ahead log uses `synchronous=FULL`, so acknowledged writes survive a power failure, except changes of the
 //!   outbox that relays repeat.
 //! * One process can open the database ([`store::sqlite::DatabaseLock`]); within it, a set contains the locked workflows
 //!   ([`database`]).
 
 mod database;
+mod session;
 mod state;
 mod writer;
 

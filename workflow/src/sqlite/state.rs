@@ -5,17 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use model::{Id, Timestamp, abort_on_panic};
+use futures::executor::block_on;
+use model::{Id, Timestamp};
 use parking_lot::Mutex;
-use store::sqlite::{DatabaseLock, reader_options, writer_options};
-use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
-use tokio::time::{timeout, timeout_at};
+use store::sqlite::{ConnectOptions, DatabaseLock, ReadPool, WriteConnection, WriterThread};
+use tokio::sync::watch;
+use tokio::time::timeout;
 
-use super::database::{Database, SqliteTransaction, WorkflowLockGuard};
+use super::database::{CALL_TIMEOUT, Database, SqliteTransaction, WorkflowLockGuard};
+use super::session::SqliteSession;
 use super::writer::{WriteReply, WriteRequest, Writer};
 use crate::port::Reader as _;
-use crate::sql::{self, ConnectOptions, Fetch, Pool, Select, Statement, closed, reader};
+use crate::sql::{self, Fetch, Select, SqlError, Statement, closed, reader};
 use crate::{
     Deletion, InboxMessage, LeasedOutboxEntry, Message, NewWorkflow, OpenError, Result, StateError, Stats, WorkflowRow,
     WorkflowState, WorkflowTransaction, failpoint,
@@ -29,12 +30,10 @@ pub const FORMAT: i64 = MIGRATIONS.len() as i64;
 const DROP_UNUSED_INDEXES: &str = "DROP INDEX IF EXISTS workflows_live; DROP INDEX IF EXISTS workflows_finished;
     DROP INDEX IF EXISTS workflows_status; DROP INDEX IF EXISTS tasks_id; DROP INDEX IF EXISTS tasks_latest;
     DROP INDEX IF EXISTS tasks_status; DROP INDEX IF EXISTS items_status";
-const MAX_QUEUED_WRITES: usize = 512;
+const MAX_QUEUED_WRITES: u32 = 512;
 const MAX_READERS: u32 = 3;
 /// Page cache of each connection.
 const CACHE_KIB: u32 = 2 << 10;
-/// Maximum duration of a call, including waits.
-const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_millis(900);
 
 #[derive(Debug, Clone)]
@@ -55,28 +54,24 @@ impl SqliteOptions {
 #[derive(Debug)]
 pub struct SqliteState {
     database: Arc<Database>,
-    writer: Mutex<Option<JoinHandle<()>>>,
     /// Last workflow that was claimed. The next search continues after it, so that none starves.
     cursor: Mutex<String>,
 }
 
 impl SqliteState {
-    /// Opens the database, creates or migrates its tables, and starts the writer on the current runtime.
+    /// Opens the database, creates or migrates its tables, and starts the writer.
     pub async fn open(options: SqliteOptions) -> Result<Self, OpenError> {
         let lock = DatabaseLock::acquire(&options.path).await?;
+        let mut connection =
+            WriteConnection::new(ConnectOptions::writer(&options.path, CACHE_KIB), options.durable, lock);
+        let migrating = tokio::task::spawn_blocking(move || migrate(&mut connection).map(|()| connection));
+        let connection = migrating.await.map_err(|error| StateError::Unavailable(error.to_string()))??;
         let counters = Arc::default();
-        let pool = |connect, size| {
-            Pool::new(ConnectOptions::Sqlite(connect), size, CALL_TIMEOUT, Duration::MAX, Arc::clone(&counters))
-        };
-        let writer = pool(writer_options(&options.path, options.durable, CACHE_KIB, "workflow-writer"), 1);
-        migrate(&writer).await?;
-        let (sender, requests) = mpsc::channel(MAX_QUEUED_WRITES);
-        let readers = pool(reader_options(&options.path, CACHE_KIB, "workflow-reader"), MAX_READERS);
-        let database = Database { requests: Mutex::new(Some(sender)), readers, locks: Arc::default() };
-        let (is_durable, has_sync) = (options.durable, options.durable);
-        let writer = Writer { pool: writer, is_durable, has_sync, requests, _lock: lock };
-        let writer = tokio::spawn(abort_on_panic("the writer of the workflows' state", writer.run()));
-        Ok(Self { database: Arc::new(database), writer: Mutex::new(Some(writer)), cursor: Mutex::default() })
+        let writer = Writer { connection, counters: Arc::clone(&counters) };
+        let writer = WriterThread::start("workflow-writer", MAX_QUEUED_WRITES, move |requests| writer.run(&requests));
+        let readers = ReadPool::new(ConnectOptions::reader(&options.path, CACHE_KIB), MAX_READERS);
+        let database = Database { writer: writer.map_err(SqlError::from)?, readers, locks: Arc::default(), counters };
+        Ok(Self { database: Arc::new(database), cursor: Mutex::default() })
     }
 
     /// Locks a workflow, unless it is locked already or has no messages.
@@ -131,23 +126,21 @@ impl SqliteState {
     }
 }
 
-async fn migrate(writer: &Arc<Pool>) -> Result<(), OpenError> {
-    let mut pooled = writer.take().await?;
-    let begin = "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS workflow_format (format INTEGER NOT NULL) STRICT";
-    pooled.session.run(begin).await?;
-    sql::migrate(&mut pooled.session, MIGRATIONS).await?;
-    pooled.session.run("COMMIT").await?;
-    if let Err(error) = pooled.session.run(DROP_UNUSED_INDEXES).await {
+fn migrate(connection: &mut WriteConnection) -> Result<(), OpenError> {
+    connection.transact(false, |connection| {
+        connection.execute_batch("CREATE TABLE IF NOT EXISTS workflow_format (format INTEGER NOT NULL) STRICT")?;
+        block_on(sql::migrate(&mut SqliteSession { connection, counters: &Mutex::default() }, MIGRATIONS))
+    })?;
+    if let Err(error) = connection.transact(false, |connection| connection.execute_batch(DROP_UNUSED_INDEXES)) {
         // The disk may be full, and the state works with them.
-        tracing::warn!(error = %error.error, "indexes that are no longer used stay");
+        tracing::warn!(%error, "indexes that are no longer used stay");
     }
-    pooled.release();
     Ok(())
 }
 
 impl Fetch for SqliteState {
-    async fn fetch<T: Send>(&self, select: &Select<T>) -> Result<Vec<T>> {
-        self.database.readers.fetch(select).await
+    async fn fetch<T: Send + 'static>(&self, select: &Select<T>) -> Result<Vec<T>> {
+        self.database.fetch(select).await
     }
 }
 
@@ -164,7 +157,7 @@ impl WorkflowState for SqliteState {
     async fn deliver(&self, workflow: Id, message: &Message) -> Result<bool> {
         let bytes = message.check()?;
         let is_new = self.database.execute(sql::deliver(workflow, message), false).await? > 0;
-        self.database.readers.counters.lock().bytes_written += bytes as u64;
+        self.database.counters.lock().bytes_written += bytes as u64;
         failpoint::hit(failpoint::INBOX_INSERTED);
         if is_new {
             self.database.locks.on_new_messages(workflow);
@@ -238,21 +231,15 @@ impl WorkflowState for SqliteState {
     }
 
     fn stats(&self) -> Stats {
-        *self.database.readers.counters.lock()
+        *self.database.counters.lock()
     }
 
     async fn close(&self) {
-        drop(self.database.requests.lock().take());
-        let writer = self.writer.lock().take();
         let stop = async {
             self.database.readers.close().await;
-            if let Some(writer) = writer
-                && let Err(error) = writer.await
-            {
-                tracing::error!(%error, "the writer of the workflow state ended badly");
-            }
+            self.database.writer.close().await;
         };
-        if timeout_at(self.database.readers.deadline(), stop).await.is_err() {
+        if timeout(CALL_TIMEOUT, stop).await.is_err() {
             tracing::error!("the workflow state did not close in time; what was acknowledged is safe");
         }
     }

@@ -1,19 +1,22 @@
-//! Task that owns the only writing connection.
+//! The writer, which runs on a thread of its own.
 //!
 //! It uses group commit: all waiting requests are written in one transaction with one sync to disk. If one of them
 //! fails, the transaction is rolled back and each request gets its own. The store's writer undoes only the request that
 //! fails, with a savepoint for each; here failures are too rare for that.
 
 use std::sync::Arc;
+use std::sync::mpsc::Receiver;
 
+use futures::executor::block_on;
 use model::Id;
-use store::sqlite::DatabaseLock;
-use tokio::sync::{mpsc, oneshot};
+use parking_lot::Mutex;
+use store::sqlite::{Queued, WriteConnection};
 
 use super::database::WorkflowLockGuard;
+use super::session::SqliteSession;
 use crate::changes::PreparedChanges;
-use crate::sql::{self, Pool, Select, Session, SqlError, Statement, closed};
-use crate::{Deletion, LeasedOutboxEntry, Result, StateError, WorkflowRow, failpoint};
+use crate::sql::{self, Select, Session as _, SqlError, Statement};
+use crate::{Deletion, LeasedOutboxEntry, Result, StateError, Stats, WorkflowRow, failpoint};
 
 /// Maximum number of requests in one transaction.
 const MAX_GROUP: usize = 128;
@@ -64,131 +67,72 @@ pub(super) enum WriteReply {
     Deleted(Deletion),
 }
 
-/// Write request with the channel for its result.
-#[derive(Debug)]
-pub(super) struct QueuedWrite {
-    pub request: WriteRequest,
-    pub reply: oneshot::Sender<Result<WriteReply>>,
-}
+type QueuedWrite = Queued<WriteRequest, Result<WriteReply>>;
 
-impl QueuedWrite {
-    /// Releases the workflow, then sends the result. The caller may have gone away.
-    fn finish(self, result: Result<WriteReply>) {
-        let result = match self.request {
-            WriteRequest::Commit { lock, .. } => {
-                result.map(|_| WriteReply::Released { has_new_messages: lock.release() })
-            }
-            WriteRequest::Delete { lock, .. } => {
-                lock.release();
-                result
-            }
-            _ => result,
-        };
-        let _ = self.reply.send(result);
-    }
+/// Releases the workflow, then sends the result. The caller may have gone away.
+fn finish(queued: QueuedWrite, result: Result<WriteReply>) {
+    let result = match queued.request {
+        WriteRequest::Commit { lock, .. } => result.map(|_| WriteReply::Released { has_new_messages: lock.release() }),
+        WriteRequest::Delete { lock, .. } => {
+            lock.release();
+            result
+        }
+        _ => result,
+    };
+    let _ = queued.reply.send(result);
 }
 
 pub(super) struct Writer {
-    /// Pool of one connection.
-    pub pool: Arc<Pool>,
-    /// Acknowledged writes have to survive a power failure.
-    pub is_durable: bool,
-    /// The connection syncs each commit.
-    pub has_sync: bool,
-    pub requests: mpsc::Receiver<QueuedWrite>,
-    /// Dropped last, after the connection is closed.
-    pub _lock: DatabaseLock,
+    pub connection: WriteConnection,
+    pub counters: Arc<Mutex<Stats>>,
 }
 
 impl Writer {
     /// Processes requests until all senders are dropped, then closes the database.
-    pub async fn run(mut self) {
-        let mut group = Vec::with_capacity(MAX_GROUP);
-        while self.requests.recv_many(&mut group, MAX_GROUP).await > 0 {
-            self.serve(&mut group).await;
+    pub fn run(mut self, requests: &Receiver<QueuedWrite>) {
+        while let Ok(first) = requests.recv() {
+            self.serve(std::iter::once(first).chain(requests.try_iter()).take(MAX_GROUP).collect());
         }
-        if let Ok(mut pooled) = self.pool.take().await {
-            let _ = pooled.session.run("PRAGMA wal_checkpoint(TRUNCATE)").await;
-            pooled.release();
-        }
-        self.pool.close().await;
+        self.connection.close();
     }
 
-    async fn serve(&mut self, group: &mut Vec<QueuedWrite>) {
-        let requests: Vec<&WriteRequest> = group.iter().map(|queued| &queued.request).collect();
-        match self.transact(&requests).await {
-            Ok(replies) => group.drain(..).zip(replies).for_each(|(queued, reply)| queued.finish(Ok(reply))),
-            Err(error) if group.len() == 1 => group.drain(..).for_each(|queued| queued.finish(Err(error.clone()))),
-            Err(_) => {
-                for queued in group.drain(..) {
-                    let reply = self.transact(&[&queued.request]).await;
-                    queued.finish(reply.and_then(|mut replies| replies.pop().ok_or_else(closed)));
-                }
+    fn serve(&mut self, group: Vec<QueuedWrite>) {
+        match self.transact(&group) {
+            Ok(replies) => group.into_iter().zip(replies).for_each(|(queued, reply)| finish(queued, Ok(reply))),
+            Err(error) if group.len() == 1 => group.into_iter().for_each(|queued| finish(queued, Err(error.clone()))),
+            Err(_) => group.into_iter().for_each(|queued| self.serve(vec![queued])),
+        }
+    }
+
+    fn transact(&mut self, group: &[QueuedWrite]) -> Result<Vec<WriteReply>> {
+        let requests = || group.iter().map(|queued| &queued.request);
+        let has_commit = requests().any(|request| matches!(request, WriteRequest::Commit { .. }));
+        let replies = self.connection.transact(requests().all(WriteRequest::can_be_lost), |connection| {
+            let mut session = SqliteSession { connection, counters: &self.counters };
+            let replies = requests().map(|request| block_on(write(&mut session, request))).collect::<Result<_, _>>()?;
+            if has_commit {
+                failpoint::hit(failpoint::BEFORE_COMMIT);
             }
-        }
-    }
-
-    async fn transact(&mut self, requests: &[&WriteRequest]) -> Result<Vec<WriteReply>> {
-        let mut pooled = self.pool.take().await?;
-        let session = &mut pooled.session;
-        let needs_sync = self.is_durable && !requests.iter().all(|request| request.can_be_lost());
-        // If this connection isn't used again, the next one syncs.
-        let had_sync = std::mem::replace(&mut self.has_sync, self.is_durable);
-        if needs_sync != had_sync {
-            let level = if needs_sync { "PRAGMA synchronous = FULL" } else { "PRAGMA synchronous = NORMAL" };
-            session.run(level).await?;
-        }
-        let replies = write_all(session, requests).await.map_err(StateError::from);
-        // SQLite may have rolled back already. Then this fails, and the next request gets another connection.
-        let is_usable = replies.is_ok() || session.run("ROLLBACK").await.is_ok();
-        if matches!(replies, Err(StateError::Full(_))) {
-            // A checkpoint moves the log's content to the database, so that the log's space can be reused.
-            let _ = session.run("PRAGMA wal_checkpoint(PASSIVE)").await;
-        }
-        if is_usable {
-            pooled.release();
-            self.has_sync = needs_sync;
+            Ok::<_, SqlError>(replies)
+        });
+        let replies = replies.map_err(StateError::from);
+        match replies {
+            Ok(_) if has_commit => failpoint::hit(failpoint::COMMITTED),
+            Err(StateError::Full(_)) => self.connection.reuse_log(),
+            Err(StateError::Unavailable(_)) => self.connection.disconnect(),
+            _ => {}
         }
         replies
     }
 }
 
-async fn write_all(session: &mut Session, requests: &[&WriteRequest]) -> Result<Vec<WriteReply>, SqlError> {
-    // A single statement is a transaction by itself.
-    if let [request] = requests
-        && matches!(request, WriteRequest::Lease(_) | WriteRequest::Execute { .. })
-    {
-        return Ok(vec![write(session, request).await?]);
-    }
-    let begin = Statement::new("BEGIN IMMEDIATE");
-    let mut replies = Vec::with_capacity(requests.len());
-    if let [WriteRequest::Commit { head, prepared, .. }] = requests {
-        sql::update(session, vec![begin], head, prepared).await?;
-        replies.push(WriteReply::Executed(1));
-    } else {
-        session.execute(&begin).await?;
-        for request in requests {
-            replies.push(write(session, request).await?);
-        }
-    }
-    let has_commit = requests.iter().any(|request| matches!(request, WriteRequest::Commit { .. }));
-    if has_commit {
-        failpoint::hit(failpoint::BEFORE_COMMIT);
-    }
-    session.execute(&Statement::new("COMMIT")).await?;
-    if has_commit {
-        failpoint::hit(failpoint::COMMITTED);
-    }
-    Ok(replies)
-}
-
-async fn write(session: &mut Session, request: &WriteRequest) -> Result<WriteReply, SqlError> {
+async fn write(session: &mut SqliteSession<'_>, request: &WriteRequest) -> Result<WriteReply, SqlError> {
     match request {
         WriteRequest::Create { workflow, engine, prepared } => {
             sql::create(session, *workflow, engine, prepared).await.map(|is_new| WriteReply::Executed(is_new.into()))
         }
         WriteRequest::Commit { head, prepared, .. } => {
-            sql::update(session, Vec::new(), head, prepared).await.map(|()| WriteReply::Executed(1))
+            sql::update(session, head, prepared).await.map(|()| WriteReply::Executed(1))
         }
         WriteRequest::Lease(select) => session.fetch(select).await.map(WriteReply::Leased),
         WriteRequest::Delete { workflow, rows, .. } => {

@@ -62,23 +62,23 @@ async fn a_workflow_comes_to_its_end_with_each_result_used_once() {
     }
 }
 
-/// One read, one call with all rows, and the end of the transaction.
+/// One read, and one write with all rows.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_step_takes_three_statements() {
+async fn a_step_takes_two_calls() {
     let database = Database::new();
     let state: Arc<dyn WorkflowState> = database.state().await;
     let world = Arc::new(World::default());
     let options = Options { look_every: Duration::from_secs(3600), ..Options::default() };
     let engine = Arc::new(Engine::new(state.clone(), world.clone(), Arc::new(SystemClock), options));
     let (stop, stopped) = watch::channel(false);
-    let before = state.stats().statements;
+    let before = state.stats().calls;
     let running = tokio::spawn({
         let engine = engine.clone();
         async move { engine.run(stopped).await }
     });
     // The loop looks for messages and for launches, and then it waits.
     let deadline = Instant::now() + Duration::from_secs(60);
-    while state.stats().statements < before + 2 {
+    while state.stats().calls < before + 2 {
         assert!(Instant::now() < deadline, "the loop doesn't run");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
@@ -86,9 +86,9 @@ async fn a_step_takes_three_statements() {
     engine.begin(begin(text, json!({}))).await.unwrap();
     for (task, next) in [("a", "b"), ("b", "c")] {
         let completed = told(&world, task, None, Status::Succeeded);
-        let before = state.stats().statements;
+        let before = state.stats().calls;
         engine.deliver(id(1), &completed).await.unwrap();
-        assert_eq!(state.stats().statements - before, 3, "{task}");
+        assert_eq!(state.stats().calls - before, 2, "{task}");
         assert!(world.orders.lock().values().any(|order| order.task == next));
     }
     stop.send(true).unwrap();
@@ -176,13 +176,13 @@ async fn workflows_of_unknown_engines_delay_no_others_and_cause_no_load() {
     }
     assert!(engine.process_one().await.unwrap());
     assert_eq!(world.end().unwrap().status, Status::Succeeded);
-    let before = state.stats().statements;
+    let before = state.stats().calls;
     let (stop, stopped) = watch::channel(false);
     let running = tokio::spawn(async move { engine.run(stopped).await });
     tokio::time::sleep(Duration::from_millis(500)).await;
     stop.send(true).unwrap();
     running.await.unwrap();
-    let statements = state.stats().statements - before;
-    assert!(statements < 300, "{statements} statements in half a second");
+    let calls = state.stats().calls - before;
+    assert!(calls < 300, "{calls} calls in half a second");
     assert!(!state.inbox(id(5), 10).await.unwrap().is_empty());
 }

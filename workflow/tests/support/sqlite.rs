@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use model::Id;
-use sqlx::sqlite::SqliteConnectOptions;
-use sqlx::{AssertSqlSafe, ConnectOptions as _, Row as _, SqliteConnection};
+use rusqlite::Connection;
 use workflow::WorkflowState;
 use workflow::sqlite::{SqliteOptions, SqliteState};
 
@@ -37,8 +36,8 @@ impl Database {
     }
 
     /// Opens a connection outside of the adapter.
-    pub async fn connect(&self) -> SqliteConnection {
-        SqliteConnectOptions::new().filename(self.path()).connect().await.unwrap()
+    pub fn connect(&self) -> Connection {
+        Connection::open(self.path()).unwrap()
     }
 }
 
@@ -53,9 +52,7 @@ impl Factory for Database {
         let counts: Vec<_> =
             super::TABLES.iter().map(|table| format!("(SELECT count(*) FROM {table} WHERE workflow = $1)")).collect();
         let sql = format!("SELECT (SELECT count(*) FROM workflows WHERE id = $1) + {}", counts.join(" + "));
-        let mut connection = self.connect().await;
-        let row = sqlx::query(AssertSqlSafe(sql)).bind(workflow.to_string()).fetch_one(&mut connection).await.unwrap();
-        row.get::<i64, _>(0) as u64
+        self.connect().query_one(&sql, [workflow.to_string()], |row| row.get::<_, i64>(0)).unwrap() as u64
     }
 
     async fn disturb(&self) {}

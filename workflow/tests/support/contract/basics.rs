@@ -311,7 +311,7 @@ pub async fn it_answers(factory: &impl Factory) {
     let before = state.stats();
     begin(&*state, id(1)).await;
     let done = work_since(before, &*state);
-    assert!(done.statements > 0 && done.bytes_written > 0, "{done:?}");
+    assert!(done.calls > 0 && done.bytes_written > 0, "{done:?}");
     state.close().await;
     assert!(state.health_check().await.is_err_and(|error| error.is_retryable()));
     assert!(state.deliver(id(1), &message(1)).await.is_err());

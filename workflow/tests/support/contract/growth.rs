@@ -39,7 +39,7 @@ pub async fn items_cost_the_same_however_many(factory: &impl Factory) {
     for pair in costs.chunks(2) {
         let [(few, small), (many, large)] = pair else { continue };
         for (what, small, large) in [
-            ("statements", small.statements, large.statements),
+            ("calls", small.calls, large.calls),
             ("bytes written", small.bytes_written, large.bytes_written),
             ("rows read", small.rows_read, large.rows_read),
             ("bytes read", small.bytes_read, large.bytes_read),

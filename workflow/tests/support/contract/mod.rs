@@ -50,7 +50,7 @@ pub const HOLD: Duration = Duration::from_secs(60);
 pub fn work_since(earlier: Stats, state: &dyn WorkflowState) -> Stats {
     let now = state.stats();
     Stats {
-        statements: now.statements - earlier.statements,
+        calls: now.calls - earlier.calls,
         bytes_written: now.bytes_written - earlier.bytes_written,
         rows_read: now.rows_read - earlier.rows_read,
         bytes_read: now.bytes_read - earlier.bytes_read,

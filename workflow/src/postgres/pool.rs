@@ -9,53 +9,37 @@ use std::time::Duration;
 
 use model::Backoff;
 use parking_lot::Mutex;
+use sqlx::ConnectOptions as _;
 use sqlx::postgres::PgConnectOptions;
-use sqlx::sqlite::SqliteConnectOptions;
-use sqlx::{AssertSqlSafe, ConnectOptions as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
-use super::error::{Cause, SqlError, closed};
-use super::session::{Connection, Session};
-use super::statement::{Select, Statement};
+use super::session::PostgresSession;
+use crate::sql::{Cause, Select, Session as _, SqlError, Statement, closed};
 use crate::{Result, StateError, Stats};
 
 const INITIAL_BACKOFF: Duration = Duration::from_millis(5);
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
+/// Connections that were idle for this long are closed.
+const MAX_IDLE_TIME: Duration = Duration::from_secs(300);
 
 #[derive(Debug)]
-pub enum ConnectOptions {
-    Postgres {
-        options: PgConnectOptions,
-        /// Statements that set up a new connection.
-        setup: String,
-    },
-    Sqlite(SqliteConnectOptions),
-}
-
-#[derive(Debug)]
-pub struct Pool {
-    options: ConnectOptions,
+pub(super) struct Pool {
+    options: PgConnectOptions,
+    /// Statements that set up a new connection.
+    setup: String,
     timeout: Duration,
-    idle_timeout: Duration,
     size: u32,
     free: Arc<Semaphore>,
-    idle: Mutex<Vec<(Session, Instant)>>,
+    idle: Mutex<Vec<(PostgresSession, Instant)>>,
     pub counters: Arc<Mutex<Stats>>,
 }
 
 impl Pool {
-    /// Creates a pool of at most `size` connections, which are opened on demand. Calls fail after `timeout`, and
-    /// connections are closed after `idle_timeout`.
-    pub fn new(
-        options: ConnectOptions,
-        size: u32,
-        timeout: Duration,
-        idle_timeout: Duration,
-        counters: Arc<Mutex<Stats>>,
-    ) -> Arc<Self> {
+    /// Creates a pool of at most `size` connections, which are opened on demand. Calls fail after `timeout`.
+    pub fn new(options: PgConnectOptions, setup: String, size: u32, timeout: Duration) -> Arc<Self> {
         let free = Arc::new(Semaphore::new(size as usize));
-        Arc::new(Self { options, timeout, idle_timeout, size, free, idle: Mutex::default(), counters })
+        Arc::new(Self { options, setup, timeout, size, free, idle: Mutex::default(), counters: Arc::default() })
     }
 
     pub fn deadline(&self) -> Instant {
@@ -68,25 +52,15 @@ impl Pool {
     }
 
     pub fn timeout_error(&self) -> StateError {
-        let database = if matches!(self.options, ConnectOptions::Postgres { .. }) { "PostgreSQL: " } else { "" };
-        StateError::Unavailable(format!("{database}no answer within {:?}", self.timeout))
+        StateError::Unavailable(format!("PostgreSQL: no answer within {:?}", self.timeout))
     }
 
     /// Opens a connection outside of the pool.
-    pub async fn connect(&self) -> Result<Session, SqlError> {
-        let session = |connection| Session { connection, counters: Arc::clone(&self.counters) };
-        match &self.options {
-            ConnectOptions::Postgres { options, setup } => {
-                let connection = options.connect().await.map_err(SqlError::of_postgres)?;
-                let mut session = session(Connection::Postgres(connection));
-                session.run(AssertSqlSafe(setup.clone())).await?;
-                Ok(session)
-            }
-            ConnectOptions::Sqlite(options) => {
-                let connection = options.connect().await.map_err(SqlError::of_sqlite)?;
-                Ok(session(Connection::Sqlite(connection)))
-            }
-        }
+    pub async fn connect(&self) -> Result<PostgresSession, SqlError> {
+        let connection = self.options.connect().await.map_err(SqlError::of_postgres)?;
+        let mut session = PostgresSession { connection, counters: Arc::clone(&self.counters) };
+        session.run(&self.setup).await?;
+        Ok(session)
     }
 
     /// Takes a connection. The caller must [release](PooledSession::release) it after its work.
@@ -94,7 +68,7 @@ impl Pool {
         let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| closed())?;
         let idle = {
             let mut idle = self.idle.lock();
-            idle.retain(|(_, since)| since.elapsed() < self.idle_timeout);
+            idle.retain(|(_, since)| since.elapsed() < MAX_IDLE_TIME);
             idle.pop()
         };
         let session = match idle {
@@ -116,7 +90,7 @@ impl Pool {
     }
 
     /// Like [`Self::execute`], but returns rows.
-    pub async fn fetch<T>(self: &Arc<Self>, select: &Select<T>) -> Result<Vec<T>> {
+    pub async fn fetch<T: Send>(self: &Arc<Self>, select: &Select<T>) -> Result<Vec<T>> {
         let attempt = || async move {
             let mut pooled = self.take().await?;
             let rows = pooled.session.fetch(select).await?;
@@ -174,8 +148,8 @@ impl Pool {
 
 /// Connection in use. Dropping it closes the connection.
 #[derive(Debug)]
-pub struct PooledSession {
-    pub session: Session,
+pub(super) struct PooledSession {
+    pub session: PostgresSession,
     pool: Arc<Pool>,
     permit: OwnedSemaphorePermit,
 }

@@ -1,0 +1,37 @@
+//! The highest epoch of each fence.
+
+use std::collections::HashMap;
+
+use rusqlite::Connection;
+
+use super::clamp;
+use crate::batch::Fence;
+use crate::error::{Result, StoreError};
+
+/// Copy of the table of fences, as the writer's open transaction has it.
+#[derive(Debug)]
+pub(super) struct Fences(HashMap<String, u64>);
+
+impl Fences {
+    pub(super) fn load(connection: &Connection) -> Result<Self> {
+        let mut select = connection.prepare("SELECT name, epoch FROM squall_fences")?;
+        let rows = select.query_map([], |row| Ok((row.get(0)?, u64::try_from(row.get::<_, i64>(1)?).unwrap_or(0))))?;
+        Ok(Self(rows.collect::<rusqlite::Result<_>>()?))
+    }
+
+    /// Returns the reason to reject a batch with this fence, if it is outdated.
+    pub(super) fn rejection(&self, fence: &Fence) -> Option<StoreError> {
+        let current = self.0.get(&fence.name).copied().filter(|current| fence.epoch < *current)?;
+        Some(StoreError::StaleFence { name: fence.name.clone(), given: fence.epoch, current })
+    }
+
+    /// Records the fence of a batch that was accepted.
+    pub(super) fn raise(&mut self, connection: &Connection, fence: &Fence) -> Result<()> {
+        if self.0.get(&fence.name) != Some(&fence.epoch) {
+            let raise = "INSERT OR REPLACE INTO squall_fences (name, epoch) VALUES (?, ?)";
+            connection.execute(raise, (&fence.name, clamp(fence.epoch)))?;
+            self.0.insert(fence.name.clone(), fence.epoch);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,57 @@
+//! Connections to PostgreSQL.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sqlx::postgres::PgArguments;
+use sqlx::query::Query;
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Postgres};
+
+use crate::Stats;
+use crate::sql::{Columns, Parameter, Select, Session, SqlError, Statement};
+
+#[derive(Debug)]
+pub(super) struct PostgresSession {
+    pub connection: PgConnection,
+    pub counters: Arc<Mutex<Stats>>,
+}
+
+impl PostgresSession {
+    pub async fn close(self) {
+        if let Err(error) = self.connection.close().await {
+            tracing::debug!(%error, "closing a connection of the workflow state");
+        }
+    }
+}
+
+impl Session for PostgresSession {
+    async fn execute(&mut self, statement: &Statement) -> Result<u64, SqlError> {
+        self.counters.lock().calls += 1;
+        let done = query(statement).execute(&mut self.connection).await;
+        done.map(|done| done.rows_affected()).map_err(SqlError::of_postgres)
+    }
+
+    async fn fetch<T: Send>(&mut self, select: &Select<T>) -> Result<Vec<T>, SqlError> {
+        self.counters.lock().calls += 1;
+        let rows = query(&select.statement).fetch_all(&mut self.connection).await.map_err(SqlError::of_postgres)?;
+        rows.iter().map(|row| select.read(Columns::Postgres(row), &self.counters)).collect()
+    }
+
+    async fn run(&mut self, sql: &str) -> Result<(), SqlError> {
+        self.counters.lock().calls += 1;
+        let done = sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut self.connection).await;
+        done.map(drop).map_err(SqlError::of_postgres)
+    }
+
+    fn counters(&self) -> &Mutex<Stats> {
+        &self.counters
+    }
+}
+
+fn query(statement: &Statement) -> Query<'_, Postgres, PgArguments> {
+    statement.parameters.iter().fold(sqlx::query(statement.sql.postgres), |query, parameter| match parameter {
+        Parameter::Number(number) => query.bind(number),
+        Parameter::Text(text) => query.bind(text),
+        Parameter::Bytes(bytes) => query.bind(bytes),
+    })
+}
