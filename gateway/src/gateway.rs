@@ -86,10 +86,10 @@ impl Gateway {
     }
 
     fn server(&self) -> Server {
-        let (gateway, options) = (self.clone(), &self.shared.options);
+        let (gateway, options) = (Arc::new(self.clone()), &self.shared.options);
         Server {
             answer: Arc::new(move |mount, peer, request| {
-                let gateway = gateway.clone();
+                let gateway = Arc::clone(&gateway);
                 Box::pin(async move { gateway.answer(mount, peer, request).await })
             }),
             max_connections: options.limits.max_connections,

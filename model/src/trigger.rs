@@ -62,6 +62,8 @@ pub struct Trigger {
 }
 
 impl Trigger {
+    pub const WEBHOOK_TYPE: &str = "core.st2.webhook";
+
     /// Creates a trigger in the pack of its type. No rule uses it yet.
     pub fn new(trigger_type: &TriggerType, name: String, parameters: Object, now: Timestamp) -> Self {
         let pack = trigger_type.pack.clone();
@@ -82,6 +84,11 @@ impl Trigger {
     /// Returns `trigger:<pack>:<name>:<hash>`, with the hash of [`parameters_hash`].
     pub fn uid_of(pack: &str, name: &str, parameters: &Object) -> String {
         format!("trigger:{pack}:{name}:{}", parameters_hash(parameters))
+    }
+
+    /// Returns the URL of a webhook, without slashes at its ends.
+    pub fn webhook_url(&self) -> Option<&str> {
+        Some(self.parameters.get("url")?.as_str()?.trim_matches('/'))
     }
 
     pub fn to_api(&self) -> Object {

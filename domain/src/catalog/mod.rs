@@ -74,6 +74,7 @@ struct Caches {
     rules: Cache<Arc<Vec<Arc<Rule>>>>,
     triggers: Cache<Arc<Trigger>>,
     triggers_by_type: Cache<Arc<Vec<Arc<Trigger>>>>,
+    webhooks: Cache<Arc<Vec<Arc<Trigger>>>>,
     trigger_types: Cache<Arc<TriggerType>>,
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
@@ -92,6 +93,7 @@ impl Caches {
         self.rules.clear_if(is(Rule::COLLECTION));
         self.triggers.clear_if(is(Trigger::COLLECTION));
         self.triggers_by_type.clear_if(is(Trigger::COLLECTION));
+        self.webhooks.clear_if(is(Trigger::COLLECTION));
         self.trigger_types.clear_if(is(TriggerType::COLLECTION));
         self.policies.clear_if(is(Policy::COLLECTION));
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
@@ -154,6 +156,16 @@ impl Catalog {
     pub async fn triggers_of_type(&self, type_ref: &str) -> Result<Arc<Vec<Arc<Trigger>>>, StoreError> {
         let query = Query::eq("type", type_ref);
         Ok(self.caches.triggers_by_type.get(type_ref, self.several(query)).await?.unwrap_or_default())
+    }
+
+    /// Returns the triggers of the webhook with this [URL](Trigger::webhook_url); `None` if there are none.
+    pub async fn webhook(&self, url: &str) -> Result<Option<Arc<Vec<Arc<Trigger>>>>, StoreError> {
+        let load = async {
+            let all = self.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
+            let found: Vec<_> = all.iter().filter(|trigger| trigger.webhook_url() == Some(url)).cloned().collect();
+            Ok((!found.is_empty()).then(|| Arc::new(found)))
+        };
+        self.caches.webhooks.get(url, load).await
     }
 
     /// Returns the enabled policies of an action, sorted by name.
@@ -248,6 +260,22 @@ mod tests {
     use bus::local::LocalBus;
     use model::Versioned;
     use store::{SqliteOptions, SqliteStore};
+
+    #[tokio::test]
+    async fn webhooks_follow_their_triggers() {
+        let store = Arc::new(SqliteStore::temporary().await.unwrap());
+        let catalog = Catalog::new(store.clone());
+        for (number, url, expected) in [(1, "other", None), (2, "hook", Some(1)), (3, "/hook/", Some(2))] {
+            let trigger = serde_json::from_value::<Trigger>(serde_json::json!({
+                "id": format!("{number:024}"), "uid": url, "ref": format!("core.{number}"), "pack": "core",
+                "name": number.to_string(), "type": Trigger::WEBHOOK_TYPE, "parameters": {"url": url},
+                "created_at": "2026-01-01T00:00:00.000000Z",
+            }));
+            store.insert(&trigger.unwrap()).await.unwrap();
+            catalog.forget::<Trigger>();
+            assert_eq!(catalog.webhook("hook").await.unwrap().map(|triggers| triggers.len()), expected, "{url}");
+        }
+    }
 
     #[tokio::test]
     async fn a_change_that_nobody_told_of_is_seen_in_time() {

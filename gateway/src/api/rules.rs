@@ -6,10 +6,9 @@ use auth::Target;
 use content::checks;
 use domain::rules::{self, RuleInput};
 use domain::token_permissions::PERMISSIONS;
-use model::{Id, Object, Rule, Versioned};
+use model::{Id, Object, Rule, Trigger, Versioned};
 use serde_json::{Value, json};
 
-use super::webhooks::WEBHOOK_TYPE;
 use crate::http::{ApiError, List, Projection, Reply, RequestContext, Result, View};
 
 /// Returns the rule that a caller sent. It runs as the caller.
@@ -33,11 +32,12 @@ fn require(ctx: &RequestContext, permission: &str, input: &RuleInput) -> Result<
 pub(super) fn require_rule(ctx: &RequestContext, permission: &str, input: &RuleInput) -> Result<()> {
     ctx.require(permission, Target::in_pack("rule", &input.rule.pack, &input.rule.name))?;
     let user = &ctx.identity.user;
-    if input.trigger_type == WEBHOOK_TYPE {
+    let trigger_type = &input.trigger_type;
+    if trigger_type == Trigger::WEBHOOK_TYPE {
         let url = input.trigger_parameters.get("url").and_then(Value::as_str).unwrap_or_default();
         ctx.require("webhook_create", Target::webhook(url)).map_err(|_| {
             ApiError::forbidden(format!(
-                "User \"{user}\" doesn't have required permission (webhook_create) to use trigger {WEBHOOK_TYPE}"
+                "User \"{user}\" doesn't have required permission (webhook_create) to use trigger {trigger_type}"
             ))
         })?;
     }

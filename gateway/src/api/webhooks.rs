@@ -8,33 +8,26 @@ use domain::{DomainError, Services};
 use http::StatusCode;
 use model::{Object, Rule, Trigger};
 use python::to_repr;
-use serde_json::{Value, json};
+use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
 use crate::auth::trusted_proxies;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
 
-pub const WEBHOOK_TYPE: &str = "core.st2.webhook";
 /// Headers that are left out of the payload.
 const SECRET_HEADERS: [&str; 4] = ["x-auth-token", "st2-api-key", "cookie", trusted_proxies::SECRET_HEADER];
 const TRACE_TAG: &str = "st2-trace-tag";
 
-/// Returns the URL of a webhook, without slashes at its ends.
-fn url_of(trigger: &Trigger) -> Option<&str> {
-    Some(trigger.parameters.get("url")?.as_str()?.trim_matches('/'))
-}
-
 /// Returns the triggers of a URL; none if there is no such webhook. The store is asked before a URL counts as unknown,
 /// as another node may have created its trigger a moment ago.
 async fn triggers_at(services: &Services, url: &str) -> Result<Vec<Arc<Trigger>>, StoreError> {
-    let is_wanted = |trigger: &Trigger| url_of(trigger) == Some(url.trim_matches('/'));
-    let known = services.catalog.triggers_of_type(WEBHOOK_TYPE).await?;
-    let found: Vec<_> = known.iter().filter(|trigger| is_wanted(trigger)).cloned().collect();
-    if !found.is_empty() {
-        return Ok(found);
+    let url = url.trim_matches('/');
+    if let Some(known) = services.catalog.webhook(url).await? {
+        return Ok(known.to_vec());
     }
-    let stored = services.store.find_all::<Trigger>(&Query::eq("type", WEBHOOK_TYPE)).await?;
-    let found: Vec<_> = stored.into_iter().filter(|row| is_wanted(row)).map(|row| Arc::new(row.doc)).collect();
+    let stored = services.store.find_all::<Trigger>(&Query::eq("type", Trigger::WEBHOOK_TYPE)).await?;
+    let found: Vec<_> =
+        stored.into_iter().filter(|row| row.webhook_url() == Some(url)).map(|row| Arc::new(row.doc)).collect();
     if !found.is_empty() {
         services.catalog.forget::<Trigger>();
         services.catalog.forget::<Rule>();
@@ -44,9 +37,10 @@ async fn triggers_at(services: &Services, url: &str) -> Result<Vec<Arc<Trigger>>
 
 /// `GET /webhooks`: the first trigger of each hook.
 pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let triggers = ctx.services().catalog.triggers_of_type(WEBHOOK_TYPE).await?;
+    let triggers = ctx.services().catalog.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
     let mut urls = HashSet::new();
-    let mut triggers: Vec<_> = triggers.iter().filter(|row| url_of(row).is_some_and(|url| urls.insert(url))).collect();
+    let mut triggers: Vec<_> =
+        triggers.iter().filter(|row| row.webhook_url().is_some_and(|url| urls.insert(url))).collect();
     triggers.sort_by_key(|trigger| trigger.id);
     Reply::json(&triggers.into_iter().map(|trigger| trigger.to_api()).collect::<Vec<_>>())
 }
@@ -97,12 +91,15 @@ pub async fn post(ctx: RequestContext) -> Result<Reply> {
         headers.insert(canonical(name), value.clone());
         lower.insert(name.to_owned(), value);
     }
-    let payload = json!({"headers": headers, "headers_lower": lower, "body": body});
+    let reply = Reply::json_status(StatusCode::ACCEPTED, &body)?;
+    // `json!` would copy the values.
+    let payload = Value::from_iter([("headers", headers.into()), ("headers_lower", lower.into()), ("body", body)]);
+    let payloads = std::iter::repeat_n(payload, triggers.len());
     let trace = trace_context(&ctx, hook);
     let now = ctx.services().now();
-    let events = triggers.iter().map(|trigger| NewTriggerInstance {
+    let events = triggers.iter().zip(payloads).map(|(trigger, payload)| NewTriggerInstance {
         trigger: trigger.reference.clone(),
-        payload: payload.clone(),
+        payload,
         occurrence_time: now,
         id: ctx.derived_part(&trigger.reference),
         trace_context: Some(trace.clone()),
@@ -110,7 +107,7 @@ pub async fn post(ctx: RequestContext) -> Result<Reply> {
         fence: None,
     });
     triggers::dispatch_all(ctx.services(), events.collect()).await?;
-    Reply::json_status(StatusCode::ACCEPTED, &body)
+    Ok(reply)
 }
 
 /// `POST /webhooks/st2`: dispatches any trigger, by name.
