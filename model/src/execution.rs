@@ -1,5 +1,6 @@
 //! Action executions: StackStorm's ActionExecution and LiveAction in one document.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -113,7 +114,8 @@ pub struct Execution {
     pub result_size: u64,
     #[serde(default, skip_serializing_if = "Object::is_empty")]
     pub context: Object,
-    pub cause: Option<Box<TriggeredBy>>,
+    /// Shared by all revisions in memory, because it contains the whole event.
+    pub cause: Option<Arc<TriggeredBy>>,
     pub parent: Option<Id>,
     pub log: Vec<StatusChange>,
     pub start_timestamp: Timestamp,

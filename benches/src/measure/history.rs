@@ -30,7 +30,7 @@ const REST: Duration = Duration::from_secs(5);
 /// Fills the store of a stopped node with copies of its own documents, then measures requests over HTTP.
 pub async fn run(bench: &Bench) -> Result<()> {
     let by_rules = |number: usize, copy: &mut Execution| {
-        copy.cause = number.is_multiple_of(2).then(|| Box::new(cause(copy, number % 60)));
+        copy.cause = number.is_multiple_of(2).then(|| cause(copy, number % 60).into());
     };
     let (store, _) = store_executions(bench, EXECUTIONS, by_rules).await?;
     store.close().await;

@@ -32,7 +32,7 @@ pub struct ExecutionRequest {
     pub notify: Option<Value>,
     pub callback: Option<Object>,
     pub parent: Option<Id>,
-    pub cause: Option<Box<TriggeredBy>>,
+    pub cause: Option<Arc<TriggeredBy>>,
     pub workflow_execution: Option<Id>,
     pub task_execution: Option<Id>,
     /// For the re-run of a workflow: values that replace those of the tasks' inputs, by task.

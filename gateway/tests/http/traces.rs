@@ -30,7 +30,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
     first.context = model::resource::to_object(&json!({
         "user": "st2admin", "rule": {"id": rule}, "trace_context": {"id_": instance.id},
     }));
-    first.cause = Some(Box::new(TriggeredBy {
+    first.cause = Some(std::sync::Arc::new(TriggeredBy {
         rule_ref: "acme.r".to_owned(),
         rule_name: "r".to_owned(),
         trigger_name: "seen".to_owned(),

@@ -13,6 +13,11 @@ pub(super) fn apply_defaults(schema: &Value, fields: &mut Object) {
     }
 }
 
+/// Returns `false` if [`apply_defaults`] changes no value, which then needn't be copied.
+pub(super) fn may_have_defaults(schema: &Value) -> bool {
+    schema.as_object().is_some_and(|fields| fields.contains_key("default") || fields.values().any(may_have_defaults))
+}
+
 /// Like [`apply_defaults`], for the `properties` and `dependencies` of a schema.
 pub(super) fn fill_in(properties: &Object, dependencies: Option<&Object>, fields: &mut Object) {
     for (name, schema) in properties {

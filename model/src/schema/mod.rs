@@ -58,7 +58,7 @@ pub fn validate_parameters(
 pub fn validate(schema: &Value, value: &Value) -> Result<(), SchemaError> {
     let is_object = schema.get("type").and_then(Value::as_str) == Some("object");
     let filled = match value {
-        Value::Object(fields) if is_object => {
+        Value::Object(fields) if is_object && defaults::may_have_defaults(schema) => {
             let mut filled = fields.clone();
             defaults::apply_defaults(schema, &mut filled);
             Cow::Owned(Value::Object(filled))

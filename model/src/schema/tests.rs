@@ -95,6 +95,14 @@ fn optional_choices_may_be_null() {
 }
 
 #[test]
+fn defaults_are_filled_in_at_any_depth() {
+    let port = json!({"type": "object", "properties": {"port": {"type": "integer", "default": "eighty"}}});
+    let schema = json!({"type": "object", "properties": {"hosts": {"type": "array", "items": port}}});
+    assert_eq!(validate(&schema, &json!({"hosts": [{"port": 80}]})), Ok(()));
+    assert!(validate(&schema, &json!({"hosts": [{}]})).is_err(), "the default isn't a number");
+}
+
+#[test]
 fn a_list_of_required_names_says_nothing() {
     let schema = json!({"type": "object", "required": ["a"], "properties": {"a": {"type": "string"}}});
     assert_eq!(validate(&schema, &json!({})), Ok(()));

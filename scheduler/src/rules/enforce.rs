@@ -1,10 +1,12 @@
 //! Turns a match into an execution and a rule enforcement, or into an enforcement that says why there is no execution.
 
+use std::sync::Arc;
+
 use domain::Services;
 use domain::executions::{ExecutionRequest, PreparedExecution};
 use domain::rule_matching::{execution_request, prepare_execution};
 use model::{EnforcedRule, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::compiled::{CompiledRule, TriggerRules};
 use crate::Result;
@@ -13,26 +15,24 @@ use crate::Result;
 pub(super) type Enforced = (RuleEnforcement, Option<PreparedExecution>);
 
 /// Returns a trigger instance as its executions refer to it.
-pub(super) fn shown_instance(instance: &TriggerInstance) -> Value {
-    let mut shown = instance.clone();
-    shown.status = InstanceStatus::Processing;
-    Value::Object(shown.to_api())
+fn shown_instance(instance: &TriggerInstance) -> Value {
+    let mut shown = instance.to_api();
+    shown.insert("status".to_owned(), json!(InstanceStatus::Processing));
+    Value::Object(shown)
 }
 
 /// Prepares the execution of a rule that matched. Returns only errors of the store; all others go into the enforcement.
-/// `shown` is the instance as [`shown_instance`] returns it.
 pub(super) async fn enforce(
     services: &Services,
     new: &TriggerRules,
     matched: &CompiledRule,
     instance: &TriggerInstance,
-    shown: &Value,
 ) -> Result<Enforced> {
     let rule = &matched.rule;
     let snapshot = matched.snapshot.get(services, rule).await?;
     let id = Id::derive("rule-execution", instance.occurrence_time, &[&rule.id.to_string(), &instance.id.to_string()]);
     let request = ExecutionRequest {
-        cause: Some(Box::new(TriggeredBy {
+        cause: Some(Arc::new(TriggeredBy {
             rule_ref: rule.reference.clone(),
             rule_name: rule.name.clone(),
             trigger_name: new.trigger_name.clone(),
@@ -41,7 +41,7 @@ pub(super) async fn enforce(
             rule: snapshot.id,
             trigger: new.trigger_snapshot.id,
             trigger_type: new.trigger_type_snapshot.id,
-            trigger_instance: shown.clone(),
+            trigger_instance: shown_instance(instance),
         })),
         id: Some(id),
         snapshots: vec![snapshot, new.trigger_snapshot.clone(), new.trigger_type_snapshot.clone()],

@@ -8,7 +8,7 @@ use model::{InstanceStatus, RuleEnforcement, TriggerInstance, Versioned};
 use store::{Batch, StoreError, StoreExt};
 
 use super::RulesEngine;
-use super::enforce::{Enforced, enforce, shown_instance};
+use super::enforce::{Enforced, enforce};
 use super::select::select;
 use crate::Result;
 
@@ -49,10 +49,9 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         }
     };
     metrics::counter!("squall_trigger_instances_matched_total").increment(1);
-    let shown = shown_instance(instance);
     let mut executions = Vec::new();
     for rule in matched {
-        let enforced = enforce(services, &rules, rule, instance, &shown).await?;
+        let enforced = enforce(services, &rules, rule, instance).await?;
         if apart {
             records.extend(store_individually(services, enforced).await?);
             continue;
