@@ -67,7 +67,8 @@ pub struct History {
 
 #[derive(Debug, Default)]
 struct Kept {
-    events: VecDeque<(EventId, Arc<Event>)>,
+    /// Events with their sizes.
+    events: VecDeque<(EventId, Arc<Event>, usize)>,
     /// Size of all events in bytes, about.
     bytes: usize,
     next: u64,
@@ -85,14 +86,15 @@ impl Default for History {
 
 impl History {
     pub fn push(&self, event: &Arc<Event>, now: Timestamp) -> EventId {
+        let bytes = weight(event);
         let mut kept = self.kept.lock();
         let id = EventId { at: now.as_micros(), life: self.life, number: kept.next };
         kept.next += 1;
-        kept.events.push_back((id, event.clone()));
-        kept.bytes += weight(event);
+        kept.events.push_back((id, event.clone(), bytes));
+        kept.bytes += bytes;
         while kept.events.len() > MAX_CACHED_EVENTS || (kept.bytes > KEPT_BYTES && kept.events.len() > 1) {
-            let Some((id, event)) = kept.events.pop_front() else { break };
-            kept.bytes -= weight(&event);
+            let Some((id, _, bytes)) = kept.events.pop_front() else { break };
+            kept.bytes -= bytes;
             kept.forgotten = Some(id.at);
         }
         id
@@ -114,13 +116,14 @@ impl History {
         let is_ours = seen.life == self.life;
         let from = seen.at - SLACK;
         let is_missed = |id: &EventId| if is_ours { id.number > seen.number } else { id.at >= from };
-        let events: Vec<_> = kept.events.iter().filter(|(id, _)| is_missed(id)).cloned().collect();
+        let missed = kept.events.iter().filter(|(id, ..)| is_missed(id));
+        let events = missed.map(|(id, event, _)| (*id, event.clone())).collect();
         let is_past_gap = kept.gap.is_none_or(|(at, next)| if is_ours { seen.number >= next } else { at < from });
         let complete = match kept.events.front() {
             _ if !is_past_gap => false,
             _ if kept.next == 0 => is_ours,
-            Some((first, _)) if is_ours => first.number <= seen.number + 1,
-            Some((first, _)) => first.at <= seen.at && kept.forgotten.is_none_or(|at| at < from),
+            Some((first, ..)) if is_ours => first.number <= seen.number + 1,
+            Some((first, ..)) => first.at <= seen.at && kept.forgotten.is_none_or(|at| at < from),
             None => false,
         };
         ReplayedEvents { events, complete }
@@ -221,6 +224,6 @@ mod tests {
         let missed = history.after(first);
         assert_eq!((missed.events.len(), missed.complete), (31, false));
         let kept = history.kept.lock();
-        assert_eq!(kept.bytes, kept.events.iter().map(|(_, event)| weight(event)).sum::<usize>());
+        assert_eq!(kept.bytes, kept.events.iter().map(|(_, event, _)| weight(event)).sum::<usize>());
     }
 }
