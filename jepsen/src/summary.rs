@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::checker::availability::{FAILOVER, lateness_after_loss};
 use crate::checker::{Record, Violation};
-use crate::history::Micros;
+use crate::history::{Micros, Sample};
 use crate::nemesis::Nemesis;
 use crate::run::RunRecord;
 use crate::stats::Times;
@@ -82,8 +82,8 @@ impl Summary {
     /// Adds the times of a round's single faults. Only those of a machine that had time for the cluster mean something.
     pub fn add_times(&mut self, run: &RunRecord) {
         let failed = run.records.iter().flat_map(Record::samples).filter(|call| call.error.is_some());
-        let failed: Vec<Micros> = failed.map(|call| call.started).collect();
-        for fault in run.faults.iter().filter(|fault| fault.is_alone) {
+        let failed: Vec<Sample> = failed.collect();
+        for (number, fault) in run.faults.iter().enumerate().filter(|(_, fault)| fault.is_alone) {
             if let Some(late) = lateness_after_loss(fault, &run.records).filter(|_| fault.had_timers) {
                 self.lateness.add(late);
             }
@@ -94,7 +94,10 @@ impl Summary {
                 row.recovery.add(recovered - fault.healed);
             }
             let time = fault.began..=fault.recovered.unwrap_or(run.ended);
-            let after = || failed.iter().filter(|at| time.contains(at)).map(|at| at - fault.effective);
+            // As for the checker, a call that was still open when the next fault began may have failed by that one.
+            let next = run.faults.get(number + 1).map_or(Micros::MAX, |next| next.began);
+            let is_of_fault = |call: &&Sample| time.contains(&call.started) && call.ended < next;
+            let after = || failed.iter().filter(is_of_fault).map(|call| call.started - fault.effective);
             row.late_failures += after().filter(|time| *time > FAILOVER).count();
             if let Some(last) = after().max() {
                 row.last_failure.add(last);
@@ -258,6 +261,16 @@ mod tests {
         summary.add_times(&run);
         let text = summary.to_markdown();
         assert!(text.contains("| `kill` | 1 | 0 | 0.1 / 0.1 s | 1.5 / 1.5 s |"), "{text}");
+    }
+
+    #[test]
+    fn call_that_fails_during_the_next_fault_does_not_count_for_the_one_before() {
+        let (mut run, _) = round();
+        run.faults.push(FaultRecord { began: 16, is_alone: false, ..run.faults[0].clone() });
+        let mut summary = Summary::default();
+        summary.add_times(&run);
+        let text = summary.to_markdown();
+        assert!(text.contains("| `kill` | 1 | 0 | – |"), "{text}");
     }
 
     #[test]
