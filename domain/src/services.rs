@@ -59,6 +59,14 @@ pub struct Settings {
     pub validate_output_schema: bool,
     /// Time without a step after which recovery checks an unfinished execution or trigger instance.
     pub redrive_after: std::time::Duration,
+    /// Maximum number of workflows and action chains that may be nested in each other (`workflow.max_depth`).
+    pub max_workflow_depth: usize,
+    /// `workflow.evaluate_untrusted_text`.
+    pub evaluate_untrusted_text: bool,
+    /// `rbac.filter_executions`.
+    pub filter_executions: bool,
+    /// Maximum number of bytes that one user may keep in the datastore's user scope (`keyvalue.max_user_size`).
+    pub max_user_datastore_size: u64,
 }
 
 impl Default for Settings {
@@ -81,6 +89,10 @@ impl Default for Settings {
             validate_trigger_parameters: true,
             validate_output_schema: false,
             redrive_after: std::time::Duration::from_secs(5),
+            max_workflow_depth: 64,
+            evaluate_untrusted_text: false,
+            filter_executions: false,
+            max_user_datastore_size: 64 * 1024 * 1024,
         }
     }
 }

@@ -59,6 +59,8 @@ pub struct Limits {
     pub body_timeout: Duration,
     /// Maximum number of connections; more get 503, except for health checks.
     pub max_connections: usize,
+    /// Maximum number of connections from one address, other than a trusted proxy (`api.max_connections_per_address`).
+    pub max_connections_per_address: usize,
     /// Time after which a connection without a request is closed, and within which a request's head must arrive.
     pub silence: Duration,
     /// Maximum number of requests that are worked on at a time, without event streams; more get 429.
@@ -94,6 +96,7 @@ impl Default for Limits {
             max_body_size: 8 * 1024 * 1024,
             body_timeout: Duration::from_secs(30),
             max_connections: 4096,
+            max_connections_per_address: 1024,
             silence: Duration::from_secs(30),
             max_in_flight: 1024,
             max_pending: 128,

@@ -417,6 +417,7 @@ fn gateway_options(wiring: &RoleContext<'_>) -> Result<GatewayOptions> {
             max_body_size: config.api.max_body_size,
             body_timeout: config.api.body_timeout.0,
             max_in_flight: config.api.max_in_flight.max(1),
+            max_connections_per_address: config.api.max_connections_per_address.max(1),
             rate: (config.api.rate > 0.0)
                 .then_some(RateLimit { per_second: config.api.rate, burst: config.api.burst.max(1.0) }),
             ..Limits::default()

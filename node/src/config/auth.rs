@@ -86,6 +86,8 @@ pub struct Rbac {
     pub sync_remote_groups: bool,
     /// Users see only their own executions, rules and API keys.
     pub permission_isolation: bool,
+    /// Lists and the event stream show only the executions for which the user has `execution_view`.
+    pub filter_executions: bool,
     /// Directory that `squall rbac apply` reads, with roles/, assignments/ and mappings/; `<content.base_path>/rbac` by
     /// default.
     pub definitions_dir: Option<PathBuf>,

@@ -184,6 +184,8 @@ pub struct Api {
     pub max_rows: u64,
     /// Maximum number of requests processed at a time, not counting streams; more get 429.
     pub max_in_flight: usize,
+    /// Maximum number of connections from one address, other than a trusted proxy.
+    pub max_connections_per_address: usize,
     /// Average number of requests per second for one user (or one address, if no user is logged in); 0 means unlimited.
     /// More get 429.
     pub rate: f64,
@@ -239,6 +241,8 @@ pub struct System {
 pub struct KeyValue {
     /// StackStorm's key file for secrets; by default a key is created in the data directory.
     pub encryption_key_path: Option<PathBuf>,
+    /// Maximum number of bytes that one user may keep in the user scope.
+    pub max_user_size: u64,
 }
 
 /// Execution of actions.

@@ -73,6 +73,10 @@ pub struct Workflow {
     /// Maximum number of connections.
     pub pool_size: u32,
     pub tls: Tls,
+    /// Maximum number of workflows and action chains that may be nested in each other.
+    pub max_depth: usize,
+    /// Evaluate expressions in text from events, chat messages and responses to inquiries, as StackStorm does.
+    pub evaluate_untrusted_text: bool,
 }
 
 /// The service that grants permits to executions.
