@@ -10,6 +10,7 @@ use crate::id::Id;
 use crate::names::named_enum;
 use crate::permit::GrantedPermit;
 use crate::resource::{Object, index, index_including_missing, index_of_values, resource, unique};
+use crate::result_value::ResultValue;
 use crate::status::Status;
 use crate::time::Timestamp;
 use crate::trace;
@@ -53,20 +54,6 @@ pub struct ExternalWork {
     /// Number of times that a runner was to ask about the work.
     #[serde(default)]
     pub checks: u32,
-}
-
-/// A result: part of the document if small, otherwise a separate blob that the document refers to.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum ResultValue {
-    Blob {
-        /// Content address in the `blobs` collection.
-        #[serde(rename = "$blob")]
-        blob: Id,
-        /// First bytes of the serialised result, for lists.
-        preview: String,
-    },
-    Inline(Value),
 }
 
 /// The rule that started the execution, and its trigger: snapshots of them at that moment.

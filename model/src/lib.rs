@@ -29,6 +29,7 @@ pub mod pack;
 pub mod permit;
 pub mod rbac;
 pub mod resource;
+mod result_value;
 pub mod rule;
 pub mod safeguard;
 pub mod schema;
@@ -54,8 +55,7 @@ pub use credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use critical_task::{abort_on_panic, call_or_abort};
 pub use duty::{Duty, Lease, Session};
 pub use execution::{
-    Claim, Execution, ExternalWork, OutputChunk, OutputType, ResultValue, RunnerInfo, StatusChange, TriggeredBy,
-    WorkflowRevisions,
+    Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
 pub use garbage_clock::GarbageClock;
 pub use id::{Id, InvalidId};
@@ -68,6 +68,7 @@ pub use pack::{
 pub use permit::{GrantedPermit, Permit};
 pub use rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
+pub use result_value::ResultValue;
 pub use rule::{EnforcedRule, Invocation, Rule, RuleEnforcement};
 pub use safeguard::Safeguard;
 pub use secret::Secret;
