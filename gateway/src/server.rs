@@ -17,6 +17,7 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
+use socket2::SockRef;
 use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
 use tokio::sync::Semaphore;
 use tokio::task::{JoinError, JoinSet};
@@ -40,6 +41,9 @@ const IDLE_CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// Delay after a failed accept (no file descriptors left).
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
+/// Maximum number of bytes that wait unsent in the kernel. Only writes show that a client still reads, and without this
+/// limit the kernel takes the next one only after the client has read megabytes of the send buffer.
+const MAX_UNSENT_BYTES: u32 = 128 * 1024;
 /// A year, during which browsers don't try without TLS.
 const HSTS: HeaderValue = HeaderValue::from_static("max-age=31536000");
 
@@ -226,6 +230,9 @@ impl Socket {
                 // Responses are written as a whole: waiting for more would only delay them. A failure costs nothing
                 // but latency.
                 drop(stream.set_nodelay(true));
+                if let Err(error) = SockRef::from(&stream).set_tcp_notsent_lowat(MAX_UNSENT_BYTES) {
+                    tracing::debug!(%error, %peer, "the connection may count as idle while its client reads slowly");
+                }
                 Ok((Either::Left(stream), Some(peer)))
             }
             Self::Local(listener) => Ok((Either::Right(listener.accept().await?.0), None)),
