@@ -15,6 +15,8 @@ use nix::unistd::Pid;
 
 const STEP: Duration = Duration::from_millis(20);
 const STOP: Duration = Duration::from_secs(20);
+/// File beside `pid` with the time at which the process started.
+const START_TIME_FILE: &str = "start-time";
 
 /// Returns a new directory for a server of this test process, below the checkout's `target/servers/private`.
 pub fn private_dir(name: &str) -> Result<PathBuf> {
@@ -86,6 +88,7 @@ impl Process {
         let log = File::options().create(true).append(true).open(self.log())?;
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
         let child = command.spawn().with_context(|| format!("can't start {}", self.name))?;
+        fs::write(self.dir.join(START_TIME_FILE), start_time(child.id() as i32).unwrap_or_default())?;
         fs::write(self.dir.join("pid"), child.id().to_string())?;
         self.child = Some(child);
         let (name, log) = (self.name, self.log());
@@ -180,8 +183,8 @@ impl Drop for Process {
 }
 
 /// Ends all processes that were started below `dir` and still run. A process is identified by its id in a file `pid`,
-/// and by the directory's name in its command line or environment. So another process that got the same id is left
-/// alone.
+/// and by its start time, so another process that got the same id is left alone. Command line and environment can't
+/// tell: Redis overwrites both with its title.
 pub fn sweep(dir: &Path) -> Result<()> {
     let mut folders = vec![dir.to_owned()];
     while let Some(folder) = folders.pop() {
@@ -201,12 +204,8 @@ fn end(folder: &Path, file: &Path) -> Result<()> {
     // A test that is just ending removes the file itself.
     let Some(text) = unless_gone(fs::read_to_string(file))? else { return Ok(()) };
     let Ok(pid) = text.trim().parse::<i32>() else { return Ok(()) };
-    let runs = |pid: i32| {
-        ["cmdline", "environ"].iter().any(|what| {
-            let text = fs::read(format!("/proc/{pid}/{what}")).unwrap_or_default();
-            String::from_utf8_lossy(&text).contains(&*folder.to_string_lossy())
-        })
-    };
+    let started = unless_gone(fs::read_to_string(folder.join(START_TIME_FILE)))?;
+    let runs = |pid: i32| started.is_some() && start_time(pid) == started;
     if !runs(pid) {
         unless_gone(fs::remove_file(file))?;
         return Ok(());
@@ -220,6 +219,14 @@ fn end(folder: &Path, file: &Path) -> Result<()> {
     }
     unless_gone(fs::remove_file(file))?;
     Ok(())
+}
+
+/// Returns the start time of a process in clock ticks since boot; `None` if it has ended.
+fn start_time(pid: i32) -> Option<String> {
+    const START_TIME_FIELD: usize = 19;
+    let fields = stat(Path::new(&format!("/proc/{pid}")))?;
+    let has_ended = fields.first().is_some_and(|state| "ZX".contains(state.as_str()));
+    fields.into_iter().nth(START_TIME_FIELD).filter(|_| !has_ended)
 }
 
 /// Returns `None` if the file doesn't exist any more.

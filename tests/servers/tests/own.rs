@@ -59,3 +59,14 @@ fn a_killed_broker_starts_again() {
     broker.start().unwrap();
     assert!(broker.ctl(&["list_connections"]).is_ok());
 }
+
+#[test]
+fn sweep_ends_a_server_that_has_changed_its_title() {
+    if !can_start(shared::REDIS) {
+        return;
+    }
+    let redis = Redis::private().unwrap();
+    assert_eq!(redis.command("PING").unwrap(), "+PONG");
+    servers::sweep(redis.process.dir()).unwrap();
+    assert!(redis.command("PING").is_err());
+}
