@@ -24,6 +24,7 @@ pub mod pack_config;
 pub mod permits;
 pub mod protection;
 pub mod rendering;
+pub mod results;
 pub mod rule_matching;
 pub mod rule_trials;
 pub mod rules;

@@ -40,7 +40,7 @@ pub struct Page {
 }
 
 /// Reads a page and replaces the documents that aren't in their current form, under the fence if there is one.
-/// Documents that can't be decrypted stay as they are.
+/// Documents that can't be read or decrypted stay as they are.
 pub async fn protect_page(services: &Services, from: Position, fence: Option<&Fence>) -> Result<Page, StoreError> {
     match from.kind {
         Kind::Tokens => {
@@ -138,8 +138,12 @@ async fn protected_execution(
     if execution.parameters.is_empty() && execution.secrets.is_none() {
         return Ok(None);
     }
-    let action = services.catalog.snapshot(execution.action_snapshot).await?;
-    let runner = services.catalog.snapshot(execution.runner_snapshot).await?;
+    // What is encrypted already gets the current key without the schemas too.
+    let snapshot = async |id| match services.catalog.snapshot(id).await {
+        Err(StoreError::Corrupt { .. }) => Ok(None),
+        found => found,
+    };
+    let (action, runner) = (snapshot(execution.action_snapshot).await?, snapshot(execution.runner_snapshot).await?);
     let schemas = [
         action.as_ref().and_then(|action| action.body.get("parameters")?.as_object()),
         runner.as_ref().and_then(|runner| runner.body.get("runner_parameters")?.as_object()),

@@ -3,12 +3,16 @@
 use std::sync::Arc;
 
 use model::schema::validate;
+use model::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use model::{Id, InstanceStatus, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
 
 use crate::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{DomainError, Result, Services};
+
+/// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
+const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
 
 #[derive(Debug, Clone, Default)]
 pub struct NewTriggerInstance {
@@ -68,6 +72,11 @@ async fn instance_of(services: &Services, event: NewTriggerInstance) -> Result<T
     let Some(trigger) = services.catalog.trigger(&event.trigger).await? else {
         return Err(DomainError::NotFound(format!("Trigger \"{}\" is not registered.", event.trigger)));
     };
+    let mut parts = std::iter::once(&event.payload).chain(event.trace_context.iter().flat_map(Object::values));
+    if parts.any(|part| is_deeper(part, MAX_PAYLOAD_DEPTH)) {
+        let text = format!("The event is nested more than {MAX_PAYLOAD_DEPTH} levels deep: send such a value as text.");
+        return Err(DomainError::InvalidField { field: "payload".to_owned(), text });
+    }
     if event.validate {
         check_payload(services, &trigger, &event.payload).await?;
     }

@@ -38,6 +38,7 @@ pub mod sensor_output;
 pub mod sensor_report;
 pub mod snapshot;
 pub mod status;
+pub mod stored_json;
 pub mod text;
 pub mod time;
 pub mod timer;
@@ -79,15 +80,27 @@ pub use status::Status;
 pub use time::{Clock, SystemClock, Timestamp};
 pub use trigger::{InstanceStatus, Trigger, TriggerInstance, TriggerType};
 
-macro_rules! collections {
-    ($($resource:ty),* $(,)?) => { &[$(<$resource as Resource>::COLLECTION),*] };
+/// Code that needs the type of each collection; see [`visit_resources`].
+pub trait ResourceVisitor {
+    fn visit<T: Resource>(&mut self);
 }
 
-/// All collections, for adapters that create their tables at startup.
-pub const COLLECTIONS: &[&Collection] = collections! {
+macro_rules! collections {
+    ($($resource:ty),* $(,)?) => {
+        /// All collections, for adapters that create their tables at startup.
+        pub const COLLECTIONS: &[&Collection] = &[$(<$resource as Resource>::COLLECTION),*];
+
+        /// Calls the visitor with the type of each collection.
+        pub fn visit_resources(visitor: &mut impl ResourceVisitor) {
+            $(visitor.visit::<$resource>();)*
+        }
+    };
+}
+
+collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
-};
+}

@@ -12,6 +12,9 @@ use serde_with::{DeserializeFromStr, SerializeDisplay};
 pub struct Timestamp(i64);
 
 impl Timestamp {
+    /// The end of the year 9999: later instants have no text form that all readers parse.
+    const LATEST: Self = Self(253_402_300_799_999_999);
+
     pub const fn from_micros(as_micros: i64) -> Self {
         Self(as_micros)
     }
@@ -29,9 +32,10 @@ impl Timestamp {
         DateTime::from_timestamp_micros(self.0).unwrap_or_default()
     }
 
-    /// Adds a duration; saturates at the end of the range.
+    /// Adds a duration; saturates at the end of the year 9999.
     pub fn saturating_add(self, duration: Duration) -> Self {
-        Self(self.0.saturating_add(i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)))
+        let sum = Self(self.0.saturating_add(i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)));
+        sum.min(Self::LATEST).max(self)
     }
 
     pub fn saturating_sub(self, duration: Duration) -> Self {

@@ -362,12 +362,14 @@ async fn failed_deletion_does_not_block_later_documents() {
     let at = bench.services.now().saturating_sub(9 * DAY);
     let keys = vec![("status", Status::Succeeded.into()), ("start_timestamp", at.into()), ("end_timestamp", at.into())];
     let (collection, body) = (Execution::COLLECTION, "unreadable".to_owned());
-    let unreadable = Write::Insert { collection, id: Id::fresh(at), body, keys, or_ignore: false };
+    let id = Id::fresh(at);
+    let unreadable = Write::Insert { collection, id, body, keys, or_ignore: false };
     bench.store.commit(Batch { writes: vec![unreadable], ..Batch::new() }).await.unwrap();
     let behind = execution(&bench, Status::Succeeded, 4 * DAY).await;
     let role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings(), lease(1), cancel));
     eventually("what is behind them goes", || is_gone(&bench, &behind)).await;
     role.stop().await;
+    assert_eq!(bench.store.get(collection, id).await.unwrap(), None, "an unreadable execution is deleted too");
     for id in broken {
         assert!(bench.services.store.read::<Execution>(id).await.unwrap().is_some(), "its workflow is still there");
     }

@@ -36,7 +36,7 @@ pub async fn decompress(id: Id, chunk: Vec<u8>, mut blob: Vec<u8>) -> Result<Vec
     done.map_err(|error| corrupt(id, error.to_string()))
 }
 
-/// Returns the error for a blob that can't be read.
-pub const fn corrupt(id: Id, reason: String) -> StoreError {
-    StoreError::Corrupt { collection: "blobs", id, reason }
+/// Reports a blob that can't be read, and returns the error for it.
+pub fn corrupt(id: Id, reason: String) -> StoreError {
+    crate::unreadable::report("blobs", id, reason)
 }

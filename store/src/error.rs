@@ -1,6 +1,7 @@
 //! Errors of the store.
 
 use model::Id;
+use model::stored_json::Excess;
 
 pub type Result<T, E = StoreError> = std::result::Result<T, E>;
 
@@ -50,10 +51,17 @@ impl StoreError {
     }
 }
 
+impl From<Excess> for StoreError {
+    fn from(Excess { size, limit, unit }: Excess) -> Self {
+        Self::TooLarge { what: "JSON", size, limit, unit }
+    }
+}
+
 /// Returns advice for users, since these limits can't be raised.
 fn way_out(what: &str) -> &'static str {
     match what {
         "batch" => "ask for fewer changes at once",
+        "JSON" => "pass such a value as text",
         "blob" => "write what is so large to a file, and pass on where it is",
         _ => "pass large values by file or address, not as parameters, payloads or keys",
     }

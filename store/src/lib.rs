@@ -18,6 +18,7 @@ pub mod limits;
 pub mod port;
 pub mod query;
 pub mod sqlite;
+mod unreadable;
 
 pub use batch::{Batch, Fence, Write, WriteOutcome};
 pub use error::{Result, StoreError};

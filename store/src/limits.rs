@@ -1,4 +1,6 @@
-//! Limits on the size of a call. All adapters reject larger ones with [`StoreError::TooLarge`].
+//! Limits on the size and depth of what a call writes. All adapters reject more with [`StoreError::TooLarge`].
+
+use model::stored_json::{self, MAX_DOCUMENT_DEPTH, MAX_READABLE_DEPTH};
 
 use crate::batch::{Batch, Write};
 use crate::error::{Result, StoreError};
@@ -20,6 +22,9 @@ pub fn check_batch(batch: &Batch) -> Result<usize> {
     for write in &batch.writes {
         if let Write::Insert { collection, body, keys, .. } | Write::Update { collection, body, keys, .. } = write {
             within("document", body.len(), MAX_DOCUMENT_BYTES, "bytes")?;
+            // Earlier releases stored deeper documents than are accepted now, which must remain changeable.
+            let max_depth = if matches!(write, Write::Insert { .. }) { MAX_DOCUMENT_DEPTH } else { MAX_READABLE_DEPTH };
+            stored_json::check(body, max_depth)?;
             total += body.len();
             keys.iter().try_for_each(|(field, key)| check_key(collection, field, key))?;
         }

@@ -1,14 +1,19 @@
 //! The port for persistence, and typed access to it.
 
+use std::borrow::Cow;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
-use model::{Collection, Id, Key, Resource, Versioned};
+use model::{Collection, Id, Key, Resource, Versioned, stored_json};
 
 use crate::batch::{Batch, WriteOutcome};
-use crate::error::{Result, StoreError};
+use crate::error::Result;
 use crate::histogram::{Histogram, StepCount};
 use crate::query::{Condition, Query};
+use crate::unreadable;
+
+/// Number of documents that are read at a time to replace unreadable ones.
+const REFILL_PAGE_SIZE: u64 = 32;
 
 /// A stored document: its JSON text and its revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,13 +24,22 @@ pub struct Document {
 }
 
 impl Document {
-    /// Deserialises the document as a resource of its collection.
+    /// Deserialises the document as a resource of its collection. Parts that an earlier release nested too deeply become
+    /// text. That and a failure are logged and counted.
     pub fn into_resource<T: Resource>(self) -> Result<Versioned<T>> {
-        match serde_json::from_str(&self.body) {
+        self.to_resource()
+    }
+
+    /// Like [`into_resource`](Self::into_resource), but keeps the document.
+    pub fn to_resource<T: Resource>(&self) -> Result<Versioned<T>> {
+        let collection = T::COLLECTION.name;
+        let parsed = serde_json::from_str(&self.body).or_else(|error| {
+            let repaired = stored_json::repair(&self.body).ok_or(error)?;
+            serde_json::from_str(&repaired).inspect(|_| unreadable::report_repair(collection, self.id))
+        });
+        match parsed {
             Ok(doc) => Ok(Versioned { rev: self.rev, doc }),
-            Err(error) => {
-                Err(StoreError::Corrupt { collection: T::COLLECTION.name, id: self.id, reason: error.to_string() })
-            }
+            Err(error) => Err(unreadable::report(collection, self.id, error.to_string())),
         }
     }
 }
@@ -112,12 +126,32 @@ pub trait StoreExt: Store {
         self.get(T::COLLECTION, id).await?.map(Document::into_resource).transpose()
     }
 
+    /// Returns the matching documents that can be read. Later matches take the places of the others, so fewer than the
+    /// query's limit still mean that none are left.
     async fn find_all<T: Resource>(&self, query: &Query) -> Result<Vec<Versioned<T>>> {
-        self.find(T::COLLECTION, query).await?.into_iter().map(Document::into_resource).collect()
+        let (mut readable, mut page) = (Vec::new(), Cow::Borrowed(query));
+        loop {
+            let found = self.find(T::COLLECTION, &page).await?;
+            let count = found.len() as u64;
+            let room = query.limit.map_or(u64::MAX, |limit| limit - readable.len() as u64);
+            let resources = found.into_iter().filter_map(|document| document.into_resource().ok());
+            readable.extend(resources.take(usize::try_from(room).unwrap_or(usize::MAX)));
+            if page.limit != Some(count) || query.limit == Some(readable.len() as u64) {
+                return Ok(readable);
+            }
+            let offset = page.offset.saturating_add(count);
+            page = Cow::Owned(query.clone().offset(offset).limit(REFILL_PAGE_SIZE));
+        }
     }
 
+    /// Returns the first match in the query's order that can be read. A query without an order looks one document up: if
+    /// that can't be read, the result is an error, so that nobody takes it for absent.
     async fn find_first<T: Resource>(&self, query: &Query) -> Result<Option<Versioned<T>>> {
-        Ok(self.find_all::<T>(&query.clone().limit(1)).await?.into_iter().next())
+        let query = query.clone().limit(1);
+        if query.order.is_empty() {
+            return self.find(T::COLLECTION, &query).await?.pop().map(Document::into_resource).transpose();
+        }
+        Ok(self.find_all::<T>(&query).await?.pop())
     }
 
     /// Reads the next page of a walk in the order of the ids: the documents after the id `after`, up to the query's limit.

@@ -1,8 +1,7 @@
 //! Storing the outcome of an attempt.
 
-use model::{Claim, Execution, Id, Object, ResultValue, RunnerInfo, Status, Versioned};
+use model::{Claim, Execution, Object, ResultValue, RunnerInfo, Status, Versioned};
 use serde_json::{Value, json};
-use store::StoreExt;
 
 use super::StoredExecution;
 use super::claim::begin_attempt;
@@ -10,10 +9,8 @@ use super::post_run::needs_post_run;
 use super::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
 use super::update::{advance, require_attempt, set_result, update_known};
 use crate::masking::SecretTexts;
+use crate::results::{StoredResult, store_result};
 use crate::{DomainError, Result, Services};
-
-/// Size of the part of a large result that is kept in the document, in bytes.
-const PREVIEW_BYTES: usize = 1024;
 
 #[derive(Debug, Clone)]
 pub struct Outcome {
@@ -42,16 +39,15 @@ pub async fn finish_masking(
 ) -> Result<StoredExecution> {
     let needs_post_run = needs_post_run(services, claimed).await?;
     let (result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
-    let result = store_large_result(services, claimed, outcome.status, result).await?;
+    let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
     let finished = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
         let canceled = execution.status == Status::Canceling;
-        advance(execution, if canceled { Status::Canceled } else { result.status }, now)?;
+        advance(execution, if canceled { Status::Canceled } else { status }, now)?;
         // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
         let has_own_result = execution.action_is_workflow && execution.runner_type != "action-chain";
         if !canceled || execution.result.is_none() || (has_own_result && result.value.is_some()) {
-            execution.result.clone_from(&result.value);
-            execution.result_size = result.size;
+            result.assign_to(execution);
         } else if let Some(ResultValue::Inline(kept)) = &execution.result {
             execution.result_size = kept.to_string().len() as u64;
         }
@@ -63,12 +59,7 @@ pub async fn finish_masking(
         Ok(())
     });
     let finished = finished.await;
-    if let Some(ResultValue::Blob { blob, .. }) = &result.value
-        && is_orphaned(services, claimed, *blob, &finished).await
-        && let Err(error) = services.store.delete_blob(*blob).await
-    {
-        tracing::warn!(execution = %claimed.id, %blob, %error, "a result that was refused stays in the store");
-    }
+    result.delete_if_orphaned(services, claimed, &finished).await;
     finished
 }
 
@@ -118,80 +109,18 @@ async fn find_secrets(
     Ok((result, found))
 }
 
-/// The result of an attempt in its stored form, and the status that the attempt ends with.
-struct StoredResult {
-    status: Status,
-    value: Option<ResultValue>,
-    /// Size of the whole result in bytes.
-    size: u64,
-}
-
-/// Returns `true` if no execution refers to the blob of an attempt's result, and none ever will. `finished` is the
-/// outcome of storing the result.
-///
-/// Returns `false` as long as the execution may still get the same result: after an unknown outcome, and while the
-/// attempt can still end, like that of a workflow whose runner has handed it over.
-async fn is_orphaned(services: &Services, claimed: &Execution, blob: Id, finished: &Result<StoredExecution>) -> bool {
-    let refers = |execution: &Execution| match &execution.result {
-        Some(ResultValue::Blob { blob: named, .. }) => *named == blob,
-        _ => false,
-    };
-    let is_unstorable = match finished {
-        Ok(finished) => return !refers(finished),
-        Err(DomainError::Store(error)) if error.is_retryable() => return false,
-        Err(error) => matches!(error, DomainError::Store(_)),
-    };
-    match services.store.read::<Execution>(claimed.id).await {
-        Ok(Some(now)) => {
-            let is_over = now.status.is_completed() || now.attempt > claimed.attempt;
-            (is_over || is_unstorable) && !refers(&now)
-        }
-        Ok(None) => true,
-        Err(_) => false,
-    }
-}
-
-/// Decides where a result is stored: in the document, in a blob, or, above the size limit, nowhere. Then the execution
-/// fails with a message that names the limit.
-///
-/// The blob's id is the hash of execution, attempt and content, so each blob belongs to one attempt and is deleted with
-/// its execution.
-async fn store_large_result(
+/// Like [`store_result`], but a result above the size limit fails the execution, with a message that names the limit.
+/// Returns the status that the attempt ends with.
+async fn store_outcome(
     services: &Services,
     execution: &Execution,
     status: Status,
     result: Value,
-) -> Result<StoredResult> {
-    if result.is_null() {
-        return Ok(StoredResult { status, value: None, size: 0 });
-    }
-    let (inline, most) = (services.settings.inline_result_limit, services.settings.max_result_size);
-    if !is_heavier(&result, inline) {
-        let size = result.to_string().len();
-        if size <= inline {
-            return Ok(StoredResult { status, value: Some(ResultValue::Inline(result)), size: size as u64 });
-        }
-    }
-    let (start, id, attempt) = (execution.start_timestamp, execution.id.to_string(), execution.attempt.to_string());
-    let serialise = move || {
-        let text = result.to_string();
-        let blob = (text.len() <= most).then(|| Id::derive("result", start, &[&id, &attempt, &text]));
-        (text, blob)
-    };
-    let serialised = tokio::task::spawn_blocking(serialise).await;
-    let (text, blob) = serialised.map_err(|error| DomainError::Invalid(error.to_string()))?;
-    let size = text.len() as u64;
-    let Some(blob) = blob else {
-        let error = format!(
-            "the result has {size} bytes, more than runners.max_result_size = {most}: raise that, or write what is so large to a file"
-        );
-        let result = json!({"error": error, "traceback": ""});
-        let size = result.to_string().len() as u64;
-        return Ok(StoredResult { status: Status::Failed, value: Some(ResultValue::Inline(result)), size });
-    };
-    let preview = text[..text.floor_char_boundary(PREVIEW_BYTES)].to_owned();
-    services.store.put_blob(blob, text.into_bytes()).await?;
-    Ok(StoredResult { status, value: Some(ResultValue::Blob { blob, preview }), size })
+) -> Result<(Status, StoredResult)> {
+    Ok(match store_result(services, execution, result).await? {
+        Ok(stored) => (status, stored),
+        Err(error) => (Status::Failed, StoredResult::inline(json!({"error": error.to_string(), "traceback": ""}))),
+    })
 }
 
 /// Returns an execution that was requested in another installation as it is stored here, with its result: a large one
@@ -203,40 +132,7 @@ pub async fn adopt(
     schemas: [Option<&Object>; 2],
     result: Value,
 ) -> Result<Execution> {
-    execution.result = store_large_result(services, &execution, execution.status, result).await?.value;
+    execution.result = store_outcome(services, &execution, execution.status, result).await?.1.value;
     protect(services, &mut execution, schemas, &SecretTexts::default())?;
     Ok(execution)
-}
-
-/// Returns `true` if the texts and members of a value take more than `limit` bytes. Stops as soon as they do, so that a
-/// large value doesn't block the thread for long.
-fn is_heavier(value: &Value, limit: usize) -> bool {
-    fn room_after(value: &Value, room: usize) -> Option<usize> {
-        let room = room.checked_sub(1 + value.as_str().map_or(0, str::len))?;
-        match value {
-            Value::Array(items) => items.iter().try_fold(room, |room, item| room_after(item, room)),
-            Value::Object(members) => {
-                members.iter().try_fold(room, |room, (name, item)| room_after(item, room.checked_sub(name.len())?))
-            }
-            _ => Some(room),
-        }
-    }
-    room_after(value, limit).is_none()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn values_are_heavier_than_any_smaller_limit() {
-        for (value, weight) in [
-            (json!(null), 1),
-            (json!("four"), 5),
-            (json!([1, [2, "x"]]), 6),
-            (json!({"name": {"a": "b"}, "c": true}), 11),
-        ] {
-            assert!(!is_heavier(&value, weight) && is_heavier(&value, weight - 1), "{value}");
-        }
-    }
 }

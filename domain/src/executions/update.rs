@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
 use super::StoredExecution;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Result, Services, results};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
 /// conflict. If `change` returns `false`, nothing is stored.
@@ -48,6 +48,7 @@ pub async fn change_stored(
             return Err(DomainError::Superseded(format!("{id} was changed by another request at the same time")));
         }
         let (was, logged, held) = (current.status, current.log.len(), current.permits.clone());
+        let former_blob = current.result.as_ref().and_then(ResultValue::blob);
         if !change(&mut current.doc, services.now())? {
             return Ok(Arc::new(current));
         }
@@ -60,6 +61,10 @@ pub async fn change_stored(
                     services.bus.publish(Arc::new(Event::Execution(Change::Update, Arc::new(running))));
                 }
                 publish_change(services, &written).await;
+                let blob = written.result.as_ref().and_then(ResultValue::blob);
+                if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
+                    results::delete_blob(services, id, replaced).await;
+                }
                 return Ok(written);
             }
             Err(error) if error.is_stale() => {}

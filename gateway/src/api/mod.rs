@@ -24,6 +24,7 @@ pub mod service_registry;
 pub mod traces;
 pub mod trigger_instances;
 pub mod triggers;
+mod unreadable;
 pub mod users;
 pub mod webhooks;
 pub mod workflows;

@@ -1,10 +1,12 @@
-//! `POST /purge`: deletes old history before its retention time is over. This path is Squall's own.
+//! `POST /purge`: deletes old history before its retention time is over, or a document that can't be read. This path
+//! is Squall's own.
 
 use model::{Execution, GarbageClock, Resource, RuleEnforcement, Timestamp, Token, TriggerInstance};
 use serde::Deserialize;
 use serde_json::json;
 use store::{Condition, Query, StoreExt};
 
+use super::unreadable;
 use crate::http::{ApiError, Reply, RequestContext, Result};
 
 #[derive(Debug, Clone, Copy, Deserialize)]
@@ -28,7 +30,11 @@ struct PurgeBody {
 /// Answers with the number of records that are that old. The garbage collector deletes them within a minute; it keeps
 /// those that are still in use.
 pub async fn purge(ctx: RequestContext) -> Result<Reply> {
-    let body = serde_json::from_value(ctx.parsed_body()?);
+    let body = ctx.parsed_body()?;
+    if body.get("collection").is_some() {
+        return unreadable::delete(&ctx, serde_json::from_value(body).map_err(ApiError::bad_request)?).await;
+    }
+    let body = serde_json::from_value(body);
     let PurgeBody { kind, before, dry_run } = body.map_err(ApiError::bad_request)?;
     let (collection, time) = match kind {
         Kind::Executions => (Execution::COLLECTION, "start_timestamp"),

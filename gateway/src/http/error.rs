@@ -32,6 +32,8 @@ pub struct ApiError {
     pub detail: Option<String>,
     /// Another request changed the resource first and this one changed nothing, so it can be repeated.
     pub overtaken: bool,
+    /// A stored document or blob can't be read, which the store has reported.
+    pub is_unreadable: bool,
 }
 
 impl ApiError {
@@ -160,7 +162,8 @@ impl From<StoreError> for ApiError {
                 ..Self::unavailable("No space is left to store this: reads still work.").detail(error)
             },
             StoreError::Unavailable(_) => Self::unavailable("The database is not available, try again.").detail(error),
-            StoreError::Corrupt { .. } | StoreError::Misuse(_) => Self::internal(error.to_string()),
+            StoreError::Corrupt { .. } => Self { is_unreadable: true, ..Self::internal(error.to_string()) },
+            StoreError::Misuse(_) => Self::internal(error.to_string()),
         }
     }
 }

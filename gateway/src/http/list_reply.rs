@@ -81,7 +81,7 @@ impl<T: Resource> Rendering<T> {
     /// Adds the next page to the text, and after the last one the end of the list.
     async fn render_page(&mut self) -> Result<()> {
         let page = self.pages.next().await?.unwrap_or_default();
-        for row in self.render(page).await? {
+        for row in self.render(&page).await? {
             if !std::mem::take(&mut self.is_first) {
                 self.text.push(b',');
             }
@@ -93,17 +93,32 @@ impl<T: Resource> Rendering<T> {
         Ok(())
     }
 
+    /// Returns each entry as JSON, except those that can't be read, or that refer to something that can't.
+    async fn render(&self, documents: &[Document]) -> Result<Vec<Bytes>> {
+        match self.render_together(documents).await {
+            Err(error) if error.is_unreadable => {}
+            rendered => return rendered,
+        }
+        let mut rendered = Vec::new();
+        for document in documents {
+            match self.render_together(std::slice::from_ref(document)).await {
+                Err(error) if error.is_unreadable => {}
+                entry => rendered.extend(entry?),
+            }
+        }
+        Ok(rendered)
+    }
+
     /// Returns each entry as JSON. Only revisions that aren't cached are rendered.
-    async fn render(&self, documents: Vec<Document>) -> Result<Vec<Bytes>> {
+    async fn render_together(&self, documents: &[Document]) -> Result<Vec<Bytes>> {
         let Some(name) = &self.rows else {
-            let documents = documents.into_iter().map(Document::into_resource).collect::<Result<_, _>>()?;
+            let documents = documents.iter().map(Document::to_resource).collect::<Result<_, _>>()?;
             return self.show(documents).await;
         };
         let cache = &self.ctx.gateway.rows;
         let cached: Vec<_> = documents.iter().map(|row| cache.get(&(name.clone(), row.id, row.rev))).collect();
-        let missing = documents.into_iter().zip(&cached).filter(|(_, text)| text.is_none());
-        let missing =
-            missing.map(|(document, _)| document.into_resource()).collect::<Result<Vec<Versioned<T>>, _>>()?;
+        let missing = documents.iter().zip(&cached).filter(|(_, text)| text.is_none());
+        let missing = missing.map(|(document, _)| document.to_resource()).collect::<Result<Vec<Versioned<T>>, _>>()?;
         let is_lasting = self.view.is_lasting;
         let keys: Vec<_> =
             missing.iter().map(|row| is_lasting(&row.doc).then(|| (name.clone(), row.doc.id(), row.rev))).collect();

@@ -81,13 +81,15 @@ impl DocumentPages {
         Ok(Some(ids.iter().filter_map(|id| found.remove(id)).collect()))
     }
 
-    /// Returns the next document.
+    /// Returns the next document that can be read.
     pub async fn next_row<T: Resource>(&mut self) -> Result<Option<Versioned<T>>> {
-        while self.read.len() == 0 {
+        loop {
+            if let Some(row) = self.read.find_map(|document| document.into_resource().ok()) {
+                return Ok(Some(row));
+            }
             let Some(page) = self.next().await? else { return Ok(None) };
             self.read = page.into_iter();
         }
-        Ok(self.read.next().map(Document::into_resource).transpose()?)
     }
 }
 

@@ -39,7 +39,10 @@ pub async fn list_found<T: Resource>(ctx: RequestContext, mut list: List, search
             break;
         }
         last = Some(document.doc.id());
-        rows.extend(search.row(&ctx, &document).await?.map(|row| list.project(row)));
+        match search.row(&ctx, &document).await {
+            Err(error) if error.is_unreadable => {}
+            row => rows.extend(row?.map(|row| list.project(row))),
+        }
     }
     let reply = Reply::json(&rows)?;
     Ok(match last.filter(|_| has_more) {

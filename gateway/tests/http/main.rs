@@ -33,6 +33,7 @@ mod recordings;
 mod rule_trials;
 mod sensors;
 mod sign_on;
+mod stored_documents;
 mod stream;
 mod support;
 mod traces;

@@ -1,11 +1,11 @@
-//! `squall purge`: deletes old history before its retention time is over.
+//! `squall purge`: deletes old history before its retention time is over, or a document that can't be read.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use http::Method;
-use model::{Clock, ConfigDuration, SystemClock, Timestamp};
+use model::{Clock, ConfigDuration, Id, SystemClock, Timestamp};
 use serde_json::json;
 
 use super::{LocalAccess, LocalNode};
@@ -16,9 +16,13 @@ const TOKEN_TTL: Duration = Duration::from_secs(60);
 #[derive(Debug, Args)]
 pub struct PurgeArguments {
     /// Kind of records. Output, results and workflows are deleted together with their executions.
-    kind: PurgeKind,
+    #[arg(required_unless_present = "unreadable")]
+    kind: Option<PurgeKind>,
+    /// Instead of old history, delete a document that the log reports as unreadable.
+    #[arg(long, num_args = 2, value_names = ["COLLECTION", "ID"], conflicts_with_all = ["kind", "older_than", "before"])]
+    unreadable: Option<Vec<String>>,
     /// Age: 30d, 12h.
-    #[arg(long, value_name = "TIME", required_unless_present = "before")]
+    #[arg(long, value_name = "TIME", required_unless_present_any = ["before", "unreadable"])]
     older_than: Option<ConfigDuration>,
     /// Instant instead of an age: 2026-01-31T00:00:00Z.
     #[arg(long, value_name = "TIMESTAMP", conflicts_with = "older_than", value_parser = parse_timestamp)]
@@ -43,9 +47,24 @@ fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
 }
 
 pub async fn run(arguments: &PurgeArguments) -> Result<()> {
+    match arguments.unreadable.as_deref() {
+        Some([collection, id]) => purge_unreadable(arguments, collection, id.parse()?).await,
+        _ => purge_history(arguments).await,
+    }
+}
+
+async fn purge_unreadable(arguments: &PurgeArguments, collection: &str, id: Id) -> Result<()> {
+    let body = json!({"collection": collection, "id": id, "dry_run": arguments.dry_run});
+    let api = LocalAccess::open(&arguments.node, TOKEN_TTL)?.client()?;
+    api.call(Method::POST, &["purge"], Some(body)).await?;
+    let what = if arguments.dry_run { "would be deleted" } else { "was deleted" };
+    print(&format!("document {id} of {collection} {what}"))
+}
+
+async fn purge_history(arguments: &PurgeArguments) -> Result<()> {
     let age = arguments.older_than.as_ref().map(|age| SystemClock.now().saturating_sub(age.0));
     let before = arguments.before.or(age).context("give --older-than or --before")?;
-    let kind = arguments.kind.to_possible_value().context("no such kind")?;
+    let kind = arguments.kind.and_then(|kind| kind.to_possible_value()).context("no such kind")?;
     let body = json!({"kind": kind.get_name(), "before": before, "dry_run": arguments.dry_run});
     let api = LocalAccess::open(&arguments.node, TOKEN_TTL)?.client()?;
     let answer = api.call(Method::POST, &["purge"], Some(body)).await?;

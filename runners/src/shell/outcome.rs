@@ -82,9 +82,9 @@ pub fn normalise(mut text: String) -> Value {
     as_value(text)
 }
 
-/// Parses text as JSON; invalid JSON stays a string.
+/// Parses text as JSON. Invalid JSON stays a string, and so does JSON that is nested too deeply.
 pub fn as_value(text: String) -> Value {
-    serde_json::from_str(&text).unwrap_or_else(|_| text.into())
+    model::stored_json::parse_input(&text).unwrap_or_else(|| text.into())
 }
 
 /// Returns the user in sudo's prompt if sudo rejected the password.
@@ -129,6 +129,13 @@ mod tests {
         ] {
             assert_eq!(normalise(text.to_owned()), value, "{text:?}");
         }
+    }
+
+    #[test]
+    fn output_that_is_nested_too_deeply_stays_text() {
+        let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
+        assert!(normalise(nested(64)).is_array());
+        assert_eq!(normalise(nested(65)), nested(65));
     }
 
     #[test]

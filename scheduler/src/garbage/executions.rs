@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use model::{Execution, Id, OutputChunk, Resource, ResultValue, Status, Timestamp, Versioned};
+use model::{Execution, Id, OutputChunk, Resource, ResultValue, Status, Timestamp};
 use store::{Condition, Order, Query};
 
 use super::{Collector, Result};
@@ -75,13 +75,13 @@ impl Collector {
             let count = found.len() as u64;
             let mut removable = Vec::with_capacity(found.len());
             for document in found {
-                match document.into_resource::<Execution>() {
+                match document.to_resource::<Execution>() {
+                    Ok(execution) if !self.delete_workflow(&execution, stuck).await? => {}
                     Ok(execution) => {
-                        if self.delete_workflow(&execution, stuck).await? {
-                            removable.push(execution);
-                        }
+                        removable.push((document.id, execution.result.as_ref().and_then(ResultValue::blob)))
                     }
-                    Err(error) => tracing::debug!(%error, "stepped over"),
+                    // Its keys say that it has completed long enough ago.
+                    Err(_) => removable.push((document.id, None)),
                 }
             }
             left += count - removable.len() as u64;
@@ -118,17 +118,15 @@ impl Collector {
         }
     }
 
-    /// Deletes executions. Their output and results go first: in the other order, a crash would leave them behind
-    /// forever.
-    async fn remove(&self, executions: &[Versioned<Execution>]) -> Result<u64> {
-        let ids: Vec<Id> = executions.iter().map(|execution| execution.id).collect();
+    /// Deletes executions, given their ids and those of their blobs. Their output and results go first: in the other
+    /// order, a crash would leave them behind forever.
+    async fn remove(&self, executions: &[(Id, Option<Id>)]) -> Result<u64> {
+        let ids: Vec<Id> = executions.iter().map(|(id, _)| *id).collect();
         let of_these = Condition::In("execution_id", ids.iter().map(|id| (*id).into()).collect());
         let outputs = Query::filter(of_these).order(Order::Asc("execution_id")).order(Order::Asc("seq"));
         self.delete_found(OutputChunk::COLLECTION, &outputs).await?;
-        for execution in executions {
-            if let Some(ResultValue::Blob { blob, .. }) = &execution.result {
-                self.services.store.delete_blob(*blob).await?;
-            }
+        for blob in executions.iter().filter_map(|(_, blob)| *blob) {
+            self.services.store.delete_blob(blob).await?;
         }
         self.delete(Execution::COLLECTION, &ids).await
     }

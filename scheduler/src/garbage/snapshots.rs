@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use model::{Collection, Execution, Id, Resource, ResourceSnapshot};
+use model::{Collection, Execution, Id, Resource, ResourceSnapshot, stored_json};
 use serde_json::Value;
 use store::{Condition, Document, Order, Query};
 
@@ -109,7 +109,7 @@ async fn read(collector: &Collector, collection: &'static Collection, query: &Qu
 /// either, so their snapshots aren't needed.
 fn remove_referenced(left: &mut HashSet<Id>, executions: &[Document]) {
     for document in executions {
-        let Ok(execution) = serde_json::from_str::<Value>(&document.body) else { continue };
+        let Ok(execution) = stored_json::parse::<Value>(document.body.as_bytes()) else { continue };
         let cause = &execution["cause"];
         for snapshot in [
             &execution["action_snapshot"],

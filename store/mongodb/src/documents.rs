@@ -28,7 +28,8 @@ pub(crate) fn value(key: &Key) -> Bson {
 
 pub(crate) fn document(fields: &Fields) -> Result<Document> {
     let (id, rev) = revision_of(fields)?;
-    Ok(Document { id, rev, body: fields.get_str("body").map_err(incomplete)?.to_owned() })
+    // Without a body, only this document is unreadable.
+    Ok(Document { id, rev, body: fields.get_str("body").unwrap_or_default().to_owned() })
 }
 
 /// Returns the id and the revision of a stored document.
@@ -39,7 +40,7 @@ pub(crate) fn revision_of(fields: &Fields) -> Result<(Id, u64)> {
 }
 
 fn incomplete<E>(_: E) -> StoreError {
-    StoreError::Unavailable("a stored document lacks its id, revision or body".to_owned())
+    StoreError::Unavailable("a stored document lacks its id or revision".to_owned())
 }
 
 /// Identifies the commit that wrote a document.

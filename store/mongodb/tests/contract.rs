@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use model::Collection;
 use parking_lot::Mutex;
 use servers::shared;
 use store::Store;
@@ -25,6 +26,17 @@ struct Mongo {
 impl Mongo {
     fn new(uri: String) -> Self {
         Self { uri, database: format!("squall_test_{:016x}", rand::random::<u64>()), open: Mutex::default() }
+    }
+
+    async fn open_with(&self, name: &str, collections: &[&'static Collection]) -> Arc<dyn Store> {
+        let mut options = MongoOptions::new(&self.uri);
+        options.database.clone_from(&self.database);
+        options.prefix = name.to_owned();
+        options.collections = collections.to_vec();
+        options.deadline = Duration::from_secs(30);
+        let store = Arc::new(common::open_when_available(options).await);
+        self.open.lock().insert(name.to_owned(), Arc::clone(&store));
+        store
     }
 }
 
@@ -45,14 +57,11 @@ impl Drop for Mongo {
 #[async_trait]
 impl Factory for Mongo {
     async fn open(&self, name: &str) -> Arc<dyn Store> {
-        let mut options = MongoOptions::new(&self.uri);
-        options.database.clone_from(&self.database);
-        options.prefix = name.to_owned();
-        options.collections = COLLECTIONS.to_vec();
-        options.deadline = Duration::from_secs(30);
-        let store = Arc::new(common::open_when_available(options).await);
-        self.open.lock().insert(name.to_owned(), Arc::clone(&store));
-        store
+        self.open_with(name, COLLECTIONS).await
+    }
+
+    async fn open_with_resources(&self, name: &str) -> Arc<dyn Store> {
+        self.open_with(name, model::COLLECTIONS).await
     }
 
     async fn close(&self, name: &str) {

@@ -59,6 +59,8 @@ const QUEUE_PLACE_BYTES: usize = 96 << 10;
 /// Sizes of the page caches of the writing connection and of each reading one.
 const WRITER_CACHE_KIB: u32 = 6 << 10;
 const READER_CACHE_KIB: u32 = 1 << 10;
+#[cfg(feature = "contract")]
+const TEMPORARY_FILE: &str = "squall.db";
 
 #[derive(Debug, Clone)]
 pub struct SqliteOptions {
@@ -119,7 +121,7 @@ pub struct SqliteStore {
     next_upload: AtomicI64,
     timeout: Duration,
     #[cfg(feature = "contract")]
-    _folder: Option<tempfile::TempDir>,
+    folder: Option<tempfile::TempDir>,
 }
 
 impl SqliteStore {
@@ -145,7 +147,7 @@ impl SqliteStore {
             next_upload,
             timeout: options.timeout,
             #[cfg(feature = "contract")]
-            _folder: None,
+            folder: None,
         })
     }
 
@@ -153,11 +155,17 @@ impl SqliteStore {
     #[cfg(feature = "contract")]
     pub async fn temporary() -> Result<Self, OpenError> {
         let folder = tempfile::tempdir().map_err(|error| StoreError::Unavailable(error.to_string()))?;
-        let mut options = SqliteOptions::new(folder.path().join("squall.db"));
+        let mut options = SqliteOptions::new(folder.path().join(TEMPORARY_FILE));
         options.durable = false;
         let mut store = Self::open(options).await?;
-        store._folder = Some(folder);
+        store.folder = Some(folder);
         Ok(store)
+    }
+
+    /// Returns the file of a [temporary](Self::temporary) store.
+    #[cfg(feature = "contract")]
+    pub fn temporary_path(&self) -> Option<PathBuf> {
+        self.folder.as_ref().map(|folder| folder.path().join(TEMPORARY_FILE))
     }
 
     /// Finishes queued writes, closes all connections and releases the database. Later calls fail with `Unavailable`.
@@ -213,7 +221,7 @@ impl Store for SqliteStore {
 
     async fn find(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Document>> {
         let select = select::ordered("SELECT id, rev, body", self.table(collection, query)?, query);
-        self.rows(select, |row| Ok(Document { id: row_id(row)?, rev: row_revision(row)?, body: row.get(2)? })).await
+        self.rows(select, |row| Ok(Document { id: row_id(row)?, rev: row_revision(row)?, body: row_body(row)? })).await
     }
 
     async fn ids(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Id>> {
@@ -303,6 +311,11 @@ fn clamp(number: u64) -> i64 {
 /// Returns the id from the first column.
 fn row_id(row: &Row<'_>) -> rusqlite::Result<Id> {
     row.get(0).map(Id::from_bytes)
+}
+
+/// Returns the body from the third column. One that isn't UTF-8 is empty, so that only this document is unreadable.
+fn row_body(row: &Row<'_>) -> rusqlite::Result<String> {
+    Ok(row.get_ref(2)?.as_str().unwrap_or_default().to_owned())
 }
 
 /// Returns the revision from the second column.

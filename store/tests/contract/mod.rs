@@ -1,9 +1,9 @@
 //! Tests that every adapter of [`Store`] must pass.
 //!
 //! An adapter implements [`Factory`] and calls [`store_contract!`](crate::store_contract), which creates a test for
-//! each function of [`batches`], [`queries`], [`blobs`], [`concurrency`] and [`random`]. The suite accepts every
-//! behaviour that the port's documentation allows. [`random`] compares the store with [`Reference`], an implementation
-//! of the port in memory.
+//! each function of [`batches`], [`queries`], [`blobs`], [`concurrency`], [`random`] and [`round_trips`]. The suite
+//! accepts every behaviour that the port's documentation allows. [`random`] compares the store with [`Reference`], an
+//! implementation of the port in memory.
 
 #![expect(clippy::unwrap_used, reason = "test code")]
 
@@ -13,6 +13,7 @@ pub mod concurrency;
 pub mod queries;
 pub mod random;
 pub mod reference;
+pub mod round_trips;
 
 use std::sync::Arc;
 
@@ -30,6 +31,9 @@ pub use reference::Reference;
 pub trait Factory: Send + Sync {
     /// Opens the store with this name, which is empty the first time.
     async fn open(&self, name: &str) -> Arc<dyn Store>;
+
+    /// Like [`open`](Factory::open), but with all of Squall's collections.
+    async fn open_with_resources(&self, name: &str) -> Arc<dyn Store>;
 
     /// Closes the store, so that it can be opened again. All acknowledged writes must remain.
     async fn close(&self, name: &str);
@@ -140,6 +144,9 @@ macro_rules! store_contract {
         ]);
         $crate::store_contract!(@module $factory, random: [
             one_by_one_as_the_reference, at_once_as_in_some_order, random_queries,
+        ]);
+        $crate::store_contract!(@module $factory, round_trips: [
+            every_resource_reads_back_or_is_rejected, unreadable_documents_are_left_out_of_pages,
         ]);
     };
     (@module $factory:expr, $module:ident: [$($name:ident),* $(,)?]) => {

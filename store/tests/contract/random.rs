@@ -3,12 +3,13 @@
 use super::*;
 use crate::query::{Condition, Order};
 use futures::future::join_all;
+use serde_json::{Value, json};
 
 /// A random number generator (xorshift*) that gives the same sequence for a seed on every machine.
-struct Random(u64);
+pub(super) struct Random(u64);
 
 impl Random {
-    fn seeded(name: &str) -> Self {
+    pub fn seeded(name: &str) -> Self {
         let given = std::env::var("CONTRACT_SEED").ok().and_then(|seed| seed.parse().ok());
         let seed: u64 = given.unwrap_or_else(|| {
             let id = fresh();
@@ -18,15 +19,45 @@ impl Random {
         Self(seed | 1)
     }
 
-    fn below(&mut self, bound: u64) -> u64 {
+    pub fn below(&mut self, bound: u64) -> u64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
         (self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33) % bound
     }
 
-    fn chance(&mut self, percent: u64) -> bool {
+    pub fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
+    }
+
+    /// Returns a text with characters that JSON, SQL or BSON treat specially.
+    pub fn text(&mut self) -> String {
+        const PIECES: [&str; 14] = ["a", "\"", "\\", "[", "{", "]", "}", "\0", "\n", "é", "\u{1f600}", "$", ".", "'"];
+        (0..self.below(6)).map(|_| PIECES[self.below(PIECES.len() as u64) as usize]).collect()
+    }
+
+    /// Returns a value with at least `depth` levels. Some look like the stored forms of other things.
+    pub fn value(&mut self, depth: u64) -> Value {
+        let innermost = self.shallow_value();
+        (0..depth).fold(innermost, |inner, _| match self.below(4) {
+            0 => json!({ self.text(): inner }),
+            1 => Value::Array(vec![self.text().into(), inner]),
+            2 => json!({"$inline": inner}),
+            _ => Value::Array(vec![inner]),
+        })
+    }
+
+    fn shallow_value(&mut self) -> Value {
+        match self.below(10) {
+            0 => json!(u64::MAX - self.below(2)),
+            1 => json!(i64::MIN),
+            2 => json!(self.below(1 << 20) as f64 / 64.0),
+            3 => json!([null, true, {}, []]),
+            4 | 5 => json!({"$blob": id(self.below(9)), "preview": self.text()}),
+            6 => json!({"preview": self.text(), "$blob": id(1), "more": 1}),
+            7 if self.chance(30) => json!({"$serde_json::private::RawValue": self.text()}),
+            _ => self.text().into(),
+        }
     }
 
     fn keys(&mut self) -> Keys {

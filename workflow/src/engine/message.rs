@@ -53,7 +53,7 @@ pub enum MessageBody {
 impl MessageBody {
     /// Decodes the body of a message. Returns `None` if it can't be read.
     pub(super) fn of(message: &Message) -> Option<Self> {
-        serde_json::from_str(&message.body).ok()
+        model::stored_json::parse(message.body.as_bytes()).ok()
     }
 }
 

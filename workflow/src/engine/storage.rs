@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use model::Id;
+use model::stored_json::{self, Excess, MAX_READABLE_DEPTH};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
@@ -30,9 +31,17 @@ pub fn is_order(launch: &OutboxEntry) -> bool {
     launch.kind == ORDER
 }
 
+/// Serialises a part of a workflow's state. Fails for one that couldn't be read again.
 pub fn to_json(value: &impl Serialize) -> Result<String> {
     // JSON escapes NUL characters, which PostgreSQL can't store in texts.
-    serde_json::to_string(value).map_err(|error| HostError(error.to_string()).into())
+    let text = serde_json::to_string(value).map_err(|error| HostError(error.to_string()))?;
+    stored_json::check(&text, MAX_READABLE_DEPTH).map_err(|Excess { size, limit, unit }| StateError::TooLarge {
+        what: "a value",
+        size,
+        limit,
+        unit,
+    })?;
+    Ok(text)
 }
 
 /// Returns the key of a cell in a numbered list.
@@ -156,13 +165,13 @@ impl<'a> Loader<'a> {
 
     pub fn parse<T: DeserializeOwned>(&self, body: &str) -> Result<T> {
         self.size.fetch_add(body.len(), Ordering::Relaxed);
-        serde_json::from_str(body).map_err(|error| self.corrupt(error.to_string()))
+        stored_json::parse(body.as_bytes()).map_err(|error| self.corrupt(error.to_string()))
     }
 
     pub async fn document<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
         let Some(bytes) = self.state.document(self.workflow, key).await? else { return Ok(None) };
         self.size.fetch_add(bytes.len(), Ordering::Relaxed);
-        serde_json::from_slice(&bytes).map(Some).map_err(|error| self.corrupt(error.to_string()))
+        stored_json::parse(&bytes).map(Some).map_err(|error| self.corrupt(error.to_string()))
     }
 
     pub async fn required_document<T: DeserializeOwned>(&self, key: &str) -> Result<T> {

@@ -111,7 +111,7 @@ async fn tasks(loader: &Loader<'_>) -> Result<(Vec<Value>, bool)> {
     query = TaskQuery { after: tasks.last().map(|task| task.seq), limit: 1, ..query };
     let has_more = tasks.len() == MAX_PAGE as usize && !loader.state.tasks(loader.workflow, &query).await?.is_empty();
     let view = |task: &Task| {
-        let body: Value = serde_json::from_str(&task.body).unwrap_or_default();
+        let body: Value = model::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
         json!({
             "id": task.id,
             "seq": task.seq,

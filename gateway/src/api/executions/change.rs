@@ -5,10 +5,12 @@ use std::sync::Arc;
 use auth::Target;
 use bus::Event;
 use domain::executions::{self, CancelOutcome, ExecutionRequest, Rerun};
+use domain::results::{StoredResult, store_result};
 use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services};
+use http::StatusCode;
 use model::execution::KEY_USER;
-use model::{Execution, Id, Object, ResultValue, Status, Timestamp, Versioned};
+use model::{Execution, Id, Object, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 use store::{Query as Find, StoreExt};
 
@@ -181,10 +183,21 @@ pub async fn update(ctx: RequestContext) -> Result<Reply> {
         return Reply::json(&show(&ctx, &execution, false).await?);
     }
     let expected = ctx.expected(&execution);
+    let result = match result {
+        Some(result) => {
+            let stored = store_result(ctx.services(), &execution, Value::Object(result)).await?;
+            Some(stored.map_err(|error| ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, error).field("result"))?)
+        }
+        None => None,
+    };
     let changed = executions::change_stored(ctx.services(), execution.id, None, expected, |execution, now| {
-        change(execution, status, result.clone(), &user, now)
+        change(execution, status, result.as_ref(), &user, now)
     })
-    .await?;
+    .await;
+    if let Some(result) = &result {
+        result.delete_if_rejected(ctx.services(), execution.id, &changed).await;
+    }
+    let changed = changed?;
     if changed.status.is_completed() {
         // Tells the runner to stop, as the outcome is decided.
         ctx.services().bus.publish(Arc::new(Event::Cancel { execution: changed.id }));
@@ -230,7 +243,7 @@ async fn is_under_way(ctx: &RequestContext, execution: &Execution) -> Result<boo
 fn change(
     execution: &mut Execution,
     to: Status,
-    result: Option<Object>,
+    result: Option<&StoredResult>,
     user: &str,
     now: Timestamp,
 ) -> Result<bool, DomainError> {
@@ -265,9 +278,7 @@ fn change(
         _ => {}
     }
     if let Some(result) = result {
-        let value = Value::Object(result);
-        execution.result_size = value.to_string().len() as u64;
-        execution.result = Some(ResultValue::Inline(value));
+        result.assign_to(execution);
     } else if from == to {
         return Ok(false);
     }

@@ -1,0 +1,64 @@
+//! Deletion of a document that can't be read. No other route reaches it, because they all read what they delete.
+
+use model::{Id, Resource, ResourceVisitor, visit_resources};
+use serde::Deserialize;
+use serde_json::json;
+use store::{Batch, Document, Write};
+
+use crate::http::{ApiError, Reply, RequestContext, Result};
+
+/// The document, as the log names it.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UnreadableDocument {
+    collection: String,
+    id: Id,
+    #[serde(default)]
+    dry_run: bool,
+}
+
+/// Operations that need the type of a collection.
+struct TypedCollection {
+    collection: &'static model::Collection,
+    is_readable: fn(&Document) -> bool,
+    publish_change: fn(&RequestContext, Id),
+}
+
+/// Search for the type of the collection with this name.
+struct CollectionSearch<'a> {
+    name: &'a str,
+    found: Option<TypedCollection>,
+}
+
+impl ResourceVisitor for CollectionSearch<'_> {
+    fn visit<T: Resource>(&mut self) {
+        if T::COLLECTION.name == self.name {
+            self.found = Some(TypedCollection {
+                collection: T::COLLECTION,
+                is_readable: |document| document.to_resource::<T>().is_ok(),
+                publish_change: RequestContext::publish_change::<T>,
+            });
+        }
+    }
+}
+
+/// Deletes the document at once; 400 if it can be read.
+pub async fn delete(ctx: &RequestContext, named: UnreadableDocument) -> Result<Reply> {
+    let UnreadableDocument { collection: name, id, dry_run } = named;
+    let mut search = CollectionSearch { name: &name, found: None };
+    visit_resources(&mut search);
+    let unknown = || ApiError::bad_request(format!("There is no collection \"{name}\".")).field("collection");
+    let TypedCollection { collection, is_readable, publish_change } = search.found.ok_or_else(unknown)?;
+    let store = &ctx.services().store;
+    let document = store.get(collection, id).await?.ok_or_else(|| ApiError::unknown_id(&id.to_string()))?;
+    if is_readable(&document) {
+        return Err(ApiError::bad_request(format!("Document {id} of {name} can be read, so it stays.")).field("id"));
+    }
+    if !dry_run {
+        let writes = vec![Write::Delete { collection, id, rev: Some(document.rev) }];
+        store.commit(Batch { writes, ..Batch::new() }).await?;
+        publish_change(ctx, id);
+        tracing::info!(collection = name, %id, user = ctx.identity.user, "an unreadable document was deleted");
+    }
+    Reply::json(&json!({"found": 1}))
+}
