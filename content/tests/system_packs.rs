@@ -4,6 +4,8 @@
 
 #[path = "../../store/tests/intercept/mod.rs"]
 mod intercept;
+#[path = "system_packs/shell_injection.rs"]
+mod shell_injection;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -237,12 +239,14 @@ async fn system_packs_are_as_recorded() {
     assert!(compared > 100, "{compared} compared");
 }
 
-/// Actions whose recorded commands can't work: with lists of numbers, or without StackStorm's services.
-const REPAIRED: [&str; 3] = ["linux.lsof_pids", "linux.netstat_grep", "packs.restart_component"];
+/// Actions whose recorded commands can't work: with any name, with lists of numbers, or without StackStorm's services.
+const REPAIRED: [&str; 4] =
+    ["examples.winrm_powershell_env", "linux.lsof_pids", "linux.netstat_grep", "packs.restart_component"];
 
 /// Actions whose recorded commands let the shell interpret values.
-const QUOTED: [&str; 11] = [
+const QUOTED: [&str; 12] = [
     "core.echo",
+    "core.error",
     "linux.cp",
     "linux.file_touch",
     "linux.lsof",

@@ -12,7 +12,7 @@ parameters:
     description: Arbitrary Linux command to be executed on the local host.
     required: true
     type: string
-    default: '>&2 echo "{{message}}"'
+    default: '>&2 echo {{ message | shell_quote }}'
     immutable: true
   kwarg_op:
     immutable: true

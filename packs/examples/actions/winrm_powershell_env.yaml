@@ -8,9 +8,10 @@ parameters:
   env_var_name:
     type: string
     default: ST2_WINRM_ENV_TEST
+    pattern: ^[A-Za-z0-9_()]+$
   cmd:
     type: string
-    default: Get-Item Env:{{ env_var_name }} | ConvertTo-Json -Depth 1 -Compress
+    default: Get-Item 'Env:{{ env_var_name }}' | ConvertTo-Json -Depth 1 -Compress
     immutable: true
   env:
     type: object

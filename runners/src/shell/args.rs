@@ -37,7 +37,7 @@ fn named(kwarg_op: &str, name: &str, value: &Value) -> Option<String> {
     match value {
         Value::Null | Value::Bool(false) => None,
         Value::String(text) if text.is_empty() => None,
-        Value::Bool(true) => Some(format!("{kwarg_op}{name}")),
+        Value::Bool(true) => Some(quote(&format!("{kwarg_op}{name}"))),
         value => Some(format!("{}={}", quote(&format!("{kwarg_op}{name}")), quote(&to_str(value)))),
     }
 }
