@@ -18,6 +18,7 @@ use tracing::Instrument;
 
 use crate::access_log::AnsweredRequest;
 use crate::auth::removed_users;
+use crate::connections::{ConnectionLimits, KnownPeer};
 use crate::http::context::Caller;
 use crate::http::{ApiError, browser_headers, compression};
 use crate::options::GatewayOptions;
@@ -92,7 +93,11 @@ impl Gateway {
                 let gateway = Arc::clone(&gateway);
                 Box::pin(async move { gateway.answer(mount, peer, request).await })
             }),
-            max_connections: options.limits.max_connections,
+            limits: ConnectionLimits {
+                total: options.limits.max_connections,
+                per_address: options.limits.max_connections_per_address,
+                proxies: options.auth.front_ends.addresses.clone(),
+            },
             idle_timeout: options.limits.silence,
             drain: DRAIN_TIMEOUT,
             tls: options.tls.clone(),
@@ -105,6 +110,7 @@ impl Gateway {
         let (method, headers) = (request.method().clone(), request.headers());
         let (id, origin) = (request_id(headers), headers.get(ORIGIN).cloned());
         let client = options.auth.front_ends.client_ip(peer, headers);
+        let is_proxy = options.auth.front_ends.is_trusted(peer, headers);
         let reconnects = stream::reconnects(&method, headers);
         let (accepts_gzip, is_http_1) = (compression::accepts_gzip(headers), request.version() < Version::HTTP_2);
         let (service, page) = service_of(&method, &router::rewrite(mount, &mut request));
@@ -122,6 +128,11 @@ impl Gateway {
         }
 
         let status = response.status();
+        if is_proxy {
+            response.extensions_mut().insert(KnownPeer::TrustedProxy);
+        } else if handled.user.is_some() && status != StatusCode::UNAUTHORIZED {
+            response.extensions_mut().insert(KnownPeer::User);
+        }
         let headers = response.headers_mut();
         if matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED) {
             // The router sets it to 0, which for a 304 would be the length of what the client has cached.

@@ -17,6 +17,7 @@ mod api;
 mod audit;
 mod auth;
 mod bulk_worker;
+mod connections;
 mod gateway;
 mod health;
 mod http;

@@ -26,14 +26,13 @@ use tokio_util::either::Either;
 use tokio_util::io::InspectWriter;
 use tokio_util::sync::CancellationToken;
 
-use crate::activity::{self, Activity};
+use crate::activity;
+use crate::connections::{ConnectionGuard, ConnectionLimits, Connections, KnownPeer, RESERVED_CONNECTIONS};
 use crate::http::{ApiError, Reply};
 use crate::router::Mount;
 use crate::tls::Tls;
 
-/// Number of connections over the limit that are served all the same: health checks tell a busy node from a dead one.
-const RESERVED_CONNECTIONS: usize = 64;
-/// Idle time after which such a connection is closed. Requests other than health checks are rejected there.
+/// Idle time after which a connection over a limit is closed. Requests other than health checks are rejected there.
 const RESERVED_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time that an idle connection gets to close in good order.
 const IDLE_CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -54,7 +53,7 @@ pub(crate) type Answer =
 #[derive(Clone)]
 pub(crate) struct Server {
     pub answer: Arc<Answer>,
-    pub max_connections: usize,
+    pub limits: ConnectionLimits,
     /// Time after which a connection without a request is closed, and within which a request's head must arrive.
     pub idle_timeout: Duration,
     /// Time that requests in progress get when serving ends.
@@ -65,21 +64,22 @@ pub(crate) struct Server {
     pub keeps_ports: bool,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 struct Connection {
     mount: Mount,
     peer: Option<SocketAddr>,
-    is_reserved: bool,
+    guard: ConnectionGuard,
 }
 
 impl Server {
     /// Accepts on all ports until `cancel` and lets requests in progress finish; returns the ports that were kept open.
     pub async fn serve(self, ports: Vec<(Socket, Mount)>, cancel: &CancellationToken) -> Vec<(Socket, Mount)> {
         let server = Arc::new(self);
-        let slots = Arc::new(Semaphore::new(server.max_connections + RESERVED_CONNECTIONS));
+        let slots = Arc::new(Semaphore::new(server.limits.total + RESERVED_CONNECTIONS));
+        let open = Connections::new(server.limits.clone());
         let mut tasks = JoinSet::new();
         for (socket, mount) in ports {
-            tasks.spawn(server.clone().accept(socket, mount, slots.clone(), cancel.clone()));
+            tasks.spawn(server.clone().accept(socket, mount, slots.clone(), open.clone(), cancel.clone()));
         }
         let mut kept = Vec::new();
         while let Some(ended) = tasks.join_next().await {
@@ -94,21 +94,25 @@ impl Server {
         socket: Socket,
         mount: Mount,
         slots: Arc<Semaphore>,
+        open: Arc<Connections>,
         cancel: CancellationToken,
     ) -> Option<(Socket, Mount)> {
         let mut connections = JoinSet::new();
         while let Some(accepted) = cancel.run_until_cancelled(socket.accept()).await {
             match accepted {
                 Ok((stream, peer)) => {
+                    let guard = open.add(peer);
                     // Taken after the connection was accepted: a port that waits for one holds no slot.
                     let slot = cancel.run_until_cancelled(slots.clone().acquire_owned()).await;
                     // The semaphore is never closed.
                     let Some(Ok(slot)) = slot else { break };
-                    let is_reserved = slots.available_permits() < RESERVED_CONNECTIONS;
-                    let connection = Connection { mount, peer, is_reserved };
+                    let evicted = guard.evicted.clone();
+                    let connection = Arc::new(Connection { mount, peer, guard });
                     let serving = self.clone().serve_connection(connection, stream, cancel.clone());
                     connections.spawn(async move {
-                        serving.await;
+                        if evicted.run_until_cancelled(serving).await.is_none() {
+                            tracing::debug!(?peer, "an idle connection without a login made room for another");
+                        }
                         drop(slot);
                     });
                 }
@@ -128,7 +132,7 @@ impl Server {
         kept
     }
 
-    async fn serve_connection(self: Arc<Self>, connection: Connection, stream: Stream, cancel: CancellationToken) {
+    async fn serve_connection(self: Arc<Self>, connection: Arc<Connection>, stream: Stream, cancel: CancellationToken) {
         let stream = if connection.mount == Mount::Tls {
             let Some(tls) = &self.tls else { return };
             match cancel.run_until_cancelled(tls.accept(stream)).await {
@@ -139,13 +143,13 @@ impl Server {
         } else {
             Either::Right(stream)
         };
-        let longest = if connection.is_reserved { RESERVED_IDLE_TIMEOUT } else { Duration::MAX };
+        let longest = if connection.guard.excess.is_some() { RESERVED_IDLE_TIMEOUT } else { Duration::MAX };
         let idle_timeout = self.idle_timeout.min(longest);
-        let activity = Activity::begin();
+        let activity = connection.guard.activity.clone();
         let (server, seen, sent) = (self.clone(), activity.clone(), activity.clone());
         let service = service_fn(move |request| {
-            let (server, busy) = (server.clone(), seen.enter());
-            async move { Ok::<_, Infallible>(activity::hold(server.respond(connection, request).await, busy)) }
+            let (server, connection, busy) = (server.clone(), connection.clone(), seen.enter());
+            async move { Ok::<_, Infallible>(activity::hold(server.respond(&connection, request).await, busy)) }
         });
         let mut builder = Builder::new(TokioExecutor::new());
         builder.http1().timer(TokioTimer::new()).header_read_timeout(idle_timeout);
@@ -170,10 +174,10 @@ impl Server {
         }
     }
 
-    async fn respond(&self, connection: Connection, request: Request<Incoming>) -> Response<Body> {
-        let Connection { mount, peer, is_reserved } = connection;
-        if is_reserved && !request.uri().path().starts_with("/healthz") {
-            let error = ApiError::unavailable("The node has as many connections as it can, try again.");
+    async fn respond(&self, connection: &Connection, request: Request<Incoming>) -> Response<Body> {
+        let Connection { mount, peer, ref guard } = *connection;
+        if let Some(excess) = guard.excess.filter(|_| !request.uri().path().starts_with("/healthz")) {
+            let error = ApiError::unavailable(excess.to_string());
             return Reply::from(&error).header(CONNECTION, "close").into_response();
         }
         if let Mount::Redirect(port) = mount {
@@ -184,6 +188,9 @@ impl Server {
         let is_strict = mount == Mount::Tls
             && authority(&request).is_some_and(|named| named.port_u16().is_none_or(|port| port == 443));
         let mut response = (self.answer)(mount, peer, request.map(Body::new)).await;
+        if let Some(known) = response.extensions_mut().remove::<KnownPeer>().filter(|_| guard.excess.is_none()) {
+            guard.note_peer(known);
+        }
         if is_strict {
             response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HSTS);
         }

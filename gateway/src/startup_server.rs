@@ -12,6 +12,7 @@ use http::{HeaderValue, Request, Response, Version};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
+use crate::connections::ConnectionLimits;
 use crate::http::cors::Cors;
 use crate::http::{ApiError, Reply, browser_headers};
 use crate::options::Readiness;
@@ -41,7 +42,7 @@ impl StartupServer {
         let tls = self.tls.clone();
         let server = Server {
             answer: Arc::new(move |mount, _, request| Box::pin(self.clone().answer(mount, request))),
-            max_connections: 1024,
+            limits: ConnectionLimits { total: 1024, per_address: usize::MAX, proxies: Vec::new() },
             idle_timeout: Duration::from_secs(10),
             drain: Duration::from_secs(2),
             tls,

@@ -21,6 +21,7 @@ mod golden;
 mod histogram;
 mod idempotency;
 mod inquiries;
+mod limits;
 mod lists;
 mod long_lists;
 mod other_sites;

@@ -1,0 +1,58 @@
+//! Limits on what one address or one user can take.
+
+use std::time::Duration;
+
+use gateway::TrustedProxies;
+use model::Secret;
+use reqwest::Response;
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpStream;
+
+use super::support::{Server, answer};
+
+/// Opens an event stream, which has a connection of its own as long as the response lives.
+async fn follow(server: &Server) -> Response {
+    let request = server.client.get(format!("{}/v1/stream", server.stream)).header("X-Auth-Token", &server.token);
+    request.header("X-Proxy-Secret", "s3cret").send().await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn idle_connections_without_login_make_room() {
+    for (total, per_address) in [(8, 1000), (1000, 8)] {
+        let server = Server::start_with(|limits| {
+            (limits.max_connections, limits.max_connections_per_address) = (total, per_address);
+            limits.silence = Duration::from_secs(3600);
+        })
+        .await;
+        let mut stream = follow(&server).await;
+        let mut idle = Vec::new();
+        for _ in 0..100 {
+            idle.push(TcpStream::connect(server.api.strip_prefix("http://").unwrap()).await.unwrap());
+        }
+        assert_eq!(server.get("/v1/keys").await.status, 200);
+        let closed = tokio::time::timeout(Duration::from_secs(20), idle[0].read(&mut [0])).await;
+        assert_eq!(closed.unwrap().unwrap(), 0);
+        for _ in 0..3 {
+            assert!(stream.chunk().await.unwrap().is_some(), "a connection with a login stays");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn connections_of_an_address_are_limited_except_for_proxies() {
+    let by_address = TrustedProxies { addresses: vec![[127, 0, 0, 1].into()], secret: None };
+    let by_secret = TrustedProxies { addresses: Vec::new(), secret: Some(Secret::new("s3cret")) };
+    for (proxies, status) in [(TrustedProxies::default(), 503), (by_address, 200), (by_secret, 200)] {
+        let server = Server::start_options(|options| {
+            options.limits.max_connections_per_address = 2;
+            options.auth.front_ends = proxies;
+        })
+        .await;
+        let _streams = [follow(&server).await, follow(&server).await];
+        let third = follow(&server).await;
+        assert_eq!(third.status(), status);
+        if status == 503 {
+            assert!(answer(third).await.fault().contains("api.max_connections_per_address"));
+        }
+    }
+}
