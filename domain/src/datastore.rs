@@ -11,7 +11,7 @@ use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
 use crate::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::crypto::Crypto;
 use crate::triggers::{self, NewTriggerInstance};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Result, Services, datastore_quota};
 
 /// Decides which user may view which key of the system scope. Implemented by the node's RBAC.
 #[async_trait]
@@ -110,7 +110,8 @@ pub async fn get(services: &Services, scope: Scope, user: &str, name: &str) -> R
     Ok(found.filter(|pair| !pair.is_expired(services.now())))
 }
 
-/// Creates or replaces a pair, and dispatches the key-value triggers.
+/// Creates or replaces a pair, and dispatches the key-value triggers. Fails if a user's pairs would take more than they
+/// may.
 pub async fn set(
     services: &Services,
     scope: Scope,
@@ -138,10 +139,13 @@ pub async fn set(
             scope,
             expire_timestamp: input.ttl.filter(|ttl| !ttl.is_zero()).map(|ttl| now.saturating_add(ttl)),
         };
+        let replaced = old.as_deref().filter(|old| !old.is_expired(now));
+        let reservation = datastore_quota::reserve(services, user, replaced, &pair).await?;
         let mut batch = Batch::new();
         batch.put(old.as_ref(), &pair);
         // If another request changed the pair first, the next attempt fails if the caller expects a revision.
         if races.commit(&*services.store, batch, is_overtaken).await? {
+            drop(reservation);
             let rev = old.as_ref().map_or(1, |old| old.rev + 1);
             // An expired pair counts as deleted, so the new one is reported as created.
             let old = old.filter(|old| !old.is_expired(now)).map(|old| old.doc);

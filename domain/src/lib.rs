@@ -14,6 +14,7 @@ pub mod compiled;
 pub mod conflict_retries;
 pub mod crypto;
 pub mod datastore;
+mod datastore_quota;
 pub mod error;
 pub mod execution_mask;
 pub mod execution_view;

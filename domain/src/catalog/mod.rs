@@ -16,6 +16,7 @@ use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
 
+use crate::datastore_quota::DatastoreUsage;
 use cache::Cache;
 
 /// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
@@ -64,6 +65,7 @@ pub fn mentions_config(value: &Value) -> bool {
 pub struct Catalog {
     store: Arc<dyn Store>,
     caches: Caches,
+    pub(crate) datastore_usage: DatastoreUsage,
 }
 
 #[derive(Debug, Default)]
@@ -106,7 +108,7 @@ impl Caches {
 
 impl Catalog {
     pub fn new(store: Arc<dyn Store>) -> Self {
-        Self { store, caches: Caches::default() }
+        Self { store, caches: Caches::default(), datastore_usage: DatastoreUsage::default() }
     }
 
     async fn one<T: Resource>(&self, field: &'static str, value: &str) -> Result<Option<Arc<T>>, StoreError> {

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use domain::Settings;
+use futures::future::join_all;
 use gateway::TrustedProxies;
 use model::Secret;
-use reqwest::Response;
+use reqwest::{Method, Response};
+use serde_json::json;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
@@ -55,4 +58,25 @@ async fn connections_of_an_address_are_limited_except_for_proxies() {
             assert!(answer(third).await.fault().contains("api.max_connections_per_address"));
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn keys_of_a_user_are_limited_in_bytes() {
+    let server =
+        Server::start_settings(Settings { max_user_datastore_size: 10_000, ..Settings::default() }, |_| {}).await;
+    let set = async |scope: &str, name: usize, bytes: usize| {
+        let body = json!({"name": name.to_string(), "scope": scope, "value": "x".repeat(bytes)});
+        server.call(Method::PUT, &format!("/v1/keys/{name}"), Some(body)).await
+    };
+    let at_once = join_all((0..16).map(|name| set("user", name, 4000))).await;
+    let stored: Vec<usize> = (0..16).filter(|name| at_once[*name].status == 200).collect();
+    assert!((1..=2).contains(&stored.len()), "{stored:?}");
+    let rejected = set("user", 16, 7000).await;
+    assert!(rejected.status == 400 && rejected.fault().contains("keyvalue.max_user_size = 10000"), "{}", rejected.text);
+    assert_eq!(set("system", 16, 20_000).await.status, 200);
+    assert_eq!(set("user", stored[0], 4000).await.status, 200, "a value replaces its predecessor");
+    for name in stored {
+        assert_eq!(server.call(Method::DELETE, &format!("/v1/keys/{name}?scope=user"), None).await.status, 204);
+    }
+    assert_eq!(set("user", 16, 9000).await.status, 200);
 }

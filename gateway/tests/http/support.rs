@@ -141,6 +141,10 @@ impl Server {
     }
 
     pub async fn start_options(adjust: impl FnOnce(&mut GatewayOptions)) -> Self {
+        Self::start_settings(Settings::default(), adjust).await
+    }
+
+    pub async fn start_settings(settings: Settings, adjust: impl FnOnce(&mut GatewayOptions)) -> Self {
         // An earlier test in this process may have installed it.
         drop(rustls::crypto::ring::default_provider().install_default());
         let dir = tempfile::tempdir().unwrap();
@@ -153,7 +157,7 @@ impl Server {
             pack_dirs: vec![packs, shipped.clone()],
             shipped_packs: Some(shipped),
             index_urls: vec![format!("file://{}", dir.path().join("index.json").display())],
-            ..Settings::default()
+            ..settings
         };
         let crypto = Crypto::from_key_file(&Crypto::generate_key_file()).unwrap();
         let store = Arc::new(SqliteStore::temporary().await.unwrap());
