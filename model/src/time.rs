@@ -7,6 +7,9 @@ use std::time::Duration;
 use chrono::{DateTime, NaiveDateTime, SecondsFormat, Utc};
 use serde_with::{DeserializeFromStr, SerializeDisplay};
 
+/// Longest duration that a request may name: 5,000 years. It can be added to any current time without overflow.
+pub const MAX_DURATION: Duration = Duration::from_secs(5_000 * 365 * 24 * 3600);
+
 /// Microseconds since the Unix epoch. The text form is UTC and always has six decimals: `2026-01-02T03:04:05.000006Z`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default, SerializeDisplay, DeserializeFromStr)]
 pub struct Timestamp(i64);

@@ -2,6 +2,7 @@
 //! other nodes.
 
 mod cache;
+mod durations;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +39,8 @@ pub struct Plan {
 
 impl Plan {
     pub(crate) fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
-        let parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
+        let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
+        durations::add_maximums(&mut parameters, &action, &runner);
         Self {
             action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(action.to_api()))),
             runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(runner.to_api()))),

@@ -8,6 +8,7 @@ use domain::key_rotation::{Rotation, advance};
 use model::{KeyValue, Object, Scope};
 use serde_json::Value;
 
+use crate::http::duration::take_seconds;
 use crate::http::{ApiError, Page, Reply, RequestContext, Result, TakeField, etag, too_long};
 
 /// Parses the scope of a single key; `all` means the system's.
@@ -180,7 +181,7 @@ pub async fn set(ctx: RequestContext) -> Result<Reply> {
         description: body.take_text("description"),
         secret: body.take("secret").unwrap_or(false),
         encrypted,
-        ttl: body.take("ttl").map(Duration::from_secs),
+        ttl: take_seconds(&mut body, "ttl")?.map(Duration::from_secs),
         expected,
     };
     let pair = datastore::set(ctx.services(), scope, &user, name, input).await?;

@@ -6,6 +6,7 @@ pub mod compression;
 pub mod context;
 pub mod cors;
 pub mod description;
+pub mod duration;
 pub mod error;
 pub mod etag;
 pub mod idempotency;

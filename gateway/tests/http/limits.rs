@@ -80,3 +80,29 @@ async fn keys_of_a_user_are_limited_in_bytes() {
     }
     assert_eq!(set("user", 16, 9000).await.status, 200);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn durations_that_overflow_are_rejected() {
+    let server = Server::start().await;
+    server.action("acme", "get", "http-request", json!({"timeout": {"type": "integer"}})).await;
+    let first = server.post("/v1/executions", json!({"action": "acme.get"})).await.json();
+    let rerun = format!("/v1/executions/{}/re_run", first["id"].as_str().unwrap());
+    for (number, is_accepted) in [(9_999_999_999, true), (i64::MAX as u64, false), (u64::MAX, false)] {
+        for (method, path, field, body) in [
+            (Method::PUT, "/v1/keys/k", "ttl", json!({"name": "k", "value": "v", "ttl": number})),
+            (Method::POST, "/v1/executions", "delay", json!({"action": "acme.get", "delay": number})),
+            (
+                Method::POST,
+                "/v1/executions",
+                "timeout",
+                json!({"action": "acme.get", "parameters": {"timeout": number}}),
+            ),
+            (Method::POST, &rerun, "delay", json!({"delay": number})),
+            (Method::POST, &rerun, "timeout", json!({"parameters": {"timeout": number}})),
+        ] {
+            let got = server.call(method, path, Some(body)).await;
+            let is_rejected = got.status == 400 && got.json()["field"] == field;
+            assert!(if is_accepted { got.status < 300 } else { is_rejected }, "{path} {field}={number}: {}", got.text);
+        }
+    }
+}

@@ -16,6 +16,7 @@ use store::{Query as Find, StoreExt};
 
 use super::super::traces;
 use super::{find, show};
+use crate::http::duration::take_millis;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
 
 /// Returns an error if the caller may not run this action: 403, or 400 if the action doesn't exist.
@@ -83,7 +84,7 @@ pub(crate) async fn start(ctx: &RequestContext, mut body: Object, draft: Option<
         action,
         parameters: body.take("parameters").unwrap_or_default(),
         context,
-        delay: body.take("delay"),
+        delay: take_millis(&mut body, "delay")?,
         notify: body.take::<Object>("notify").filter(|notify| !notify.is_empty()).map(Value::Object),
         callback: body.take("callback"),
         id: ctx.derived_id,
@@ -117,6 +118,9 @@ pub async fn rerun(ctx: RequestContext) -> Result<Reply> {
     let reset: Vec<String> = body.take("reset").unwrap_or_default();
     let input: Object = body.take("input").unwrap_or_default();
     check_task_input(&input, &tasks)?;
+    if let Some(plan) = ctx.services().catalog.plan(&original.action).await? {
+        plan.check_durations(&parameters)?;
+    }
     if !tasks.is_empty() || !reset.is_empty() {
         if !parameters.is_empty() {
             return Err(ApiError::bad_request(
@@ -133,7 +137,8 @@ pub async fn rerun(ctx: RequestContext) -> Result<Reply> {
     let user = ctx.user_of(&mut body)?;
     let mut context = Object::from_iter([("user".to_owned(), Value::from(user.as_str()))]);
     settle_user(&ctx, &user, &mut context).await?;
-    let options = Rerun { parameters, tasks, reset, input, delay: body.take("delay"), id: ctx.derived_id };
+    let options =
+        Rerun { parameters, tasks, reset, input, delay: take_millis(&mut body, "delay")?, id: ctx.derived_id };
     let again = executions::rerun(ctx.services(), &original, options, context).await?;
     tracing::debug!(execution = %again.id, original = %original.id, "re-run");
     Reply::created(&show(&ctx, &again, true).await?)
