@@ -1,6 +1,7 @@
 //! Authentication of requests, with a cache in front of the store.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use auth::{Grants, TtlCache};
@@ -30,6 +31,7 @@ pub struct Authenticator {
     options: Arc<GatewayOptions>,
     /// Callers by valid credentials, without the grants of roles.
     known: TtlCache<Credential, Identity>,
+    generation: AtomicU64,
 }
 
 /// Returns the credential of a request. Headers take precedence over query parameters, and these over the cookie.
@@ -58,7 +60,11 @@ pub(super) fn session_token(headers: &HeaderMap) -> Option<&str> {
 
 impl Authenticator {
     pub fn new(options: Arc<GatewayOptions>) -> Self {
-        Self { options, known: TtlCache::new(MAX_CACHED_CREDENTIALS, CREDENTIAL_CACHE_TTL) }
+        Self {
+            options,
+            known: TtlCache::new(MAX_CACHED_CREDENTIALS, CREDENTIAL_CACHE_TTL),
+            generation: AtomicU64::new(0),
+        }
     }
 
     /// Returns the caller, and the session cookie to set if there is one.
@@ -87,12 +93,7 @@ impl Authenticator {
         Ok((identity, cookie))
     }
 
-    /// Returns the user's grants, and whether isolation limits the user to own data; 401 if the user no longer exists.
-    pub async fn rights(&self, user: &str) -> Result<(Arc<Grants>, bool)> {
-        self.check_user(user).await?;
-        self.limits(user).await
-    }
-
+    /// Returns the user's grants, and whether isolation limits the user to own data.
     async fn limits(&self, user: &str) -> Result<(Arc<Grants>, bool)> {
         let access = &self.options.auth.access;
         let grants = access.grants(user).await?;
@@ -191,14 +192,21 @@ impl Authenticator {
         match collection {
             "tokens" | "api_keys" | "users" => self.known.invalidate(),
             "roles" | "role_assignments" => self.options.auth.access.forget(),
-            _ => {}
+            _ => return,
         }
+        self.generation.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// Returns a number that changes whenever this node learns of a change of credentials, users or roles.
+    pub fn generation(&self) -> u64 {
+        self.generation.load(Ordering::SeqCst)
     }
 
     /// Drops everything that is cached. Called after news of changes were lost.
     pub fn forget_all(&self) {
         self.known.invalidate();
         self.options.auth.access.forget();
+        self.generation.fetch_add(1, Ordering::SeqCst);
     }
 
     /// Returns the `Set-Cookie` value of a session.

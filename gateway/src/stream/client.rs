@@ -1,10 +1,8 @@
 //! Connection of a client that follows events, as long as it is authorized.
 //!
-//! The authorization is checked repeatedly: a stream may outlast its token, key or roles. A person's token that expires
-//! doesn't end its streams: clients such as Hubot get a new token in time, but open no new stream with it. From then on
-//! the user's permissions count. Revoked tokens and keys end their streams.
+//! The authorization is checked repeatedly: a stream ends when its token or key expires or is revoked, when its user is
+//! removed, and when the user may no longer follow it.
 
-use auth::Grants;
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::time::{Duration, Instant};
 
@@ -17,11 +15,12 @@ const MAX_STREAMS: usize = 1024;
 /// Subscription of one client, which lasts as long as the client is authorized.
 #[derive(Debug)]
 pub struct StreamClient {
-    /// The request that began the stream. Isolation limits the stream as it did then.
+    /// The request that began the stream, with the grants of the last check.
     pub ctx: RequestContext,
     events: broadcast::Receiver<StreamItem>,
     _slot: QuotaGuard,
-    is_token_expired: bool,
+    /// Generation of credentials and roles at the last check.
+    generation: u64,
     /// Time of the next check of the authorization.
     next_check: Instant,
 }
@@ -43,7 +42,7 @@ impl StreamClient {
             ))
         })?;
         let events = gateway.hub.sender.subscribe();
-        Ok(Self { ctx: ctx.clone(), events, _slot: slot, is_token_expired: false, next_check: Instant::now() })
+        Ok(Self { ctx: ctx.clone(), events, _slot: slot, generation: 0, next_check: Instant::now() })
     }
 
     /// Waits for the next event, at most until `silence`. `None` ends the stream: the node stops, or the client is no
@@ -59,6 +58,10 @@ impl StreamClient {
                 },
                 received = tokio::time::timeout_at(silence, self.events.recv()) => received,
             };
+            // No event follows a revocation that this node knows of.
+            if self.generation != self.ctx.gateway.authenticator.generation() && !self.check().await {
+                return None;
+            }
             return match received {
                 Ok(Ok(item)) => Some(item),
                 Ok(Err(RecvError::Lagged(count))) => Some(StreamItem::Lagged(count)),
@@ -68,41 +71,22 @@ impl StreamClient {
         }
     }
 
-    /// Returns `true` if the client is still authorized. The next check is due with the next heartbeat, or when the
-    /// token expires.
+    /// Returns `true` if the client is still authorized, and takes over its current grants. The next check is due with the
+    /// next heartbeat, or when the token expires.
     async fn check(&mut self) -> bool {
-        let holds = self.holds().await;
-        let heartbeat = self.ctx.gateway.options.limits.heartbeat;
-        let expiry = self.ctx.identity.expiry.filter(|_| !self.is_token_expired);
-        let left = expiry.map_or(heartbeat, |expiry| expiry.saturating_duration_since(self.ctx.services().now()));
-        self.next_check = Instant::now() + left.min(heartbeat).max(Duration::from_millis(1));
-        holds
-    }
-
-    async fn holds(&mut self) -> bool {
-        let authenticator = &self.ctx.gateway.authenticator;
-        if !self.is_token_expired {
-            match authenticator.identify(&self.ctx.headers, &self.ctx.query).await {
-                Ok((identity, _)) => return self.allows(&identity.grants, identity.isolated),
-                Err(error) if !error.status.is_client_error() => return true,
-                Err(_) if !self.has_run_out() => return false,
-                Err(_) => self.is_token_expired = true,
+        let RequestContext { gateway, headers, query, identity, .. } = &mut self.ctx;
+        self.generation = gateway.authenticator.generation();
+        match gateway.authenticator.identify(headers, query).await {
+            Ok((current, _)) if current.isolated == identity.isolated && current.grants.can("stream_view") => {
+                *identity = current;
             }
+            // While the store is unavailable, the stream goes on until its token expires.
+            Err(error) if !error.status.is_client_error() => {}
+            _ => return false,
         }
-        match authenticator.rights(&self.ctx.identity.user).await {
-            Ok((grants, isolated)) => self.allows(&grants, isolated),
-            // While the store is unavailable, the stream goes on.
-            Err(error) => !error.status.is_client_error(),
-        }
-    }
-
-    fn allows(&self, grants: &Grants, isolated: bool) -> bool {
-        isolated == self.ctx.identity.isolated && grants.can("stream_view")
-    }
-
-    /// Returns `true` if a person's token has expired. That of an action or a sensor ends its stream.
-    fn has_run_out(&self) -> bool {
-        let expiry = self.ctx.identity.expiry.filter(|_| !self.ctx.identity.is_action);
-        expiry.is_some_and(|expiry| expiry <= self.ctx.services().now())
+        let now = gateway.options.services.now();
+        let left = identity.expiry.map_or(Duration::MAX, |expiry| expiry.saturating_duration_since(now));
+        self.next_check = Instant::now() + left.min(gateway.options.limits.heartbeat);
+        !left.is_zero()
     }
 }

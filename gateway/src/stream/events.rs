@@ -145,7 +145,7 @@ impl Client {
                         batch.add_collection(collection);
                     }
                 }
-                // The stream goes on: a chat bot whose token has expired meanwhile couldn't reconnect.
+                // The stream goes on: reconnecting wouldn't bring the events back.
                 StreamItem::Lost => {
                     self.unseen = self.filter.last();
                     return Some(if self.with_ids { LOST } else { HEARTBEAT });

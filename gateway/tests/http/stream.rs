@@ -352,28 +352,34 @@ async fn streams_end_with_their_credentials() {
     lasting.until("announcement__late").await;
 }
 
-/// Hubot renews its token, but not its stream.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_token_that_runs_out_leaves_its_stream_while_there_is_the_user() {
-    let server = Server::start().await;
-    server.user("bot").await;
-    server.add_token("5h0rt", "bot", Duration::from_secs(1)).await;
-    let request = server.client.get(format!("{}/v1/stream", server.stream)).header("X-Auth-Token", "5h0rt");
-    let mut bot = Reader(request.send().await.unwrap(), String::new());
-    bot.until("\n\n").await;
-    let call = || server.client.get(format!("{}/v1/user", server.api)).header("X-Auth-Token", "5h0rt").send();
-    while call().await.unwrap().status() == 200 {
-        bot.more().await;
+async fn stream_ends_when_its_token_expires() {
+    let server = Server::start_with(|limits| limits.heartbeat = Duration::from_secs(3600)).await;
+    // On a slow machine, a short token may expire before the stream begins.
+    for seconds in [1, 3, 9] {
+        let token = format!("5h0rt{seconds}");
+        server.add_token(&token, "st2admin", Duration::from_secs(seconds)).await;
+        let request = server.client.get(format!("{}/v1/stream", server.stream)).header("X-Auth-Token", token);
+        let response = request.send().await.unwrap();
+        if response.status() == 200 {
+            Reader(response, String::new()).rest().await;
+            return;
+        }
     }
-    // A heartbeat notices that the token has expired.
-    for _ in 0..3 {
-        bot.more().await;
-    }
-    announce(&server, "late");
-    bot.until("announcement__late").await;
-    let user = server.services.store.find_first::<User>(&store::Query::eq("name", "bot")).await.unwrap().unwrap();
+    panic!("no stream began");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stream_gets_no_event_after_its_user_is_removed() {
+    let server = Server::start_with(|limits| limits.heartbeat = Duration::from_secs(3600)).await;
+    let mut client = Reader::open(&server, "/v1/stream").await;
+    announce(&server, "early");
+    client.until("announcement__early").await;
+    let user = server.services.store.find_first::<User>(&store::Query::eq("name", "st2admin")).await.unwrap().unwrap();
     server.services.store.remove::<User>(user.id).await.unwrap();
-    bot.rest().await;
+    server.services.publish_change::<User>(user.id);
+    announce(&server, "late");
+    assert!(!client.rest().await.contains("late"));
 }
 
 /// Readiness of a node that knows that it can't serve.
