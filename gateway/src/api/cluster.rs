@@ -5,6 +5,7 @@ use model::{Execution, Id, NodeState, Object, Resource, Status, Versioned};
 use serde_json::json;
 use store::{Condition, Order, Query, StoreExt};
 
+use super::executions::visibility;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
 use crate::options::{Cluster, ClusterError};
 
@@ -93,16 +94,14 @@ const MAX_COUNT: u64 = 100_000;
 const WAITING: [Status; 3] = [Status::Requested, Status::Delayed, Status::Scheduled];
 
 /// `GET /cluster/work`: the number of executions that haven't completed, by status, and the one that has waited longest
-/// for its start. Callers who only see their own executions get those.
+/// for its start. Callers who only see some executions get those.
 pub async fn work(ctx: RequestContext) -> Result<Reply> {
     let store = &ctx.services().store;
+    let visible = Query { conds: visibility::conditions(&ctx).await?, ..Query::default() };
     let mut counts = Object::new();
     let mut oldest: Option<Execution> = None;
     for status in Status::ALL.into_iter().filter(|status| !status.is_completed()) {
-        let mut query = Query::eq("status", status);
-        if let Some(user) = ctx.isolated_user() {
-            query = query.and(Condition::Eq("user", user.into()));
-        }
+        let query = visible.clone().and(Condition::Eq("status", status.into()));
         let count = store.count_up_to(Execution::COLLECTION, &query, MAX_COUNT).await?;
         counts.insert(status.as_str().to_owned(), count.into());
         if count > 0 && WAITING.contains(&status) {

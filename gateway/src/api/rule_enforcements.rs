@@ -9,6 +9,7 @@ use model::{Execution, Object, Resource, RuleEnforcement, TriggerInstance, Versi
 use serde_json::{Value, json};
 use store::{Condition, Histogram, Order, Query as Find, StoreExt};
 
+use super::executions::visibility;
 use super::trigger_instances;
 use crate::http::list::Attributes;
 use crate::http::{ApiError, List, Projection, Reply, RequestContext, Result, View};
@@ -32,7 +33,6 @@ async fn views_of(ctx: &RequestContext, rows: &[Versioned<RuleEnforcement>]) -> 
     let instances = rows.iter().map(|row| row.trigger_instance_id).collect();
     let instances = services.store.find_all::<TriggerInstance>(&Find::filter(Condition::IdIn(instances))).await?;
     let projection = Projection { include: EXECUTION_PARTS.map(str::to_owned).to_vec(), ..Projection::default() };
-    let is_seen = |execution: &Execution| ctx.isolated_user().is_none_or(|user| execution.user() == Some(user));
     let mut views = Vec::with_capacity(rows.len());
     for row in rows {
         let mut view = row.to_api();
@@ -41,7 +41,7 @@ async fn views_of(ctx: &RequestContext, rows: &[Versioned<RuleEnforcement>]) -> 
         let instance = instance.map(|instance| trigger_instances::shown(ctx, instance)).transpose()?;
         view.insert("trigger_instance".to_owned(), instance.unwrap_or_default().into());
         let execution = executions.iter().find(|execution| Some(execution.id) == row.execution_id);
-        let execution = match execution.filter(|execution| is_seen(execution)) {
+        let execution = match execution.filter(|execution| visibility::shows(ctx, execution)) {
             Some(execution) => execution_view::execution(services, execution, ViewOptions::default()).await?,
             None => Object::new(),
         };

@@ -16,10 +16,11 @@ use tokio::time::Instant;
 
 use super::batch::Batch;
 use super::client::StreamClient;
-use super::filter::Filter;
+use super::filter::{Filter, Meta};
 use super::history::EventId;
 use super::hub::{EventForm, StreamItem};
 use super::{HEARTBEAT, frame};
+use crate::api::executions::visibility;
 use crate::http::{Reply, RequestContext, Result};
 
 struct Client {
@@ -69,6 +70,11 @@ pub async fn follow(ctx: RequestContext) -> Result<Reply> {
         let frame = client.next().await?;
         Some((frame, client))
     })))
+}
+
+/// Returns `false` for an event about an execution whose action the caller's roles hide.
+fn can_see(ctx: &RequestContext, event: &Meta) -> bool {
+    event.action.as_deref().is_none_or(|action| visibility::shows_action(ctx, action))
 }
 
 impl Client {
@@ -183,7 +189,7 @@ impl Client {
     /// before gets the whole event again.
     async fn take(&mut self, id: EventId, forms: &[EventForm]) -> Option<Bytes> {
         let mut wanted: Vec<Bytes> = Vec::new();
-        for form in forms.iter().filter(|form| self.filter.wants(&form.meta)) {
+        for form in forms.iter().filter(|form| self.filter.wants(&form.meta) && can_see(&self.events.ctx, &form.meta)) {
             let Some(frame) = form.frame.clone().await else { continue };
             wanted.push(frame);
             if self.filter.ends(&form.meta) {

@@ -14,6 +14,7 @@ mod coverage;
 mod execution_lists;
 mod executions;
 mod files;
+mod filtered_executions;
 
 mod caller_identity;
 mod fuzz;

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use domain::Settings;
 use gateway::route::{RouteAccess, Service};
 use gateway::{Access, GatewayOptions};
 use model::{Execution, Id, InstanceStatus, KeyValue, ResultValue, RuleEnforcement, Scope, Status, TriggerInstance};
@@ -19,7 +20,15 @@ pub async fn server(isolation: bool) -> Server {
 }
 
 pub async fn server_with(isolation: bool, adjust: impl FnOnce(&mut GatewayOptions)) -> Server {
-    let server = Server::start_options(move |options| {
+    server_with_settings(isolation, Settings::default(), adjust).await
+}
+
+pub async fn server_with_settings(
+    isolation: bool,
+    settings: Settings,
+    adjust: impl FnOnce(&mut GatewayOptions),
+) -> Server {
+    let server = Server::start_settings(settings, move |options| {
         adjust(options);
         options.auth.access = Access::rbac(options.services.store.clone(), isolation);
         let rights = options.auth.access.key_rights().unwrap();

@@ -17,7 +17,11 @@ pub struct Reader(Response, String);
 
 impl Reader {
     pub async fn open(server: &Server, path: &str) -> Self {
-        let request = server.client.get(format!("{}{path}", server.stream)).header("X-Auth-Token", &server.token);
+        Self::open_with_token(server, path, &server.token).await
+    }
+
+    pub async fn open_with_token(server: &Server, path: &str, token: &str) -> Self {
+        let request = server.client.get(format!("{}{path}", server.stream)).header("X-Auth-Token", token);
         let response = request.send().await.unwrap();
         assert_eq!(response.status(), 200);
         assert_eq!(response.headers()["content-type"], "text/event-stream; charset=UTF-8");

@@ -1,19 +1,16 @@
 //! Changes of many executions that one request asks for: of all that meet some conditions, or of a list.
 
-use auth::Target;
 use http::StatusCode;
 use model::{BulkChange, BulkOperation, Execution, Id, Key, Object, Resource, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::change::{WORKFLOW_RUNNERS, settle_user};
-use crate::auth::authorization;
+use super::visibility;
 use crate::http::pages::MAX_COUNTED;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
 
 const MAX_EXECUTIONS: u64 = 10_000;
-/// Maximum number of actions on which the caller's permissions are checked.
-const MAX_ACTIONS: u64 = 10_000;
 
 /// Executions that a request is about.
 struct Selection {
@@ -37,7 +34,7 @@ impl Selection {
             (None, Some(ids)) => vec![Condition::IdIn(parse_ids(&ids)?)],
             _ => return Err(ApiError::bad_request("Give either \"match\" or \"ids\".")),
         };
-        conds.extend(ctx.isolated_user().map(|user| Condition::Eq("user", user.into())));
+        conds.extend(visibility::conditions(ctx).await?);
         let statuses = Status::ALL.into_iter().filter(|status| is_possible(change, *status));
         conds.push(Condition::In("status", statuses.map(Key::from).collect()));
         if matches!(change, BulkChange::Pause | BulkChange::Resume) {
@@ -72,24 +69,11 @@ fn is_possible(change: BulkChange, status: Status) -> bool {
 
 /// Leaves out executions of actions on which the caller lacks a permission.
 async fn only_permitted(ctx: &RequestContext, change: BulkChange, mut find: Find) -> Result<Find> {
-    let (identity, store) = (&ctx.identity, &ctx.services().store);
     let permissions: &[&str] = match change {
         BulkChange::Rerun => &["execution_view", "action_execute"],
         BulkChange::Cancel | BulkChange::Pause | BulkChange::Resume => &["execution_stop"],
     };
-    if permissions.iter().all(|name| identity.can_use(name) && identity.grants.can_on_all(name)) {
-        return Ok(find);
-    }
-    let mut permitted = Vec::new();
-    // Of all executions, because an index lists these; finding those that match would read every match.
-    for action in store.distinct(Execution::COLLECTION, "action", &Find::all(), MAX_ACTIONS).await? {
-        let Key::Text(reference) = &action else { continue };
-        let target = Target::action(reference);
-        if permissions.iter().all(|name| authorization::require_on(identity, name, &target).is_ok()) {
-            permitted.push(action);
-        }
-    }
-    find.conds.push(Condition::In("action", permitted));
+    find.conds.extend(visibility::permitted_actions(ctx, permissions).await?);
     Ok(find)
 }
 

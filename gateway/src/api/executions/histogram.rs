@@ -6,6 +6,7 @@ use model::{Execution, Key, Object, Resource, Status, Timestamp};
 use serde_json::{Value, json};
 use store::{Condition, Histogram, Order, Query as Find, StoreExt};
 
+use super::visibility;
 use crate::http::{ApiError, List, Reply, RequestContext, Result, timestamp};
 
 const MAX_BARS: i64 = 60;
@@ -25,7 +26,7 @@ pub async fn get(ctx: RequestContext) -> Result<Reply> {
         }
     };
     let mut list = List::parse(&ctx)?;
-    list.only_own(&ctx);
+    list.find.conds.extend(visibility::conditions(&ctx).await?);
     let mut find = Find { conds: list.find.conds, ..Find::default() };
     let time = |name: &str| ctx.query.text(name).map(timestamp).transpose();
     let end = time("timestamp_lt")?.unwrap_or_else(|| ctx.services().now());

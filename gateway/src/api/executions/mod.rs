@@ -13,6 +13,7 @@ pub mod row;
 mod search;
 pub mod stored_output;
 pub mod task_rows;
+pub mod visibility;
 pub mod wait;
 
 use domain::execution_view::{self, ViewOptions};

@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::search::{Search, apply_order};
-use super::{find, row};
+use super::{find, row, visibility};
 use crate::api::texts;
 use crate::http::{ApiError, List, Projection, Reply, RequestContext, Result, View, continue_after, list_found};
 
@@ -31,9 +31,8 @@ fn add_masking_keys(projection: &mut Projection) {
 pub async fn list(ctx: RequestContext) -> Result<Reply> {
     let mut list = List::parse(&ctx)?;
     apply_order(&ctx.query, &mut list);
-    list.only_own(&ctx);
-    let is_visible = |last: &Execution| ctx.isolated_user().is_none_or(|user| last.user() == Some(user));
-    continue_after(&ctx, &mut list, "execution", is_visible).await?;
+    list.find.conds.extend(visibility::conditions(&ctx).await?);
+    continue_after(&ctx, &mut list, "execution", |last| visibility::shows(&ctx, last)).await?;
     if ctx.query.text("view") == Some("row") {
         return match Search::parse(&ctx)? {
             Some(search) => {
@@ -178,7 +177,7 @@ pub async fn filters(ctx: RequestContext) -> Result<Reply> {
     let start = ctx.query.text("q");
     let store = &ctx.services().store;
     let collection = <Execution as model::Resource>::COLLECTION;
-    let visible = ctx.isolated_user().map_or_else(Find::all, |user| Find::eq("user", user));
+    let visible = Find { conds: visibility::conditions(&ctx).await?, ..Find::default() };
     // An execution that no rule started has neither rule, trigger nor trigger type.
     let without_cause = visible.clone().and(Condition::Absent("rule"));
     let has_causeless = store.count_up_to(collection, &without_cause, 1).await? > 0;

@@ -9,6 +9,7 @@ use model::{Id, Key, Object, Trigger, TriggerInstance, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Query as Find, StoreExt};
 
+use super::executions::visibility;
 use crate::http::{ApiError, List, Reply, RequestContext, Result, TakeField, View, continue_after};
 
 /// Triggers whose payloads contain data of a user: parameters and results of executions, values of keys. Trigger
@@ -22,16 +23,25 @@ const OF_SOMEBODY: [&str; 6] = [
     "core.st2.key_value_pair.delete",
 ];
 
+/// Returns the triggers whose instances the caller doesn't see.
+fn hidden_triggers(ctx: &RequestContext) -> &'static [&'static str] {
+    if ctx.identity.isolated {
+        &OF_SOMEBODY
+    } else if visibility::is_filtered(ctx) {
+        // No index says which action they are about.
+        &[ACTION_TRIGGER, NOTIFY_TRIGGER]
+    } else {
+        &[]
+    }
+}
+
 pub(crate) fn is_seen(ctx: &RequestContext, instance: &TriggerInstance) -> bool {
-    ctx.identity.grants.can("trigger_list")
-        && !(ctx.identity.isolated && OF_SOMEBODY.contains(&instance.trigger.as_str()))
+    ctx.identity.grants.can("trigger_list") && !hidden_triggers(ctx).contains(&instance.trigger.as_str())
 }
 
 pub async fn list(ctx: RequestContext) -> Result<Reply> {
     let mut list = List::parse(&ctx)?;
-    if ctx.identity.isolated {
-        list.find.conds.extend(OF_SOMEBODY.map(|trigger| Condition::Ne("trigger", trigger.into())));
-    }
+    list.find.conds.extend(hidden_triggers(&ctx).iter().map(|trigger| Condition::Ne("trigger", (*trigger).into())));
     if let Some(trigger_type) = ctx.query.text("trigger_type") {
         let triggers = ctx.services().store.find_all::<Trigger>(&Find::eq("type", trigger_type)).await?;
         let refs = triggers.iter().map(|trigger| Key::from(trigger.reference.as_str())).collect();
