@@ -45,6 +45,7 @@ pub struct RunOptions {
 
 /// Runs a node until it is told to stop. Everything that it started has ended when this returns.
 pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
+    config.limits.apply();
     let stop = signals::stop_requested()?;
     let users = ActionUsers::find(&config).await?;
     let Ports { listeners, mut addresses } = listen::bind(&config).await?;

@@ -19,6 +19,8 @@ pub fn check(config: &Config) -> Result<(), ConfigError> {
     if config.node.has(Role::Api) {
         auth::check_exposure(&config.auth, &config.listen)?;
     }
+    config.limits.check()?;
+    require(config.workflow.max_depth > 0, "workflow.max_depth", "must be at least 1")?;
     config.log.filter()?;
     config.sensors.check()?;
     chatops::check(&config.chatops)?;

@@ -7,6 +7,7 @@ mod chatops;
 mod check;
 mod cluster;
 mod error;
+mod limits;
 mod load;
 mod log;
 mod secret;
@@ -34,6 +35,7 @@ pub use chatops::chat_options;
 pub use check::check;
 pub use cluster::{Cluster, Role};
 pub use error::ConfigError;
+pub use limits::Limits;
 pub use load::{load, load_installed, load_local, parse_address};
 pub use log::{Log, LogFormat};
 #[cfg(any(feature = "rabbitmq", feature = "zookeeper"))]
@@ -61,6 +63,7 @@ pub struct Config {
     pub auth: Auth,
     pub rbac: Rbac,
     pub api: Api,
+    pub limits: Limits,
     pub content: Content,
     pub system: System,
     pub keyvalue: KeyValue,

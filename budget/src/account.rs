@@ -1,0 +1,210 @@
+//! The budget of one unit of work, and how code that runs for it finds it.
+
+use std::cell::Cell;
+use std::future::poll_fn;
+use std::time::{Duration, Instant};
+
+use crate::limits::{LimitExceeded, give_back, limits, overdraw, try_draw};
+
+/// Budgets draw on the node's memory in steps of this size, so ordinary work never touches the shared counter.
+const DRAW_STEP_BYTES: usize = 256 << 10;
+/// Size up to which [`charge`] succeeds even if the node's memory is used up: work that has been admitted and stays
+/// this small never fails because of other work.
+const GUARANTEED_BYTES: usize = 8 << 20;
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Account {
+    used: usize,
+    /// The part of `used` that the node's counter includes.
+    drawn: usize,
+    /// Time of computing before it was entered last.
+    spent: Duration,
+    /// The latest limit that it reached.
+    exceeded: Option<LimitExceeded>,
+    /// Set once it has waited for the node's memory as long as it may.
+    is_overdue: bool,
+}
+
+thread_local! {
+    /// The account of the work that this thread is doing, and when it began or resumed.
+    static CURRENT: Cell<Option<(Account, Instant)>> = const { Cell::new(None) };
+}
+
+/// Calls `change` with the current account and the time at which it was entered. Returns `None` outside of budgets.
+fn with_current<T>(change: impl FnOnce(&mut Account, Instant) -> T) -> Option<T> {
+    let (mut account, entered) = CURRENT.get()?;
+    let outcome = change(&mut account, entered);
+    CURRENT.set(Some((account, entered)));
+    Some(outcome)
+}
+
+/// Memory and time of one unit of work. Dropping it returns its memory to the node.
+#[derive(Debug, Default)]
+pub struct Budget(Account);
+
+impl Budget {
+    /// Runs `work` on this budget, also inside another one.
+    pub fn enter<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        let outer = CURRENT.replace(Some((self.0, Instant::now())));
+        let _entered = Entered { budget: self, outer };
+        work()
+    }
+
+    /// Like [`Self::enter`], but for a future.
+    pub fn run<F: Future>(&mut self, work: F) -> impl Future<Output = F::Output> {
+        let mut work = Box::pin(work);
+        poll_fn(move |context| self.enter(|| work.as_mut().poll(context)))
+    }
+
+    /// Returns the latest limit that the work reached.
+    pub const fn exceeded(&self) -> Option<LimitExceeded> {
+        self.0.exceeded
+    }
+}
+
+impl Drop for Budget {
+    fn drop(&mut self) {
+        give_back(self.0.drawn);
+    }
+}
+
+/// Restores the outer budget, even after a panic.
+struct Entered<'b> {
+    budget: &'b mut Budget,
+    outer: Option<(Account, Instant)>,
+}
+
+impl Drop for Entered<'_> {
+    fn drop(&mut self) {
+        let Some((account, entered)) = CURRENT.get() else { return };
+        let elapsed = entered.elapsed();
+        self.budget.0 = Account { spent: account.spent + elapsed, ..account };
+        // The outer budget doesn't pay for this time.
+        CURRENT.set(self.outer.map(|(outer, since)| (outer, since + elapsed)));
+    }
+}
+
+/// Runs a future as a unit of work.
+pub fn unit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    let (mut budget, mut work) = (Budget::default(), Box::pin(work));
+    poll_fn(move |context| budget.enter(|| work.as_mut().poll(context)))
+}
+
+/// Runs `work` on the current budget, or as a unit of work if there is none.
+pub fn within<T>(work: impl FnOnce() -> T) -> T {
+    if CURRENT.get().is_some() { work() } else { Budget::default().enter(work) }
+}
+
+/// Like [`within`], but refunds what `work` charged: it has freed that memory when it returns.
+pub fn transient<T>(work: impl FnOnce() -> T) -> T {
+    within(|| {
+        let before = mark();
+        let outcome = work();
+        before.refund();
+        outcome
+    })
+}
+
+/// Like [`within`], but also returns the latest limit that `work` reached, even if it handled the error.
+pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Option<LimitExceeded>) {
+    within(|| {
+        with_current(|account, _| account.exceeded = None);
+        let outcome = work();
+        (outcome, with_current(|account, _| account.exceeded).flatten())
+    })
+}
+
+/// The memory that a budget held at some moment.
+#[derive(Debug, Clone, Copy)]
+pub struct Mark(usize);
+
+pub fn mark() -> Mark {
+    Mark(CURRENT.get().map_or(0, |(account, _)| account.used))
+}
+
+impl Mark {
+    /// Returns the number of bytes that were charged since the mark.
+    pub fn charged(self) -> usize {
+        mark().0.saturating_sub(self.0)
+    }
+
+    /// Refunds what was charged since the mark.
+    pub fn refund(self) {
+        with_current(|account, _| {
+            account.used = account.used.min(self.0);
+            let drawn = in_steps(account.used);
+            give_back(account.drawn - drawn);
+            account.drawn = drawn;
+        });
+    }
+}
+
+const fn in_steps(bytes: usize) -> usize {
+    bytes - bytes % DRAW_STEP_BYTES
+}
+
+/// Returns the number of bytes that the current budget has left.
+pub fn remaining() -> usize {
+    limits().work_memory.saturating_sub(mark().0)
+}
+
+/// Charges memory that is about to be allocated. After an error nothing is charged, and the caller must not allocate.
+/// Outside of budgets, only this one allocation is checked.
+pub fn charge(bytes: usize) -> Result<(), LimitExceeded> {
+    charge_beyond(GUARANTEED_BYTES, bytes)
+}
+
+/// Like [`charge`], but only `guaranteed` bytes are independent of other work.
+pub(crate) fn charge_beyond(guaranteed: usize, bytes: usize) -> Result<(), LimitExceeded> {
+    let charged =
+        with_current(|account, _| account.add(guaranteed, bytes).inspect_err(|limit| account.exceeded = Some(*limit)));
+    charged.unwrap_or(if bytes > limits().work_memory { Err(LimitExceeded::Memory) } else { Ok(()) })
+}
+
+impl Account {
+    fn add(&mut self, guaranteed: usize, bytes: usize) -> Result<(), LimitExceeded> {
+        let used = self.used.saturating_add(bytes);
+        if used > limits().work_memory {
+            return Err(LimitExceeded::Memory);
+        }
+        let more = in_steps(used) - self.drawn;
+        if more > 0 && !try_draw(self.drawn, more) {
+            if used > guaranteed && !self.is_overdue {
+                return Err(LimitExceeded::Node);
+            }
+            overdraw(more);
+        }
+        (self.used, self.drawn) = (used, self.drawn + more);
+        Ok(())
+    }
+}
+
+/// Lets the current budget exceed the node's memory from now on.
+pub(crate) fn set_overdue() {
+    with_current(|account, _| account.is_overdue = true);
+}
+
+/// Fails if the current budget has no time left.
+pub fn check_time() -> Result<(), LimitExceeded> {
+    let checked = with_current(|account, entered| {
+        if account.spent + entered.elapsed() <= limits().work_time {
+            return Ok(());
+        }
+        account.exceeded = Some(LimitExceeded::Time);
+        Err(LimitExceeded::Time)
+    });
+    checked.unwrap_or(Ok(()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn budget_without_time_left_fails_checks() {
+        let mut budget = Budget(Account { spent: limits().work_time * 2, ..Account::default() });
+        assert_eq!(budget.enter(check_time), Err(LimitExceeded::Time));
+        assert_eq!(budget.enter(|| Budget::default().enter(check_time)), Ok(()));
+        assert_eq!(check_time(), Ok(()));
+    }
+}

@@ -1,0 +1,76 @@
+//! Waiting for the node's memory.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use crate::account::{charge_beyond, mark, observe, set_overdue};
+use crate::limits::{LimitExceeded, limits, node_usage};
+
+/// Time for which work that can be rejected waits.
+const HOLD_TIMEOUT: Duration = Duration::from_millis(500);
+/// Time for which work that must not fail waits. Then it exceeds the node's memory: those who hold it may be waiting,
+/// too.
+const OVERDRAFT_DELAY: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Charges memory for work that is being admitted. Fails with [`LimitExceeded::Node`] if the node doesn't have it soon.
+pub async fn hold(bytes: usize) -> Result<(), LimitExceeded> {
+    let mut since = None;
+    loop {
+        match charge_beyond(0, bytes) {
+            Err(LimitExceeded::Node) if !has_passed(&mut since, HOLD_TIMEOUT) => sleep(POLL_INTERVAL).await,
+            outcome => return outcome,
+        }
+    }
+}
+
+/// Returns the result of a computation without side effects. If the node's memory wasn't enough for it, the result is
+/// dropped, and the computation is repeated once other work has returned memory.
+pub async fn compute<T>(mut work: impl FnMut() -> T) -> T {
+    let (before, mut since) = (mark(), None);
+    loop {
+        match observe(&mut work) {
+            (_, Some(LimitExceeded::Node)) if !has_passed(&mut since, OVERDRAFT_DELAY * 2) => before.refund(),
+            (outcome, _) => return outcome,
+        }
+        wait_for_room(limits().work_memory, &mut since).await;
+    }
+}
+
+/// Reads a value whose size is known only afterwards, and charges it. If the node's memory isn't enough, the value is
+/// dropped and read again later. A value that exceeds the whole budget is returned all the same: it was accepted before.
+pub async fn load<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
+where
+    F: Future<Output = Result<T, E>>,
+{
+    let mut since = None;
+    loop {
+        let value = read().await?;
+        let bytes = size(&value).min(limits().document_memory());
+        if charge_beyond(0, bytes) != Err(LimitExceeded::Node) {
+            return Ok(value);
+        }
+        drop(value);
+        wait_for_room(bytes, &mut since).await;
+    }
+}
+
+/// Waits until the node has `bytes` left, or is idle. After [`OVERDRAFT_DELAY`] in all, lets the budget exceed the limit.
+async fn wait_for_room(bytes: usize, since: &mut Option<Instant>) {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        if has_passed(since, OVERDRAFT_DELAY) {
+            return set_overdue();
+        }
+        let others = node_usage().saturating_sub(limits().work_memory - crate::remaining());
+        if others == 0 || node_usage() + bytes <= limits().node_memory {
+            return;
+        }
+    }
+}
+
+/// Returns `true` if `time` has passed since the first call with this `since`.
+fn has_passed(since: &mut Option<Instant>, time: Duration) -> bool {
+    since.get_or_insert_with(Instant::now).elapsed() >= time
+}

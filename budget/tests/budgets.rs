@@ -1,0 +1,50 @@
+//! Budgets, alone and together. The node's memory belongs to the process, so this is a single test.
+
+use std::cell::Cell;
+
+use budget::{Budget, LimitExceeded, Limits, charge, compute, hold, load, node_usage, transient, unit};
+
+const WORK: usize = Limits::DEFAULT.work_memory;
+
+#[tokio::test]
+async fn budgets_add_up_and_share_the_node() {
+    // Charges add up, except for transient and failed ones.
+    let mut first = Budget::default();
+    first.enter(|| {
+        for _ in 0..10 {
+            assert_eq!(transient(|| charge(WORK)), Ok(()));
+        }
+        assert_eq!(charge(WORK / 2), Ok(()));
+        assert_eq!(charge(WORK), Err(LimitExceeded::Memory));
+        assert_eq!(charge(WORK / 2), Ok(()));
+    });
+    let mut second = Budget::default();
+    assert_eq!(second.run(hold(WORK)).await, Ok(()));
+    assert_eq!(node_usage(), Limits::DEFAULT.node_memory);
+
+    // With the node's memory used up, small work continues and large work is rejected.
+    assert_eq!(unit(hold(1_000)).await, Ok(()));
+    assert_eq!(transient(|| charge(1 << 20)), Ok(()));
+    assert_eq!(unit(hold(1 << 20)).await, Err(LimitExceeded::Node));
+
+    // Work that must not fail is repeated once memory has been returned.
+    let (computed, read) = (Cell::new(0), Cell::new(0));
+    let computing = unit(compute(|| {
+        computed.set(computed.get() + 1);
+        charge(WORK / 2)
+    }));
+    let read_value = || async {
+        read.set(read.get() + 1);
+        Ok::<_, ()>(WORK / 8)
+    };
+    let releasing = async {
+        while computed.get() == 0 || read.get() == 0 {
+            tokio::task::yield_now().await;
+        }
+        drop((first, second));
+    };
+    let (outcome, value, ()) = tokio::join!(computing, unit(load(read_value, |size| *size)), releasing);
+    assert_eq!((outcome, computed.get()), (Ok(()), 2));
+    assert_eq!((value, read.get()), (Ok(WORK / 8), 2));
+    assert_eq!(node_usage(), 0);
+}
