@@ -2,9 +2,11 @@
 
 use std::fmt::Display;
 
+use budget::LimitExceeded;
+use budget::json::ParseError;
 use minijinja::{Error, ErrorKind};
 
-/// Advice in messages about limits, none of which can be raised.
+/// Advice in messages about limits.
 pub(crate) const WAY_OUT: &str = "do less in one expression, or compute the value in an action";
 
 /// Classes of the exceptions for a text that can't be compiled, and for an evaluation beyond a limit.
@@ -86,6 +88,23 @@ impl RawEvalError {
             other => other.to_string(),
         }
     }
+}
+
+impl From<LimitExceeded> for RawEvalError {
+    fn from(limit: LimitExceeded) -> Self {
+        Self::limit(limit)
+    }
+}
+
+/// Parses JSON within the budget. `syntax` creates the error for an invalid text.
+pub(crate) fn parse_json<E: From<RawEvalError>>(
+    text: &str,
+    syntax: impl FnOnce(serde_json::Error) -> E,
+) -> Result<serde_json::Value, E> {
+    budget::json::parse(text).map_err(|error| match error {
+        ParseError::Syntax(error) => syntax(error),
+        ParseError::Limit(limit) => RawEvalError::from(limit).into(),
+    })
 }
 
 impl From<RawEvalError> for Error {

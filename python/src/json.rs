@@ -72,6 +72,12 @@ impl Style {
         out
     }
 
+    /// Returns the number of bytes that separators and indentation add to the text of a value, at most.
+    pub fn layout_bytes(&self, value: &Value) -> usize {
+        let separators = self.item_separator.len() + self.key_separator.len();
+        layout_bytes(value, 1, separators, self.indent.unwrap_or(0))
+    }
+
     /// Writes a value. If `is_repr` is set, texts and constants have the form of Python's `repr()`.
     pub(crate) fn write_value(&self, out: &mut String, value: &Value, depth: usize, is_repr: bool) {
         let write_text: fn(&mut String, &str) = if is_repr { write_str_repr } else { write_text };
@@ -122,6 +128,18 @@ impl Style {
             out.push('\n');
             out.extend(std::iter::repeat_n(' ', indent * depth));
         }
+    }
+}
+
+fn layout_bytes(value: &Value, depth: usize, separators: usize, indent: usize) -> usize {
+    // An item has a line of its own, and so has its closing bracket.
+    let item = |item| {
+        (separators + 2 * (1 + depth * indent)).saturating_add(layout_bytes(item, depth + 1, separators, indent))
+    };
+    match value {
+        Value::Array(items) => items.iter().map(item).fold(0, usize::saturating_add),
+        Value::Object(fields) => fields.values().map(item).fold(0, usize::saturating_add),
+        _ => 0,
     }
 }
 

@@ -1,5 +1,6 @@
 //! Python literals in texts, such as the output of programs.
 
+use budget::json::{FIELD_BYTES, OBJECT_BYTES, ParseError, VALUE_BYTES};
 use serde_json::{Map, Number, Value};
 
 use crate::json::key_text;
@@ -12,12 +13,36 @@ pub fn parse(text: &str) -> Result<Value, String> {
     parse_words(text, false)
 }
 
+/// Charges the memory that the value in a text may take. Brackets and commas in strings count too.
+fn charge(text: &str) -> Result<(), String> {
+    let cost = |byte| match byte {
+        b'{' => VALUE_BYTES + OBJECT_BYTES,
+        b'[' | b'(' | b',' => VALUE_BYTES,
+        b':' => FIELD_BYTES,
+        _ => 1,
+    };
+    budget::charge(text.bytes().map(cost).sum()).map_err(|limit| limit.to_string())
+}
+
 /// Parses what programs print: JSON, a Python literal, or a mixture. The error is Python's message for the literal.
 pub fn parse_printed(text: &str) -> Result<Value, String> {
-    serde_json::from_str(text).or_else(|_| parse_words(text, true))
+    parse_json_or_words(text, true)
+}
+
+fn parse_json_or_words(text: &str, has_json_words: bool) -> Result<Value, String> {
+    let before = budget::mark();
+    match budget::json::parse(text) {
+        Ok(value) => Ok(value),
+        Err(ParseError::Limit(limit)) => Err(limit.to_string()),
+        Err(ParseError::Syntax(_)) => {
+            before.refund();
+            parse_words(text, has_json_words)
+        }
+    }
 }
 
 fn parse_words(text: &str, has_json_words: bool) -> Result<Value, String> {
+    charge(text)?;
     let mut parser = Parser { rest: text.trim(), depth: 0, has_json_words };
     match parser.document().filter(|_| parser.rest.is_empty()) {
         Some(value) => Ok(value),
@@ -28,7 +53,7 @@ fn parse_words(text: &str, has_json_words: bool) -> Result<Value, String> {
 
 /// Parses JSON, or else a Python literal. The error is Python's message for the literal.
 pub fn parse_any(text: &str) -> Result<Value, String> {
-    serde_json::from_str(text).or_else(|_| parse(text))
+    parse_json_or_words(text, false)
 }
 
 struct Parser<'t> {

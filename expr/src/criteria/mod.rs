@@ -195,6 +195,14 @@ impl Criterion {
     }
 
     fn evaluate(&self, input: &MatchInput<'_>, failures: &mut Vec<CriterionError>) -> Result<bool, MatchError> {
+        match self.pattern {
+            Pattern::Plain(_) => self.compare(input, failures),
+            // The rendered pattern isn't kept.
+            Pattern::Template { .. } => budget::transient(|| self.compare(input, failures)),
+        }
+    }
+
+    fn compare(&self, input: &MatchInput<'_>, failures: &mut Vec<CriterionError>) -> Result<bool, MatchError> {
         let Some(operator) = &self.operator else { return Ok(false) };
         let pattern = match self.pattern.render(input) {
             Ok(pattern) => pattern,

@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use budget::json::ParseError;
 use serde_json::Value;
 
 use super::input::MatchInput;
-use crate::error::RenderError;
+use crate::error::{RawEvalError, RenderError};
 use crate::jinja::engine::{Compiled, Variables, compile};
 use crate::jinja::is_template;
 
@@ -55,10 +56,12 @@ impl Pattern {
             Ok(compiled) => compiled.text(&variables),
             Err(error) => Err(error.clone()),
         };
-        if let Some(typed) = typed
-            && let Ok(value) = serde_json::from_str(&run(typed)?)
-        {
-            return Ok(Cow::Owned(value));
+        if let Some(typed) = typed {
+            match budget::json::parse(&run(typed)?) {
+                Ok(value) => return Ok(Cow::Owned(value)),
+                Err(ParseError::Limit(limit)) => return Err(RawEvalError::from(limit).into()),
+                Err(ParseError::Syntax(_)) => {}
+            }
         }
         run(text).map(|text| Cow::Owned(Value::String(text)))
     }

@@ -10,6 +10,8 @@ use super::{Criterion, CriterionError};
 
 /// Maximum nesting depth of searches.
 const MAX_DEPTH: usize = 16;
+/// Maximum number of failures that are kept for one rule. Each becomes a rule enforcement, and any element can cause one.
+const MAX_FAILURES: usize = 100;
 
 #[derive(Debug, Clone, Copy)]
 struct Condition {
@@ -56,15 +58,16 @@ impl Search {
             (Ok(condition), Ok(children)) => (condition, children),
             (Err(error), _) | (_, Err(error)) => return Err(error.clone()),
         };
-        let elements: Cow<'_, [Value]> = match value {
-            Value::Array(items) => items.into(),
-            Value::Object(_) => std::slice::from_ref(value).into(),
-            Value::String(text) => text.chars().map(|c| c.to_string().into()).collect(),
+        let elements: &mut dyn Iterator<Item = Cow<'_, Value>> = match value {
+            Value::Array(items) => &mut items.iter().map(Cow::Borrowed),
+            Value::Object(_) => &mut std::iter::once(Cow::Borrowed(value)),
+            Value::String(text) => &mut text.chars().map(|c| Cow::Owned(c.to_string().into())),
             other => return Err(format!("'{}' object is not iterable", python::type_name(other))),
         };
         let (mut all, mut any) = (true, false);
-        for element in &*elements {
-            let inner = MatchInput::with_variable("item", element, input.keys, input.now);
+        for element in elements {
+            budget::check_time().map_err(|limit| limit.to_string())?;
+            let inner = MatchInput::with_variable("item", &element, input.keys, input.now);
             let (mut every, mut some) = (true, false);
             // No early exit: each child may record a failure for each element.
             for child in children {
@@ -72,6 +75,7 @@ impl Search {
                 every &= matched;
                 some |= matched;
             }
+            failures.truncate(MAX_FAILURES);
             let matched = if condition.all_criteria { every } else { some };
             all &= matched;
             any |= matched;

@@ -8,6 +8,7 @@ use python::{parse_float, parse_int};
 use super::methods::call_method;
 use crate::error::failed;
 use crate::jinja::arguments::{Args, bind, flag, not_none, pairs, required};
+use crate::jinja::guards::check_printable;
 use crate::jinja::values::{defined, input, text};
 
 /// Names that MiniJinja has and Jinja2 doesn't.
@@ -20,7 +21,6 @@ pub(super) fn register(env: &mut Environment<'_>) {
     ENGINE_TESTS.into_iter().for_each(|name| env.remove_test(name));
     ENGINE_GLOBALS.into_iter().for_each(|name| env.remove_global(name));
     env.add_filter("random", minijinja_contrib::filters::random);
-    env.add_filter("striptags", minijinja_contrib::filters::striptags);
     env.add_filter("string", |value: &Value| input(value));
     env.add_filter("d", default);
     env.add_filter("e", escape);
@@ -151,6 +151,7 @@ pub(super) fn urlencode(value: &Value) -> Result<String, Error> {
     if !matches!(value.kind(), ValueKind::Map | ValueKind::Seq | ValueKind::Iterable) {
         return Ok(utf8_percent_encode(&input(value)?, IN_PATH).to_string());
     }
+    check_printable(value)?;
     let quoted =
         |part: &Value| input(part).map(|part| utf8_percent_encode(&part, IN_QUERY).to_string().replace("%20", "+"));
     let fields = pairs(vec![value.clone()], "urlencode")?.into_iter();

@@ -1,13 +1,14 @@
 //! Filters for JSON, YAML and JSONPath.
 
 use minijinja::{Environment, Error, Value};
-use python::json::{Style, dumps};
+use python::json::Style;
 use python::yaml;
-use serde_json::Value as Json;
 
-use crate::error::failed;
+use super::methods::check_length;
+use crate::error::{failed, parse_json};
 use crate::jinja::arguments::{Args, bind, flag, not_none, required};
-use crate::jinja::values::{from_jinja, input, text, to_jinja};
+use crate::jinja::limits::charge;
+use crate::jinja::values::{copy_to_jinja, from_jinja, input, text, to_jinja};
 use crate::jsonpath::JsonPath;
 
 pub(super) fn register(env: &mut Environment<'_>) {
@@ -33,33 +34,42 @@ fn with_options(mut style: Style, [indent, sort, separators]: [Option<Value>; 3]
     Ok(Style { sort_keys: flag(sort.as_ref()), ..style })
 }
 
+/// Writes a value as JSON. The engine charges the text when the filter returns it.
+fn write_json(style: &Style, value: &Value) -> Result<String, Error> {
+    budget::transient(|| {
+        let value = from_jinja(value)?;
+        charge(style.layout_bytes(&value))?;
+        Ok(style.write(&value))
+    })
+}
+
 pub(super) fn to_json_string(value: &Value, args: Args) -> Result<String, Error> {
     let compact = Style { item_separator: ",".into(), ..Style::default() };
     let options = bind(["indent", "sort_keys", "separators"], args.0)?;
-    Ok(with_options(compact, options)?.write(&from_jinja(value)?))
+    write_json(&with_options(compact, options)?, value)
 }
 
 /// Jinja2's filter: sorts keys and escapes the characters that are special in HTML.
 pub(super) fn tojson(value: &Value, args: Args) -> Result<Value, Error> {
     let [indent] = bind(["indent"], args.0)?;
     let style = with_options(Style::default(), [indent, Some(Value::from(true)), None])?;
-    let plain = style.write(&from_jinja(value)?);
+    let plain = write_json(&style, value)?;
+    check_length(plain.len())?;
     let safe = plain.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026");
     Ok(Value::from_safe_string(safe.replace('\'', "\\u0027")))
 }
 
 pub(super) fn from_json_string(value: &Value) -> Result<Value, Error> {
-    let parsed: Json = serde_json::from_str(&input(value)?).map_err(failed)?;
-    Ok(to_jinja(&parsed))
+    Ok(to_jinja(&parse_json(&input(value)?, failed)?))
 }
 
 pub(super) fn to_complex(value: &Value) -> Result<String, Error> {
-    Ok(dumps(&from_jinja(value)?))
+    write_json(&Style::default(), value)
 }
 
 /// As in StackStorm, quotes at the end of the text itself are lost too.
 pub(super) fn json_escape(value: &Value) -> Result<String, Error> {
-    Ok(dumps(&from_jinja(value)?).trim_matches('"').to_owned())
+    Ok(to_complex(value)?.trim_matches('"').to_owned())
 }
 
 pub(super) fn to_yaml_string(value: &Value, args: Args) -> Result<String, Error> {
@@ -67,7 +77,11 @@ pub(super) fn to_yaml_string(value: &Value, args: Args) -> Result<String, Error>
     let indent = not_none(indent).and_then(|indent| indent.as_usize()).unwrap_or(2);
     let allow_unicode = unicode.is_none_or(|allow| allow.is_true());
     let style = yaml::Style { indent, allow_unicode, sort_keys: true, ..yaml::Style::default() };
-    Ok(style.write(&from_jinja(value)?))
+    budget::transient(|| {
+        let value = from_jinja(value)?;
+        charge(style.layout_bytes(&value))?;
+        Ok(style.write(&value))
+    })
 }
 
 pub(super) fn from_yaml_string(value: &Value) -> Result<Value, Error> {
@@ -83,10 +97,10 @@ pub(super) fn jsonpath_query(value: &Value, args: Args) -> Result<Value, Error> 
 
 fn matches(value: &Value, query: &str, frozen: bool) -> Result<Value, Error> {
     let path = JsonPath::parse(query).map_err(failed)?;
-    let root = from_jinja(value)?;
+    let root = budget::transient(|| from_jinja(value))?;
     let found = if frozen { path.find_frozen(&root) } else { path.find(&root) };
     if found.is_empty() {
         return Ok(Value::from(()));
     }
-    Ok(Value::from(found.into_iter().map(|value| to_jinja(&value)).collect::<Vec<_>>()))
+    found.into_iter().map(|value| copy_to_jinja(&value)).collect::<Result<Vec<_>, _>>().map(Value::from)
 }

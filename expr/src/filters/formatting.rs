@@ -7,6 +7,7 @@ use super::builtin::escaped;
 use super::methods::{bound_method, check_length, is_method, padded};
 use crate::error::{failed, raised};
 use crate::jinja::arguments::{Args, bind, required};
+use crate::jinja::guards::check_printable;
 use crate::jinja::mutable::is_mapping;
 use crate::jinja::values::{defined, input, repr, text, type_name};
 
@@ -69,6 +70,7 @@ fn printed(state: &mut State<'_, '_>, format: &str, args: Vec<Value>, all: bool)
             "r" => out.push_str(&aligned(&repr(defined(&arg)?), options)?),
             _ => {
                 let number = Value::from(format!("%{options}{letter}"));
+                check_printable(&arg)?;
                 out.push_str(&text(&minijinja::filters::format(state, &number, Rest(vec![arg.into()]))?));
             }
         }
@@ -113,6 +115,7 @@ pub(super) fn xmlattr(value: &Value, args: Args) -> Result<String, Error> {
         let owner = type_name(value);
         return Err(raised("AttributeError", format!("'{owner}' has no attribute 'items'")));
     }
+    check_printable(value)?;
     let mut written = Vec::new();
     for key in value.try_iter()? {
         let field = value.get_item(&key)?;

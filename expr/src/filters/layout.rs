@@ -4,7 +4,7 @@ use minijinja::{Error, Value};
 use python::strings::lines;
 use python::textwrap::Wrap;
 
-use super::methods::{check_length, padded, width};
+use super::methods::{check_length, check_lines, check_parts, padded, width};
 use crate::error::failed;
 use crate::jinja::arguments::{Args, bind, flag, not_none};
 use crate::jinja::values::{input, text};
@@ -23,6 +23,7 @@ pub(super) fn indent(value: &Value, args: Args) -> Result<String, Error> {
     };
     // The added line break keeps one at the end of the text.
     let text = format!("{}\n", input(value)?);
+    check_lines(&text)?;
     let lines = lines(&text, false);
     check_length(text.len().saturating_add(lines.len().saturating_mul(before.len())))?;
     let mut out = String::with_capacity(text.len());
@@ -72,6 +73,8 @@ pub(super) fn wordwrap(value: &Value, args: Args) -> Result<String, Error> {
         ..Wrap::new(width.and_then(|width| width.as_usize()).unwrap_or(79))
     };
     let separator = not_none(separator).map_or_else(|| "\n".to_owned(), |separator| self::text(&separator));
+    // Any character may begin a word or a line.
+    check_parts(text.len())?;
     let lines: Vec<Vec<String>> = lines(&text, false).into_iter().map(|line| wrap.lines(line)).collect();
     let count: usize = lines.iter().map(|line| line.len().max(1)).sum();
     check_length(text.len().saturating_add(count.saturating_mul(separator.len())))?;

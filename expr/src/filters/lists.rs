@@ -5,21 +5,22 @@ use minijinja::{Environment, Error, State, filters, tests};
 
 use super::methods::check_length;
 use crate::error::failed;
-use crate::jinja::arguments::{Args, bind, flag, not_none, options, required};
-use crate::jinja::values::{Group, defined, input, text, type_name};
+use crate::jinja::arguments::{Args, bind, flag, name_of, not_none, options, required};
+use crate::jinja::guards::check_printable;
+use crate::jinja::values::{Group, charge_expansion, defined, input, text, type_name};
 
 pub(super) fn register(env: &mut Environment<'_>) {
     env.add_filter("sort", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::sort(state, value, options(["reverse", "case_sensitive", "attribute"], args)?)
+        filters::sort(state, comparable(value)?, options(["reverse", "case_sensitive", "attribute"], args)?)
     });
     env.add_filter("unique", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::unique(state, value, options(["case_sensitive", "attribute"], args)?)
+        filters::unique(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
     });
     env.add_filter("min", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::min(state, value, options(["case_sensitive", "attribute"], args)?)
+        filters::min(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
     });
     env.add_filter("max", |state: &State<'_, '_>, value: Value, args: Args| {
-        filters::max(state, value, options(["case_sensitive", "attribute"], args)?)
+        filters::max(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
     });
     env.add_filter("batch", |state: &State<'_, '_>, value: Value, args: Args| {
         let [count, fill] = bind(["linecount", "fill_with"], args.0)?;
@@ -43,6 +44,12 @@ pub(super) fn register(env: &mut Environment<'_>) {
     env.add_test("sequence", |value: &Value| value.len().is_some());
 }
 
+/// Returns a list whose items are about to be compared. MiniJinja counts a comparison as one step whatever its operands,
+/// so their size has to be limited.
+fn comparable(list: Value) -> Result<Value, Error> {
+    budget::transient(|| charge_expansion(&list)).map(|()| list)
+}
+
 fn divisible(value: &Value, number: &Value) -> Result<bool, Error> {
     if matches!(number.kind(), ValueKind::Number | ValueKind::Bool) && !number.is_true() {
         return Err(failed("integer modulo by zero"));
@@ -64,20 +71,21 @@ pub(super) fn dictsort(state: &mut State<'_, '_>, value: &Value, args: Args) -> 
         ("case_sensitive", Value::from(flag(case_sensitive.as_ref()))),
         ("reverse", Value::from(flag(reverse.as_ref()))),
     ];
-    filters::sort(state, pairs, Kwargs::from_iter(options))
+    filters::sort(state, comparable(pairs)?, Kwargs::from_iter(options))
 }
 
 pub(super) fn groupby(state: &mut State<'_, '_>, value: &Value, args: Args) -> Result<Value, Error> {
     let [attribute, default, case_sensitive] = bind(["attribute", "default", "case_sensitive"], args.0)?;
-    let attribute = text(&required(attribute, "attribute")?);
+    let attribute = name_of(&required(attribute, "attribute")?)?;
     let default = not_none(default);
     let mut options = vec![("case_sensitive", Value::from(flag(case_sensitive.as_ref())))];
     let strict = default.is_none();
+    let fuel_per_item = 1 + default.as_ref().map_or(Ok(0), check_printable)? as u64 / 64;
     options.extend(default.map(|default| ("default", default)));
     // `filters::groupby` consumes no fuel.
     let items = state.apply_filter("list", std::slice::from_ref(value))?;
-    state.consume_fuel(items.len().unwrap_or(0) as u64)?;
-    let groups = filters::groupby(items, Some(&attribute), Kwargs::from_iter(options))?;
+    state.consume_fuel(items.len().unwrap_or(0) as u64 * fuel_per_item)?;
+    let groups = filters::groupby(comparable(items)?, Some(&attribute), Kwargs::from_iter(options))?;
     let unnamed = |group: &Value| group.get_item_by_index(0).is_ok_and(|key| key.is_undefined());
     if strict && let Some(group) = groups.try_iter()?.find(unnamed) {
         let owner = group.get_item_by_index(1)?.try_iter()?.next().unwrap_or_default();
@@ -96,7 +104,7 @@ pub(super) fn join(state: &mut State<'_, '_>, value: Value, args: Args) -> Resul
     let separator = separator.map_or_else(String::new, |separator| text(&separator));
     let items = match not_none(attribute) {
         Some(attribute) => {
-            let attribute = Kwargs::from_iter([("attribute", Value::from(text(&attribute)))]);
+            let attribute = Kwargs::from_iter([("attribute", Value::from(name_of(&attribute)?))]);
             state.apply_filter("map", &[value, attribute.into()])?
         }
         None => defined(&value)?.clone(),

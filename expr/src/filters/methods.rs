@@ -6,7 +6,8 @@ use python::strings;
 
 use crate::error::{failed, raised};
 use crate::jinja::arguments::{Args, bind, flag, not_none};
-use crate::jinja::limits::check_time;
+use crate::jinja::guards::check_printable;
+use crate::jinja::limits::{charge, check_time};
 use crate::jinja::mutable;
 use crate::jinja::values::{input, repr, type_name};
 
@@ -16,6 +17,8 @@ const MAX_TEXT: usize = 16 << 20;
 const MAX_FORMATTED: usize = 1 << 20;
 /// Size in bytes above which methods of a text check the deadline, since MiniJinja counts each call as one step.
 const LARGE: usize = 4_096;
+/// Bytes that a part of a text takes in a list, without its characters.
+const PART_BYTES: usize = 64;
 /// Maximum width for the padding methods.
 const MAX_WIDTH: usize = 1 << 16;
 
@@ -72,6 +75,9 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
         // `pycompat` does the formatting, but accepts any width.
         "format" => {
             check_widths(text)?;
+            // Any field may repeat the longest argument.
+            let longest = args.iter().try_fold(0, |longest, arg| check_printable(arg).map(|size| size.max(longest)))?;
+            budget::transient(|| charge(longest.saturating_mul(text.matches('{').count())))?;
             return Ok(None);
         }
         "replace" => {
@@ -82,8 +88,12 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
         }
         "join" => {
             let items = first.map(|items| items.try_iter()).transpose()?;
-            let length = |item: Value| item.as_str().map_or(0, str::len).saturating_add(text.len());
-            check_length(items.into_iter().flatten().map(length).fold(0, usize::saturating_add))?;
+            let mut length = 0;
+            for item in items.into_iter().flatten() {
+                // An empty item counts too, so that the loop ends.
+                length += (check_printable(&item)? + text.len()).max(1);
+                check_length(length)?;
+            }
             return Ok(None);
         }
         "split" | "rsplit" => {
@@ -95,10 +105,15 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
             let limit = limit.map_or(Ok(-1), i64::try_from)?;
             // The remainder counts as a part.
             let most = usize::try_from(limit).map_or(usize::MAX, |limit| limit.saturating_add(1));
+            let places = separator
+                .as_deref()
+                .map_or_else(|| text.matches(strings::is_space).count(), |at| text.matches(at).count());
+            check_parts(places.min(most))?;
             strings::split(text, separator.as_deref(), most, method == "rsplit").into_iter().collect()
         }
         "splitlines" => {
             let [keep_ends] = bind(["keepends"], args.iter().cloned())?;
+            check_lines(text)?;
             strings::lines(text, flag(keep_ends.as_ref())).into_iter().collect()
         }
         "expandtabs" => {
@@ -221,6 +236,16 @@ const METHODS: [(ValueKind, &str); 3] = [
 
 pub(super) fn is_method(value: &Value, name: &str) -> bool {
     METHODS.iter().any(|(kind, names)| *kind == value.kind() && names.split(' ').any(|known| known == name))
+}
+
+/// Fails unless the budget has room to split a text into this number of parts.
+pub(super) fn check_parts(count: usize) -> Result<(), Error> {
+    budget::transient(|| charge(count.saturating_mul(PART_BYTES)))
+}
+
+/// Like [`check_parts`], for the lines of a text.
+pub(super) fn check_lines(text: &str) -> Result<(), Error> {
+    check_parts(text.matches(|c| c < ' ' || matches!(c, '\u{85}' | '\u{2028}' | '\u{2029}')).count())
 }
 
 pub(super) fn check_length(bytes: usize) -> Result<(), Error> {

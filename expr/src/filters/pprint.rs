@@ -12,7 +12,7 @@ const WIDTH: usize = 80;
 
 pub(super) fn pprint(value: &Value) -> Result<String, Error> {
     // Rejects undefined values, and those that are too large or nested too deeply.
-    from_jinja(value)?;
+    budget::transient(|| from_jinja(value))?;
     let mut out = String::new();
     Part::new(value)?.write(&mut out, 0, 0)?;
     Ok(out)

@@ -7,18 +7,19 @@ use minijinja::value::{Rest, ValueKind};
 use minijinja::{Environment, Error, State, UndefinedBehavior, Value, filters, tests};
 
 use crate::error::failed;
-use crate::jinja::arguments::Args;
+use crate::jinja::arguments::{Args, name_of};
+use crate::jinja::guards::check_printable;
 use crate::jinja::values::defined;
 
 /// Test that the filters apply if they are given none.
 const TRUTH: &str = "_truth";
 
 pub(super) fn register(env: &mut Environment<'_>) {
-    env.add_filter("select", |state: &mut State<'_, '_>, value: Value, test: Option<Cow<'_, str>>, args: Args| {
-        filters::select(state, value, Some(test.unwrap_or(Cow::Borrowed(TRUTH))), args)
+    env.add_filter("select", |state: &mut State<'_, '_>, value: Value, test: Option<Value>, args: Args| {
+        filters::select(state, value, Some(test_name(test)?.unwrap_or(Cow::Borrowed(TRUTH))), args)
     });
-    env.add_filter("reject", |state: &mut State<'_, '_>, value: Value, test: Option<Cow<'_, str>>, args: Args| {
-        filters::reject(state, value, Some(test.unwrap_or(Cow::Borrowed(TRUTH))), args)
+    env.add_filter("reject", |state: &mut State<'_, '_>, value: Value, test: Option<Value>, args: Args| {
+        filters::reject(state, value, Some(test_name(test)?.unwrap_or(Cow::Borrowed(TRUTH))), args)
     });
     env.add_test(TRUTH, is_true);
     env.add_test("in", is_in);
@@ -27,23 +28,29 @@ pub(super) fn register(env: &mut Environment<'_>) {
 pub(super) fn selectattr(
     state: &mut State<'_, '_>,
     value: Value,
-    attribute: Cow<'_, str>,
-    test: Option<Cow<'_, str>>,
+    attribute: Value,
+    test: Option<Value>,
     args: Args,
 ) -> Result<Vec<Value>, Error> {
-    let (test, args) = test_of_attribute(&attribute, test, args);
+    let attribute = Cow::from(name_of(defined(&attribute)?)?);
+    let (test, args) = test_of_attribute(&attribute, test_name(test)?, args);
     filters::selectattr(state, value, attribute, Some(test), args)
 }
 
 pub(super) fn rejectattr(
     state: &mut State<'_, '_>,
     value: Value,
-    attribute: Cow<'_, str>,
-    test: Option<Cow<'_, str>>,
+    attribute: Value,
+    test: Option<Value>,
     args: Args,
 ) -> Result<Vec<Value>, Error> {
-    let (test, args) = test_of_attribute(&attribute, test, args);
+    let attribute = Cow::from(name_of(defined(&attribute)?)?);
+    let (test, args) = test_of_attribute(&attribute, test_name(test)?, args);
     filters::rejectattr(state, value, attribute, Some(test), args)
+}
+
+fn test_name(test: Option<Value>) -> Result<Option<Cow<'static, str>>, Error> {
+    test.map(|test| name_of(&test).map(Cow::from)).transpose()
 }
 
 /// Returns the given test with its arguments, or [`TRUTH`] with the name of the attribute.
@@ -67,6 +74,9 @@ fn is_true(state: &State<'_, '_>, value: &Value, attribute: Option<Value>) -> Re
 
 /// The test `in`. Nothing is compared with the items of an empty list.
 fn is_in(state: &State<'_, '_>, value: &Value, items: &Value) -> Result<bool, Error> {
+    if items.as_str().is_some() {
+        check_printable(value)?;
+    }
     let is_found = tests::is_in(state, value, items)?;
     let is_empty_list = matches!(items.kind(), ValueKind::Seq | ValueKind::Iterable) && items.len() == Some(0);
     if is_strict(state) && !is_empty_list {

@@ -4,7 +4,9 @@ use minijinja::value::{ArgType, Kwargs, Rest, ValueKind, ValueOrKwargs};
 use minijinja::{Error, ErrorKind, Value};
 
 use super::values::{python_type, text};
-use crate::error::{failed, raised};
+use crate::error::{RawEvalError, failed, raised};
+
+const MAX_NAME_BYTES: usize = 512;
 
 /// Arguments of a call, without the value that a filter or test applies to.
 pub(crate) type Args = Rest<ValueOrKwargs>;
@@ -65,13 +67,25 @@ pub(crate) fn flag(given: Option<&Value>) -> bool {
 
 /// Binds the arguments of MiniJinja's own list filters, which take them by name only: flags, and the path of an
 /// attribute, which may be a number.
-pub(crate) fn options<const N: usize>(names: [&str; N], args: Args) -> Result<Kwargs, Error> {
+pub(crate) fn options<const N: usize>(names: [&'static str; N], args: Args) -> Result<Kwargs, Error> {
     let bound = names.into_iter().zip(bind(names, args.0)?);
-    let given = bound.filter_map(|(name, value)| {
-        let value = not_none(value)?;
-        Some((name, if name == "attribute" { Value::from(text(&value)) } else { Value::from(value.is_true()) }))
-    });
-    Ok(given.collect())
+    let given = bound.filter_map(|(name, value)| Some((name, not_none(value)?)));
+    let option = |(name, value): (&'static str, Value)| {
+        Ok((name, if name == "attribute" { Value::from(name_of(&value)?) } else { Value::from(value.is_true()) }))
+    };
+    given.map(option).collect()
+}
+
+/// Returns the path of an attribute or the name of a test, which filters read again for each item.
+pub(crate) fn name_of(value: &Value) -> Result<String, Error> {
+    let name = text(value);
+    if name.len() > MAX_NAME_BYTES {
+        return Err(RawEvalError::limit(format_args!(
+            "the name of an attribute or test is longer than {MAX_NAME_BYTES} bytes"
+        ))
+        .into());
+    }
+    Ok(name)
 }
 
 /// Collects pairs from a function's arguments: a mapping or pairs, then keyword arguments.

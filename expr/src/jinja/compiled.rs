@@ -13,7 +13,7 @@ use super::lookups::{Answer, Lookup, Lookups};
 use super::names::context_names;
 use super::paths::{Path, continued_paths};
 use super::syntax_errors::{Source, syntax_error};
-use super::{complexity, dialect, errors, mutable};
+use super::{complexity, dialect, errors, guards, mutable};
 use crate::error::RawEvalError;
 
 /// Maximum size in MiB of a template, and of the rendered text.
@@ -64,22 +64,21 @@ impl Compiled {
         let reads_keys = names.iter().any(|name| name == "st2kv" || name == "system");
         let continued = Arc::new(if reads_keys { continued_paths(&parsed)? } else { HashSet::new() });
         let changes = mutable::is_needed(&text);
-        let code = match source {
+        let compile = |text: &str| match source {
             Source::Expression(_) => {
-                let inside = text[2..text.len() - 2].trim().to_owned();
-                env.compile_expression_owned(inside).map(Code::Expression)
+                env.compile_expression_owned(text[2..text.len() - 2].trim().to_owned()).map(Code::Expression)
             }
             Source::Template(_) => {
                 let mut own = env.clone();
-                own.add_template_owned(TEMPLATE, text.clone().into_owned()).map(|()| {
-                    if let Some(rewritten) = mutable::rewrite(&text, changes) {
-                        // If the rewritten text doesn't compile, the original stays.
-                        let _ = own.add_template_owned(TEMPLATE, rewritten);
-                    }
-                    Code::Template(own)
-                })
+                own.add_template_owned(TEMPLATE, text.to_owned()).map(|()| Code::Template(own))
             }
         };
+        let guarded = guards::rewrite(&text);
+        let guarded_text = guarded.as_deref().unwrap_or(&text);
+        let rewritten =
+            matches!(source, Source::Template(_)).then(|| mutable::rewrite(guarded_text, changes)).flatten();
+        // If the text for modifiable values doesn't compile, the one without them is used.
+        let code = rewritten.and_then(|text| compile(&text).ok()).map_or_else(|| compile(guarded_text), Ok);
         Ok(Self { env, code: code.map_err(|error| syntax_error(&error, source))?, names, continued, changes })
     }
 
@@ -90,12 +89,26 @@ impl Compiled {
         variable: &dyn Fn(&str, &Arc<Lookups>) -> Option<Jinja>,
         answer: &dyn Fn(&Lookup) -> Answer,
     ) -> Result<Jinja, RawEvalError> {
+        budget::check_time()?;
+        let value = budget::transient(|| self.evaluate_until_settled(variable, answer))?;
+        // Callers keep the text. They charge other values when they convert them.
+        budget::charge(value.as_str().map_or(0, str::len))?;
+        Ok(value)
+    }
+
+    fn evaluate_until_settled(
+        &self,
+        variable: &dyn Fn(&str, &Arc<Lookups>) -> Option<Jinja>,
+        answer: &dyn Fn(&Lookup) -> Answer,
+    ) -> Result<Jinja, RawEvalError> {
         let lookups: Arc<Lookups> = Arc::default();
         let known = |name: &String| variable(name, &lookups).map(|value| (name.clone(), value));
         let variables = || Jinja::from_pairs(self.names.iter().filter_map(known));
         let mut root = variables();
         begin_rendering();
+        let before = budget::mark();
         for repetition in 0..=MAX_REPETITIONS {
+            before.refund();
             if repetition > 0 && self.changes {
                 // The evaluation before may have modified its variables.
                 root = variables();

@@ -7,10 +7,10 @@ use minijinja::{Environment, State, UndefinedBehavior, Value as Jinja};
 use python::TextCache;
 
 use super::datastore::Node;
-use super::limits::MAX_FUEL;
+use super::limits::{MAX_FUEL, is_exhausted, too_much_work};
 use super::lookups::Lookups;
 use super::syntax_errors::Source;
-use super::{mutable, values};
+use super::{guards, mutable, values};
 use crate::error::RenderError;
 use crate::filters;
 use crate::keys::KeySource;
@@ -39,6 +39,7 @@ pub(crate) static BASE: LazyLock<Environment<'static>> = LazyLock::new(|| {
         written.map_err(minijinja::Error::from)
     });
     filters::register(&mut env);
+    guards::register(&mut env);
     mutable::register(&mut env);
     env
 });
@@ -70,7 +71,8 @@ pub(crate) struct Variables<'a> {
 
 impl Compiled {
     pub(crate) fn text(&self, variables: &Variables<'_>) -> Result<String, RenderError> {
-        self.value(variables).map(|value| values::text(&value))
+        let text = values::text(&self.value(variables)?);
+        if is_exhausted() { Err(too_much_work().into()) } else { Ok(text) }
     }
 
     pub(crate) fn value(&self, variables: &Variables<'_>) -> Result<Jinja, RenderError> {

@@ -11,6 +11,7 @@ pub(crate) mod datastore;
 mod dialect;
 pub(crate) mod engine;
 pub(crate) mod errors;
+pub(crate) mod guards;
 pub(crate) mod limits;
 pub(crate) mod lookups;
 pub(crate) mod mutable;

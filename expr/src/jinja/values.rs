@@ -3,18 +3,18 @@
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
 
+use budget::json::{FIELD_BYTES, OBJECT_BYTES, VALUE_BYTES, footprint};
 use minijinja::value::{Enumerator, Object, ObjectRepr, Serde, ValueKind};
 use minijinja::{Error, Value as Jinja};
 use serde_json::{Map, Value};
 
+use super::guards::check_printable;
+use super::limits::{charge, reject_text};
 use crate::error::{WAY_OUT, failed};
 
 /// Maximum nesting of a value that is converted to JSON or text.
 const MAX_DEPTH: usize = 128;
-/// Maximum number of values in one that is converted to JSON. They can be many more than in memory, where a list may
-/// contain another one twice, and so on.
-const MAX_VALUES: usize = 2 << 20;
-/// Size in bytes at which writing a text stops. It is above the limit for rendered text, so the result is rejected.
+/// Size in bytes at which writing a text stops. The rendering then fails.
 const MAX_TEXT: usize = 17 << 20;
 
 /// Group that the filter `groupby` returns. Python prints it as a tuple.
@@ -51,29 +51,63 @@ pub(crate) fn to_jinja(value: &Value) -> Jinja {
     Jinja::from(Serde(value))
 }
 
-/// Converts a value of MiniJinja to JSON. Tuples and iterables become arrays, keys become text as in `json.dumps`.
-/// Fails for undefined values and functions, and beyond the limits on size and nesting.
-pub(crate) fn from_jinja(value: &Jinja) -> Result<Value, Error> {
-    convert(value, 0, &mut 0)
+/// Like [`to_jinja`], but charges the copy: for values that a template can ask for again and again.
+pub(crate) fn copy_to_jinja(value: &Value) -> Result<Jinja, Error> {
+    charge(footprint(value))?;
+    Ok(to_jinja(value))
 }
 
-fn convert(value: &Jinja, depth: usize, count: &mut usize) -> Result<Value, Error> {
-    *count += 1;
+/// Converts a value of MiniJinja to JSON, and charges it. Tuples and iterables become arrays, keys become text as in
+/// `json.dumps`. Fails for undefined values and functions, and beyond the limits on size and nesting.
+pub(crate) fn from_jinja(value: &Jinja) -> Result<Value, Error> {
+    charge_expansion(value)?;
+    convert_charged(value)
+}
+
+/// Charges the memory that a value takes as JSON or text. That can be far more than it takes now: a list may contain a
+/// long text or another list many times.
+pub(crate) fn charge_expansion(value: &Jinja) -> Result<(), Error> {
+    let mut bytes = 0;
+    measure(value, 0, budget::remaining(), &mut bytes)?;
+    charge(bytes)
+}
+
+/// Adds the size of a value to `bytes`. Stops once that is more than `most`.
+fn measure(value: &Jinja, depth: usize, most: usize, bytes: &mut usize) -> Result<(), Error> {
     if depth > MAX_DEPTH {
         return Err(failed(format!("lists and mappings are nested more than {MAX_DEPTH} deep: {WAY_OUT}")));
     }
-    if *count > MAX_VALUES {
-        return Err(failed(format!("the result has more than {MAX_VALUES} values: {WAY_OUT}")));
+    *bytes += VALUE_BYTES + value.as_str().map_or(0, str::len);
+    let is_map = value.kind() == ValueKind::Map;
+    if !is_map && !matches!(value.kind(), ValueKind::Seq | ValueKind::Iterable) {
+        return Ok(());
     }
+    *bytes += if is_map { OBJECT_BYTES } else { 0 };
+    for item in value.try_iter().into_iter().flatten() {
+        if *bytes > most {
+            break;
+        }
+        measure(&item, depth + 1, most, bytes)?;
+        if is_map {
+            // A key takes less than a value.
+            *bytes -= VALUE_BYTES - FIELD_BYTES;
+            measure(&value.get_item(&item)?, depth + 1, most, bytes)?;
+        }
+    }
+    Ok(())
+}
+
+/// Like [`from_jinja`], for a value that [`charge_expansion`] has accepted.
+pub(crate) fn convert_charged(value: &Jinja) -> Result<Value, Error> {
     Ok(match defined(value)?.kind() {
         ValueKind::Seq | ValueKind::Iterable => {
-            let items = value.try_iter()?.checked().map(|item| convert(&item?, depth + 1, count));
+            let items = value.try_iter()?.checked().map(|item| convert_charged(&item?));
             Value::Array(items.collect::<Result<_, _>>()?)
         }
         ValueKind::Map => {
             let mut fields = Map::new();
             for key in value.try_iter()? {
-                let field = convert(&value.get_item(&key)?, depth + 1, count)?;
+                let field = convert_charged(&value.get_item(&key)?)?;
                 let name = match key.kind() {
                     ValueKind::None => "null".to_owned(),
                     ValueKind::Bool => text(&key).to_lowercase(),
@@ -109,10 +143,16 @@ pub(crate) fn text(value: &Jinja) -> String {
     value.as_str().map_or_else(|| repr(value), str::to_owned)
 }
 
-/// Python's `repr()`.
+/// Python's `repr()`. If the text is too long, the rendering fails when it ends.
 pub(crate) fn repr(value: &Jinja) -> String {
     let mut out = String::new();
-    write_repr(&mut out, value, 0);
+    let is_printable = check_printable(value).is_ok();
+    if is_printable {
+        write_repr(&mut out, value, 0);
+    }
+    if !is_printable || out.len() > MAX_TEXT {
+        reject_text();
+    }
     out
 }
 

@@ -11,10 +11,11 @@ use super::scope::{
     MistralFunction, Scope, find_key, is_completed, is_failure, item_field, missing_key, undefined_variable,
 };
 use super::template::Template;
-use crate::error::{RawEvalError, raised};
+use crate::error::{RawEvalError, parse_json, raised};
 use crate::jinja::arguments::{Args, bind, bind_to, not_none, required};
+use crate::jinja::limits::charge;
 use crate::jinja::lookups::{Lookup, Lookups};
-use crate::jinja::values::{defined, from_jinja, text, to_jinja};
+use crate::jinja::values::{copy_to_jinja, defined, from_jinja, text, to_jinja};
 
 /// Filters that are functions too, with the name of the parameter that such a filter applies to.
 const FILTERS: [(&str, &str); 3] = [
@@ -74,8 +75,7 @@ fn json(value: &Jinja) -> Result<Jinja, Error> {
         }
         return Err(raised("TypeError", "Given object is not typeof string."));
     };
-    let parsed: Value =
-        serde_json::from_str(source).map_err(|error| raised("JSONDecodeError", error_message(source, &error)))?;
+    let parsed = parse_json(source, |error| raised("JSONDecodeError", error_message(source, &error)))?;
     Ok(to_jinja(&parsed))
 }
 
@@ -85,6 +85,10 @@ fn zip(lists: Rest<Jinja>, kwargs: Kwargs) -> Result<Jinja, Error> {
     if let [only] = lists.as_slice() {
         return Ok(only.clone());
     }
+    // A text has at most as many characters as bytes.
+    let length = |list: &Jinja| list.as_str().map_or_else(|| list.len().unwrap_or(0), str::len);
+    let cells = lists.iter().map(length).max().unwrap_or(0).saturating_mul(lists.len() + 1);
+    charge(cells.saturating_mul(2 * size_of::<Jinja>()))?;
     let mut columns: Vec<Vec<Jinja>> = Vec::new();
     for list in lists.iter() {
         columns.push(if list.is_none() { Vec::new() } else { list.try_iter()?.collect() });
@@ -101,7 +105,7 @@ fn zip(lists: Rest<Jinja>, kwargs: Kwargs) -> Result<Jinja, Error> {
 /// other look-ups, or to work without end.
 fn find(lookups: &Lookups, lookup: Lookup) -> Result<Jinja, Error> {
     let answer = lookups.find(lookup).ok_or_else(|| raised("RuntimeError", "not answered yet"))?;
-    Ok(to_jinja(&answer?))
+    copy_to_jinja(&answer?)
 }
 
 fn optional_text(value: Option<&Jinja>) -> Option<String> {

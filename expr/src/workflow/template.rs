@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use fancy_regex::Regex;
 use minijinja::value::ValueKind;
-use minijinja::{Environment, Value as Jinja};
+use minijinja::{Environment, Error, Value as Jinja};
 use python::TextCache;
 use serde_json::Value;
 
@@ -14,10 +14,10 @@ use crate::error::RawEvalError;
 use crate::jinja::compiled::Compiled;
 use crate::jinja::engine::BASE;
 use crate::jinja::errors::explain;
-use crate::jinja::limits::begin_rendering;
+use crate::jinja::limits::{begin_rendering, is_exhausted, too_much_work};
 use crate::jinja::mutable::modifiable;
 use crate::jinja::syntax_errors::Source;
-use crate::jinja::values::{from_jinja, to_jinja};
+use crate::jinja::values::{charge_expansion, convert_charged, to_jinja};
 
 static ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut env = BASE.clone();
@@ -91,17 +91,20 @@ pub(super) fn check(text: &str) -> Result<(), RawEvalError> {
     Template::new(Source::Template(text)).map(drop)
 }
 
-/// Converts a result to JSON. Undefined values inside lists become null, functions become text.
+/// Converts a result to JSON, and charges it.
 fn convert(value: &Jinja) -> Result<Value, RawEvalError> {
-    let explained = |error| explain(&error, &ENV, &Jinja::from(()));
+    let converted = charge_expansion(value).and_then(|()| convert_leniently(value));
+    converted.map_err(|error| explain(&error, &ENV, &Jinja::from(())))
+}
+
+/// Converts a value that is charged. Undefined values inside lists become null, functions become text.
+fn convert_leniently(value: &Jinja) -> Result<Value, Error> {
     match value.kind() {
-        ValueKind::Seq | ValueKind::Iterable => {
-            value.try_iter().map_err(explained)?.map(|item| convert(&item)).collect::<Result<_, _>>().map(Value::Array)
-        }
+        ValueKind::Seq | ValueKind::Iterable => value.try_iter()?.map(|item| convert_leniently(&item)).collect(),
         ValueKind::Undefined => Ok(Value::Null),
         // A function's own text contains braces, which would be read as an expression.
         ValueKind::Plain => Ok(Value::String("<function>".to_owned())),
-        _ => from_jinja(value).map_err(explained),
+        _ => convert_charged(value),
     }
 }
 
@@ -110,6 +113,9 @@ pub(crate) fn call_filter(name: &str, values: &[Value]) -> Result<Value, RawEval
     let values: Vec<Jinja> = values.iter().map(to_jinja).collect();
     begin_rendering();
     let found = ENV.empty_state().apply_filter(name, &values);
+    if is_exhausted() {
+        return Err(too_much_work());
+    }
     let found = found.map_err(|error| match explain(&error, &ENV, &Jinja::from(())) {
         RawEvalError::Raised { text, .. } => RawEvalError::new("ValueError", text),
         fault => fault,

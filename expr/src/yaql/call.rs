@@ -38,7 +38,7 @@ pub(super) fn no_match(name: &str) -> RawEvalError {
 
 /// Returns the start of a receiver's text, for messages.
 fn shown(receiver: &YaqlValue) -> String {
-    python_str::to_str(receiver).chars().take(2000).collect()
+    python_str::start_of_str(receiver, 2000)
 }
 
 /// Returns all definitions of a function, or of a method if there is a receiver.
@@ -107,7 +107,7 @@ pub(super) fn call_mistral(
         let place = at.and_then(|at| values.get_mut(at)).ok_or_else(|| no_match(name))?;
         *place = materialize(evaluator.evaluate(argument, environment)?, evaluator)?.to_json()?;
     }
-    YaqlValue::from_json(&evaluator.scope.answer(&Lookup::MistralFunction(name, values))?)
+    evaluator.copy(&evaluator.scope.answer(&Lookup::MistralFunction(name, values))?)
 }
 
 /// Calls a function by its name with values, or a method if there is a receiver, as `call()` does.

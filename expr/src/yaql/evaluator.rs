@@ -65,6 +65,12 @@ impl<'s> Evaluator<'s> {
         Ok(converted)
     }
 
+    /// Converts a value that an expression can ask for again and again, and charges the copy.
+    pub(super) fn copy(&self, value: &Value) -> YaqlResult {
+        budget::charge(budget::json::footprint(value))?;
+        YaqlValue::from_json(value)
+    }
+
     pub(super) fn visible_variables(&self) -> YaqlResult {
         let mut variables = Dict::new(true);
         for (name, value) in self.scope.visible() {
@@ -91,14 +97,14 @@ impl<'s> Evaluator<'s> {
         Ok(())
     }
 
-    pub(super) fn consume_memory(&self, bytes: usize) -> YaqlResult<()> {
-        let bytes = self.bytes.get().saturating_add(bytes);
+    pub(super) fn consume_memory(&self, more: usize) -> YaqlResult<()> {
+        let bytes = self.bytes.get().saturating_add(more);
         self.bytes.set(bytes);
         if bytes > MAX_ALLOCATED_BYTES {
             let most = MAX_ALLOCATED_BYTES >> 20;
             return Err(RawEvalError::limit(format_args!("the expression takes more than {most} MiB")));
         }
-        Ok(())
+        Ok(budget::charge(more)?)
     }
 
     /// Returns a new text and counts its memory.

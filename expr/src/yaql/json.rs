@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use budget::json::VALUE_BYTES;
 use serde_json::{Map, Number, Value};
 
 use super::dict::Dict;
@@ -46,8 +47,19 @@ impl YaqlValue {
         })
     }
 
-    /// Converts the result of an expression, which contains no iterators. Collections become arrays, keys become text.
+    /// Converts a value that contains no iterators, and charges the result. Collections become arrays, keys become text.
     pub(super) fn to_json(&self) -> YaqlResult<Value> {
+        budget::charge(self.json_footprint())?;
+        self.export()
+    }
+
+    /// Returns the memory that the value takes as JSON, where its parts aren't shared.
+    fn json_footprint(&self) -> usize {
+        let size = self.size();
+        size.weight.saturating_add(size.json_overhead).saturating_add(VALUE_BYTES)
+    }
+
+    fn export(&self) -> YaqlResult<Value> {
         Ok(match self {
             Self::Null => Value::Null,
             Self::Bool(flag) => Value::Bool(*flag),
@@ -61,13 +73,13 @@ impl YaqlValue {
                 if sequence.kind.is_set() {
                     sequence.items.iter().try_for_each(Self::check_stays_hashable)?;
                 }
-                Value::Array(sequence.items.iter().map(Self::to_json).collect::<YaqlResult<_>>()?)
+                Value::Array(sequence.items.iter().map(Self::export).collect::<YaqlResult<_>>()?)
             }
             Self::Dict(dict) => {
                 let mut fields = Map::new();
                 for (name, field) in &dict.entries {
                     name.check_stays_hashable()?;
-                    fields.insert(python_str::to_yaql_str(name), field.to_json()?);
+                    fields.insert(python_str::to_yaql_str(name), field.export()?);
                 }
                 Value::Object(fields)
             }

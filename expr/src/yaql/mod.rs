@@ -52,12 +52,13 @@ fn compile(text: &str) -> Result<Arc<Expr>, RawEvalError> {
 
 pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<Evaluated, RawEvalError> {
     let expr = compile(text)?;
+    budget::check_time()?;
     let evaluator = evaluator::Evaluator::new(scope);
-    let value = evaluator.evaluate(&expr, &Rc::default())?;
-    let value = iterator::materialize(value, &evaluator)?;
+    let value = budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &Rc::default())?, &evaluator))?;
     let is_list = matches!(&value, value::YaqlValue::Sequence(sequence) if !sequence.kind.is_set());
+    let json = value.to_json()?;
     let text = if as_text { python_str::to_exported_str(&value) } else { String::new() };
-    Ok(Evaluated { value: value.to_json()?, text, is_list })
+    Ok(Evaluated { value: json, text, is_list })
 }
 
 /// Parses an expression without evaluating it.

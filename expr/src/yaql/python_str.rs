@@ -1,5 +1,7 @@
 //! Values as text: Python's `str()` and `repr()`.
 
+use std::cell::Cell;
+
 use chrono::{DateTime, FixedOffset, Timelike};
 
 use super::value::{Kind, YaqlValue};
@@ -23,7 +25,19 @@ pub(super) fn to_exported_str(value: &YaqlValue) -> String {
     render(value, false, true)
 }
 
+/// Returns the first characters of [`to_str`], without writing the rest.
+pub(super) fn start_of_str(value: &YaqlValue, length: usize) -> String {
+    render_some(value, true, true, &Cell::new(length)).chars().take(length).collect()
+}
+
 fn render(value: &YaqlValue, has_tuples: bool, is_outermost: bool) -> String {
+    render_some(value, has_tuples, is_outermost, &Cell::new(usize::MAX))
+}
+
+/// Leaves out the items of collections once `values` have been written.
+fn render_some(value: &YaqlValue, has_tuples: bool, is_outermost: bool, values: &Cell<usize>) -> String {
+    values.set(values.get().saturating_sub(1));
+    let text = |value| render_some(value, has_tuples, false, values);
     match value {
         YaqlValue::Null => "None".to_owned(),
         YaqlValue::Bool(true) => "True".to_owned(),
@@ -33,7 +47,7 @@ fn render(value: &YaqlValue, has_tuples: bool, is_outermost: bool) -> String {
         YaqlValue::Text(text) if is_outermost => text.to_string(),
         YaqlValue::Text(text) => python::str_repr(text),
         YaqlValue::Sequence(sequence) => {
-            let items: Vec<String> = sequence.items.iter().map(|item| render(item, has_tuples, false)).collect();
+            let items: Vec<String> = sequence.items.iter().take_while(|_| values.get() > 0).map(text).collect();
             let joined = items.join(", ");
             match sequence.kind {
                 Kind::Set if items.is_empty() && has_tuples => "frozenset()".to_owned(),
@@ -47,8 +61,11 @@ fn render(value: &YaqlValue, has_tuples: bool, is_outermost: bool) -> String {
             }
         }
         YaqlValue::Dict(dict) => {
-            let text = |value| render(value, has_tuples, false);
-            let pairs = dict.entries.iter().map(|(key, value)| format!("{}: {}", text(key), text(value)));
+            let pairs = dict
+                .entries
+                .iter()
+                .take_while(|_| values.get() > 0)
+                .map(|(key, value)| format!("{}: {}", text(key), text(value)));
             format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
         }
         YaqlValue::Date(date) => to_iso(date).replacen('T', " ", 1),

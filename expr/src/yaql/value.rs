@@ -3,6 +3,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 use std::rc::Rc;
 
+use budget::json::{OBJECT_BYTES, VALUE_BYTES};
 use chrono::{DateTime, FixedOffset};
 use indexmap::IndexSet;
 
@@ -74,6 +75,8 @@ pub(super) struct Size {
     pub depth: u16,
     /// Approximate size in bytes when written as text, which can exceed the memory used: parts may be shared.
     pub weight: usize,
+    /// Approximate number of bytes that the items take as JSON values, beyond their weight.
+    pub json_overhead: usize,
     /// Set if an iterator is among the items, at any depth.
     pub is_lazy: bool,
     /// The type of an item that cannot be a key.
@@ -81,13 +84,15 @@ pub(super) struct Size {
 }
 
 impl Size {
-    pub(super) const EMPTY: Self = Self { depth: 1, weight: 2, is_lazy: false, unhashable: None };
+    pub(super) const EMPTY: Self = Self { depth: 1, weight: 2, json_overhead: 0, is_lazy: false, unhashable: None };
 
     pub(super) fn with(self, item: &YaqlValue) -> Self {
-        let Self { depth, weight, is_lazy, unhashable } = item.size();
+        let Self { depth, weight, json_overhead, is_lazy, unhashable } = item.size();
+        let own = VALUE_BYTES + if matches!(item, YaqlValue::Dict(_)) { OBJECT_BYTES } else { 0 };
         Self {
             depth: self.depth.max(depth + 1),
             weight: self.weight.saturating_add(weight),
+            json_overhead: self.json_overhead.saturating_add(json_overhead).saturating_add(own),
             is_lazy: self.is_lazy || is_lazy,
             unhashable: self.unhashable.or(unhashable),
         }
@@ -163,6 +168,7 @@ impl YaqlValue {
             Self::Iterator(iterator) => Size { depth: iterator.depth, is_lazy: true, ..plain(16) },
             Self::Context(context) => Size { depth: context.depth(), ..plain(16) },
             Self::Text(text) => plain(text.len() + 4),
+            Self::Regex(pattern) => plain(pattern.text.len()),
             _ => plain(8),
         }
     }

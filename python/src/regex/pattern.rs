@@ -17,7 +17,7 @@ const BACKTRACK_LIMIT: usize = 200_000;
 const MAX_PATTERN_BYTES: usize = 1 << 14;
 const MAX_GROUPS: usize = 250;
 /// Maximum bytes of a text after replacements, and maximum number of groups in all matches together.
-const MAX_OUTPUT_BYTES: usize = 16 << 20;
+pub(super) const MAX_OUTPUT_BYTES: usize = 16 << 20;
 const MAX_MATCHES: usize = 500_000;
 /// Maximum time for all matches in one text.
 const MATCH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -93,11 +93,16 @@ impl PyRegex {
 
     /// Returns the groups of each match, starting with the whole match. A group that didn't take part is empty.
     pub fn find_all(&self, text: &str) -> Result<Vec<Vec<String>>, RegexError> {
-        let mut all: Vec<Vec<String>> = Vec::new();
+        let (mut all, mut bytes) = (Vec::<Vec<String>>::new(), 0);
         for captures in self.captures_iter(text) {
             let captures = captures?;
             if all.len().saturating_mul(captures.len()) > MAX_MATCHES {
                 return Err(RegexError(format!("the pattern matches more than {MAX_MATCHES} times")));
+            }
+            // Groups may overlap, and reach beyond their match.
+            bytes += captures.iter().skip(1).flatten().map(|group| group.as_str().len()).sum::<usize>();
+            if bytes > MAX_OUTPUT_BYTES {
+                return Err(too_long());
             }
             let group = |index| captures.get(index).map_or_else(String::new, |group| group.as_str().to_owned());
             all.push((0..captures.len()).map(group).collect());
@@ -112,12 +117,9 @@ impl PyRegex {
         let mut copied = 0;
         for captures in self.captures_iter(text) {
             let captures = captures?;
-            if out.len() > MAX_OUTPUT_BYTES {
-                return Err(RegexError(format!("the result is longer than {MAX_OUTPUT_BYTES} bytes")));
-            }
             let Some(whole) = captures.get(0) else { continue };
             out.push_str(&text[copied..whole.start()]);
-            replacement.expand(&captures, &mut out);
+            replacement.expand(&captures, &mut out)?;
             copied = whole.end();
         }
         out.push_str(&text[copied..]);
@@ -136,6 +138,10 @@ impl std::ops::Deref for PyRegex {
     fn deref(&self) -> &Regex {
         &self.0.regex
     }
+}
+
+pub(super) fn too_long() -> RegexError {
+    RegexError(format!("the result is longer than {MAX_OUTPUT_BYTES} bytes"))
 }
 
 fn compile(pattern: &str, flags: Flags) -> Result<PyRegex, RegexError> {

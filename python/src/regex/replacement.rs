@@ -4,6 +4,7 @@ use fancy_regex::{Captures, Regex};
 
 use super::RegexError;
 use super::escapes::{character, group_number};
+use super::pattern::{MAX_OUTPUT_BYTES, too_long};
 
 /// A replacement with `\1`, `\g<1>`, `\g<name>` and Python's escapes. Its group references exist in the pattern.
 #[derive(Debug)]
@@ -50,14 +51,19 @@ impl Replacement {
         Ok(Self(parts))
     }
 
-    /// Appends the replacement of one match.
-    pub fn expand(&self, captures: &Captures<'_, str>, out: &mut String) {
+    /// Appends the replacement of one match. Fails before `out` gets too long.
+    pub fn expand(&self, captures: &Captures<'_, str>, out: &mut String) -> Result<(), RegexError> {
         for part in &self.0 {
-            out.push_str(match part {
+            let text = match part {
                 Part::Text(text) => text,
                 Part::Group(group) => captures.get(*group).map_or("", |group| group.as_str()),
-            });
+            };
+            if out.len() + text.len() > MAX_OUTPUT_BYTES {
+                return Err(too_long());
+            }
+            out.push_str(text);
         }
+        Ok(())
     }
 }
 

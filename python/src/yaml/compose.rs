@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
+use budget::LimitExceeded;
+use budget::json::{OBJECT_BYTES, VALUE_BYTES, footprint};
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput, Tag};
 use serde_json::{Map, Value};
 
@@ -15,11 +17,11 @@ use crate::json::key_text;
 /// Maximum depth of nested collections.
 pub(super) const MAX_DEPTH: usize = 100;
 
-/// Maximum number of nodes in a document, including those repeated by aliases; rejects alias bombs.
-pub(super) const MAX_NODES: usize = 1_000_000;
-
 /// Maximum number of bytes that are parsed again because the parser rejected what PyYAML reads.
 const MAX_REPARSED_BYTES: usize = 64 << 20;
+
+/// Memory of the tokens that come with one indicator in a flow collection.
+const BYTES_PER_INDICATOR: usize = 320;
 
 fn error(mark: &Marker, message: impl Into<String>) -> YamlError {
     YamlError { line: mark.line().max(1), column: mark.col() + 1, message: message.into() }
@@ -45,9 +47,21 @@ pub fn load_with_duplicate(text: &str) -> Result<(Value, Option<YamlError>), Yam
 
 fn compose(text: &str) -> Result<(Value, Option<YamlError>), YamlError> {
     let (parser, length) = (Parser::new_from_str(text), text.chars().count());
-    let mut composer = Composer { text, length, parser, anchors: HashMap::new(), nodes: 0, duplicate: None };
-    let value = composer.document()?;
+    let mut composer = Composer { text, length, parser, anchors: HashMap::new(), bytes: 0, duplicate: None };
+    let over = |limit: LimitExceeded| error(&Marker::default(), limit.to_string());
+    let value = budget::transient(|| {
+        budget::charge(lookahead_bytes(text)).map_err(over)?;
+        composer.document()
+    })?;
+    budget::charge(composer.bytes).map_err(over)?;
     Ok((value, composer.duplicate))
+}
+
+/// Returns the memory that the parser may take before it returns an event: it reads all tokens of a flow collection to
+/// find out whether that is a key.
+fn lookahead_bytes(text: &str) -> usize {
+    let flow = text.find(['[', '{']).map_or("", |start| &text[start..]);
+    flow.bytes().filter(|byte| b",:?[]{}".contains(byte)).count() * BYTES_PER_INDICATOR
 }
 
 struct Composer<'t> {
@@ -57,8 +71,8 @@ struct Composer<'t> {
     parser: Parser<'t, StrInput<'t>>,
     /// Copies of the nodes with an anchor.
     anchors: HashMap<usize, Value>,
-    /// Number of nodes so far.
-    nodes: usize,
+    /// Memory that the nodes take so far, with the copies for anchors and aliases.
+    bytes: usize,
     duplicate: Option<YamlError>,
 }
 
@@ -91,9 +105,10 @@ impl<'t> Composer<'t> {
     /// Composes the node that starts with an event. `depth` is the number of collections around it.
     fn node(&mut self, event: Event<'t>, span: &Span, depth: usize) -> Result<Value, YamlError> {
         let mark = &span.start;
-        self.count(1, mark)?;
+        self.charge(VALUE_BYTES, mark)?;
         let (value, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
+                self.charge(text.len(), mark)?;
                 let text = if is_block(style) { self.without_added_break(text, span) } else { text };
                 (scalar(&text, style == ScalarStyle::Plain, tag.as_deref(), mark)?, anchor)
             }
@@ -111,21 +126,22 @@ impl<'t> Composer<'t> {
             Event::MappingStart(anchor, tag) => {
                 check_tag(tag.as_deref(), &["map", "set"], mark)?;
                 check_depth(depth + 1, mark)?;
+                self.charge(OBJECT_BYTES, mark)?;
                 (self.mapping(depth + 1)?, anchor)
             }
             Event::Alias(anchor) => {
-                let known = self.anchors.get(&anchor).cloned();
-                let known = known.ok_or_else(|| error(mark, "found an alias to an anchor that isn't complete"))?;
-                let (size, inner_depth) = extent(&known);
-                self.count(size, mark)?;
-                check_depth(depth + inner_depth, mark)?;
-                return Ok(known);
+                let known = self.anchors.get(&anchor).map(|known| (footprint(known), nesting(known)));
+                let (bytes, nesting) =
+                    known.ok_or_else(|| error(mark, "found an alias to an anchor that isn't complete"))?;
+                self.charge(bytes, mark)?;
+                check_depth(depth + nesting, mark)?;
+                return Ok(self.anchors[&anchor].clone());
             }
             _ => return Err(error(mark, "expected a node")),
         };
         if anchor != 0 {
             // The copy counts too, because nested anchors would multiply the text.
-            self.count(extent(&value).0, mark)?;
+            self.charge(footprint(&value), mark)?;
             self.anchors.insert(anchor, value.clone());
         }
         Ok(value)
@@ -151,12 +167,12 @@ impl<'t> Composer<'t> {
         }
     }
 
-    fn count(&mut self, nodes: usize, mark: &Marker) -> Result<(), YamlError> {
-        self.nodes += nodes;
-        if self.nodes > MAX_NODES {
-            return Err(error(mark, format!("the document has more than {MAX_NODES} nodes, aliases included")));
-        }
-        Ok(())
+    /// Charges memory to the document and to the budget, before it is allocated.
+    fn charge(&mut self, bytes: usize, mark: &Marker) -> Result<(), YamlError> {
+        self.bytes += bytes;
+        let fits = self.bytes <= budget::limits().document_memory();
+        let charged = if fits { budget::charge(bytes) } else { Err(LimitExceeded::Document) };
+        charged.map_err(|limit| error(mark, limit.to_string()))
     }
 
     /// Returns a block scalar as it is in the text. The parser adds a line break if the text ends within the scalar's
@@ -174,15 +190,13 @@ fn is_block(style: ScalarStyle) -> bool {
     matches!(style, ScalarStyle::Literal | ScalarStyle::Folded)
 }
 
-/// Returns the number of nodes in a value, and how deep its collections are nested.
-fn extent(value: &Value) -> (usize, usize) {
-    let items: Vec<&Value> = match value {
-        Value::Array(items) => items.iter().collect(),
-        Value::Object(fields) => fields.values().collect(),
-        _ => return (1, 0),
-    };
-    let inner = items.into_iter().map(extent);
-    inner.fold((1, 1), |(size, depth), (inner_size, inner_depth)| (size + inner_size, depth.max(inner_depth + 1)))
+/// Returns how deep the collections of a value are nested.
+fn nesting(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(nesting).max().unwrap_or(0),
+        Value::Object(fields) => 1 + fields.values().map(nesting).max().unwrap_or(0),
+        _ => 0,
+    }
 }
 
 /// Adds the fields of merged mappings (`<<`) before a mapping's own, which take precedence. So do those of a later `<<`

@@ -35,6 +35,28 @@ impl Style {
         emitter.out + if is_plain { "...\n" } else { "" }
     }
 
+    /// Returns the number of bytes that indentation adds to the text of a value, at most.
+    pub fn layout_bytes(self, value: &Value) -> usize {
+        self.layout_bytes_at(value, 1)
+    }
+
+    fn layout_bytes_at(self, value: &Value, depth: usize) -> usize {
+        let line = depth * self.indent.clamp(2, 9);
+        let text = |text: &str| {
+            // Beyond the width, a text is folded wherever it can be.
+            let folds = text.len() / self.width.saturating_sub(line).max(1);
+            line * (folds + 2 * memchr::memchr_iter(b'\n', text.as_bytes()).count())
+        };
+        line + match value {
+            Value::String(string) => text(string),
+            Value::Array(items) => items.iter().map(|item| self.layout_bytes_at(item, depth + 1)).sum(),
+            Value::Object(fields) => {
+                fields.iter().map(|(name, field)| text(name) + self.layout_bytes_at(field, depth + 1)).sum()
+            }
+            _ => 0,
+        }
+    }
+
     /// Returns `true` if the character isn't escaped. PyYAML also keeps the line breaks of YAML 1.1.
     fn is_kept(self, c: char) -> bool {
         let is_printable = matches!(c,

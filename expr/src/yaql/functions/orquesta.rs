@@ -28,7 +28,7 @@ pub(super) const TABLE: &[Entry] = &[
     ("function item key:any?=null", |c| {
         let key = Some(c.take(0)).filter(YaqlValue::is_truthy).map(|key| python_str::to_str(&key));
         let item = c.evaluator.scope.whole_item();
-        YaqlValue::from_json(key.map_or(Ok(item), |key| item_field(item, &key))?)
+        c.evaluator.data(key.map_or(Ok(item), |key| item_field(item, &key))?)
     }),
     ("function st2kv key:any? decrypt:any?=false default:any?=none", |c| {
         let YaqlValue::Text(key) = c.take(0) else {
@@ -38,7 +38,7 @@ pub(super) const TABLE: &[Entry] = &[
             return fail("TypeError", "Decrypt parameter is not typeof bool.");
         };
         let default = c.take_given(2).map(|value| to_json(c, value)).transpose()?;
-        YaqlValue::from_json(&c.evaluator.scope.key(&key, decrypt, default)?)
+        c.evaluator.copy(&c.evaluator.scope.key(&key, decrypt, default)?)
     }),
     ("function json value:any?", |c| match c.take(0) {
         YaqlValue::Text(text) => parse_json(c, &text),
@@ -78,12 +78,12 @@ pub(super) const TABLE: &[Entry] = &[
 
 fn task_status(c: &mut Call<'_, '_>) -> YaqlResult {
     let id = python_str::to_str(&c.take(0));
-    YaqlValue::from_json(&c.evaluator.scope.answer(&Lookup::TaskStatus(id, route(c)))?)
+    c.evaluator.copy(&c.evaluator.scope.answer(&Lookup::TaskStatus(id, route(c)))?)
 }
 
 fn task(c: &mut Call<'_, '_>) -> YaqlResult {
     let id = Some(c.take(0)).filter(YaqlValue::is_truthy).map(|id| python_str::to_str(&id));
-    YaqlValue::from_json(&c.evaluator.scope.answer(&Lookup::TaskRecord(id, route(c)))?)
+    c.evaluator.copy(&c.evaluator.scope.answer(&Lookup::TaskRecord(id, route(c)))?)
 }
 
 fn route(c: &Call<'_, '_>) -> Option<u32> {
@@ -95,9 +95,8 @@ fn to_json(c: &Call<'_, '_>, value: YaqlValue) -> YaqlResult<Value> {
 }
 
 fn parse_json(c: &Call<'_, '_>, text: &str) -> YaqlResult {
-    let parsed: Value = serde_json::from_str(text)
-        .map_err(|error| RawEvalError::new("JSONDecodeError", error_message(text, &error)))?;
-    new_value(c, &parsed)
+    let syntax = |error| RawEvalError::new("JSONDecodeError", error_message(text, &error));
+    new_value(c, &crate::error::parse_json(text, syntax)?)
 }
 
 /// Returns the result of a Python function as a value and counts its memory.
@@ -139,8 +138,11 @@ fn call_filter(c: &mut Call<'_, '_>, name: &str) -> YaqlResult {
     let mut arguments: Vec<Argument> = c.rest(0).collect();
     // The filter has defaults for those after the last one given.
     while arguments.pop_if(|argument| matches!(argument, Argument::Unset)).is_some() {}
-    let values = arguments.into_iter().map(|argument| to_json(c, argument.into_value()));
-    let values = values.collect::<YaqlResult<Vec<_>>>()?;
+    let result = budget::transient(|| {
+        let values = arguments.into_iter().map(|argument| to_json(c, argument.into_value()));
+        template::call_filter(name, &values.collect::<YaqlResult<Vec<_>>>()?)
+    })?;
     c.evaluator.consume_memory(64)?;
-    new_value(c, &template::call_filter(name, &values)?)
+    budget::charge(budget::json::footprint(&result))?;
+    new_value(c, &result)
 }

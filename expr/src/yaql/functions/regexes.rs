@@ -113,9 +113,10 @@ fn split(c: &mut Call<'_, '_>, pattern: usize, string: usize) -> YaqlResult {
         c.evaluator.consume_steps(1)?;
         let Some(whole) = found.get(0) else { continue };
         parts.push(YaqlValue::text(&text[from..whole.start()]));
-        parts.extend(
-            (1..found.len()).map(|at| found.get(at).map_or(YaqlValue::Null, |group| YaqlValue::text(group.as_str()))),
-        );
+        c.evaluator.consume_memory((found.len() - 1) * 32)?;
+        for group in found.iter().skip(1) {
+            parts.push(group.map_or(Ok(YaqlValue::Null), |group| c.evaluator.new_text(group.as_str()))?);
+        }
         from = whole.end();
     }
     parts.push(YaqlValue::text(&text[from..]));
@@ -128,7 +129,7 @@ fn replace(c: &mut Call<'_, '_>, pattern: usize, string: usize) -> YaqlResult {
         regex.regex.replacement(&c.text(2)).map_err(|error| RawEvalError::new("error", error.to_string()))?;
     substitute(c, &regex, &text, |found| {
         let mut new = String::new();
-        replacement.expand(found, &mut new);
+        replacement.expand(found, &mut new).map_err(RawEvalError::limit)?;
         Ok(new)
     })
 }
