@@ -19,7 +19,7 @@ use crate::auth::trusted_proxies::network;
 use crate::auth::{Identity, authorization, origin};
 use crate::http::context::Caller;
 use crate::http::query::{Params, PathParams};
-use crate::http::route::{Route, RouteAccess, Service};
+use crate::http::route::{Callers, Route, RouteAccess, Service};
 use crate::http::{ApiError, Query, Reply, RequestContext, Result, body, etag, idempotency};
 use crate::routes;
 use crate::shared::Shared;
@@ -143,7 +143,7 @@ async fn admit(
         return Err(ApiError::forbidden("This API key can only be used to send to its webhooks."));
     }
     require_access(shared, route.access, &identity, &params).await?;
-    if identity.is_action && route.description.people_only {
+    if identity.is_action && route.callers == Callers::People {
         return Err(ApiError::forbidden("The token of an action can't be used for this."));
     }
     let upload = match route.access {

@@ -16,13 +16,14 @@ use crate::api::{
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
 use crate::http::list_all;
 use crate::http::list_reply::{get_by_id, get_by_ref};
-use crate::http::route::{Route, RouteAccess, Service};
+use crate::http::route::{Callers, Route, RouteAccess, Service};
 use crate::openapi;
 use crate::stream::{events, output};
 
 macro_rules! routes {
     ($(
-        $service:ident $method:ident $pattern:literal [$($access:tt)+] $($handler:ident)::+ $(($($argument:expr),+))?;
+        $service:ident $method:ident $pattern:literal [$($access:tt)+] $({$callers:ident})?
+        $($handler:ident)::+ $(($($argument:expr),+))?;
     )*) => {
         vec![$(Route::new(
             Service::$service,
@@ -30,11 +31,11 @@ macro_rules! routes {
             $pattern,
             RouteAccess::$($access)+,
             |ctx| Box::pin($($handler)::+(ctx $(, $($argument),+)?)),
-        )),*]
+        )$(.only_for(Callers::$callers))?),*]
     };
 }
 
-/// All rows: service, method, path, required access, handler.
+/// All rows: service, method, path, required access, the callers if not all may use it, handler.
 pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     routes! {
         Auth POST "/tokens" [Public] tokens::create;
@@ -43,7 +44,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Auth DELETE "/users/{name}/tokens" [Login] sign_out::end_all;
         Auth GET "/session" [Public] session::get;
         Auth POST "/session" [Public] session::create;
-        Auth PUT "/session" [Login] session::renew;
+        Auth PUT "/session" [Login] {People} session::renew;
         Auth DELETE "/session" [Login] session::delete;
         Auth GET "/sso" [Public] sso::enabled;
         Auth GET "/sso/request" [Public] sso::request;
@@ -70,7 +71,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Api GET "/rbac/role_assignments/{id}" [Login] rbac::assignment;
         Api GET "/rbac/definitions" [Admin] rbac::definitions;
         Api POST "/rbac/definitions/check" [Admin] rbac::check_definitions;
-        Api PUT "/rbac/definitions" [Admin] rbac::apply;
+        Api PUT "/rbac/definitions" [Admin] {People} rbac::apply;
 
         Api GET "/service_registry/groups" [Admin] service_registry::groups;
         Api GET "/service_registry/groups/{id}/members" [Admin] service_registry::members;
@@ -78,14 +79,14 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Api GET "/cluster/status" [Login] cluster::status;
         Api GET "/cluster/nodes" [Login] cluster::nodes;
         Api GET "/cluster/work" [Permission("execution_list")] cluster::work;
-        Api DELETE "/cluster/members/{name}" [Admin] cluster::remove;
-        Api POST "/cluster/transfer" [Admin] cluster::transfer;
+        Api DELETE "/cluster/members/{name}" [Admin] {People} cluster::remove;
+        Api POST "/cluster/transfer" [Admin] {People} cluster::transfer;
 
         Api GET "/audit" [Permission("audit_view")] audit::list;
         Api GET "/audit/{id}" [Permission("audit_view")] get_by_id(AuditEntry::to_api);
 
-        Api POST "/purge" [Admin] purge::purge;
-        Api POST "/secrets/rotate" [Admin] keys::rotate;
+        Api POST "/purge" [Admin] {People} purge::purge;
+        Api POST "/secrets/rotate" [Admin] {People} keys::rotate;
 
         Api GET "/actions" [Permission("action_list")] actions::list;
         Api GET "/actions/views/overview" [Permission("action_list")] actions::overviews;
@@ -232,10 +233,10 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Api DELETE "/keys/{name}" [CheckedByHandler("key_value_pair_delete")] keys::delete;
 
         Api GET "/apikeys" [Permission("api_key_list")] apikeys::list;
-        Api POST "/apikeys" [Permission("api_key_create")] apikeys::create;
+        Api POST "/apikeys" [Permission("api_key_create")] {People} apikeys::create;
         Api GET "/apikeys/{id}" [Permission("api_key_view")] apikeys::get;
-        Api PUT "/apikeys/{id}" [Permission("api_key_modify")] apikeys::update;
-        Api DELETE "/apikeys/{id}" [Permission("api_key_delete")] apikeys::delete;
+        Api PUT "/apikeys/{id}" [Permission("api_key_modify")] {People} apikeys::update;
+        Api DELETE "/apikeys/{id}" [Permission("api_key_delete")] {People} apikeys::delete;
     }
 });
 
@@ -318,7 +319,7 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.description.people_only).count(), 9);
+        assert_eq!(ROUTES.iter().filter(|route| route.callers == Callers::People).count(), 9);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);

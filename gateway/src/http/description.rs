@@ -7,9 +7,10 @@ use model::AuditEvent;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// Descriptions by method and path. A test checks that every route has one.
+/// Descriptions by method and path.
+#[expect(clippy::expect_used, reason = "the text is part of the binary")]
 static OPERATIONS: LazyLock<HashMap<&str, Description>> =
-    LazyLock::new(|| serde_json::from_str(include_str!("operations.json")).unwrap_or_default());
+    LazyLock::new(|| serde_json::from_str(include_str!("operations.json")).expect("the descriptions are valid"));
 
 /// Content of a successful response. Resources are named like their components in the document.
 #[derive(Debug, Clone, Copy, Default, Deserialize)]
@@ -35,9 +36,6 @@ pub struct Description {
     pub summary: &'static str,
     /// Kind of request for the audit log; by default the method decides.
     pub event: Option<AuditEvent>,
-    /// Rejects the tokens of actions and sensors, whoever the user is: it creates credentials which would outlast the
-    /// token, or changes permissions or the cluster.
-    pub people_only: bool,
     /// The resource has versions. Elsewhere a condition on them fails, as nothing would check it.
     pub versioned: bool,
     /// Names of query parameters besides those of lists, divided by blanks.
@@ -53,8 +51,9 @@ pub struct Description {
 }
 
 impl Description {
-    /// Returns the description of an operation such as `GET /api/actions`.
+    /// Returns the description of an operation such as `GET /api/actions`. Panics if there is none, which keeps the
+    /// gateway from starting: the route would accept any body.
     pub fn of(operation: &str) -> Self {
-        OPERATIONS.get(operation).cloned().unwrap_or_default()
+        OPERATIONS.get(operation).cloned().unwrap_or_else(|| panic!("operations.json doesn't describe {operation}"))
     }
 }

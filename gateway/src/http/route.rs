@@ -40,6 +40,15 @@ pub enum RouteAccess {
     CheckedByHandler(&'static str),
 }
 
+/// The callers who may use a route, if they have its access.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Callers {
+    All,
+    /// Rejects the tokens of actions and sensors, whoever the user is: the route creates credentials which would outlast
+    /// the token, or changes permissions or the cluster.
+    People,
+}
+
 pub type Handler = fn(RequestContext) -> BoxFuture<'static, Result<Reply>>;
 
 #[derive(Debug)]
@@ -49,6 +58,7 @@ pub struct Route {
     /// `/actions/{ref}`; `{name...}` takes the rest of the path.
     pub pattern: &'static str,
     pub access: RouteAccess,
+    pub callers: Callers,
     pub handler: Handler,
     pub description: Description,
 }
@@ -56,7 +66,11 @@ pub struct Route {
 impl Route {
     pub fn new(service: Service, method: Method, pattern: &'static str, access: RouteAccess, handler: Handler) -> Self {
         let description = Description::of(&format!("{method} /{}{pattern}", service.name()));
-        Self { service, method, pattern, access, handler, description }
+        Self { service, method, pattern, access, callers: Callers::All, handler, description }
+    }
+
+    pub fn only_for(self, callers: Callers) -> Self {
+        Self { callers, ..self }
     }
 
     pub fn audit_event(&self) -> AuditEvent {
