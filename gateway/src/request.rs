@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use axum::extract::{OriginalUri, Request};
 use axum::response::{IntoResponse, Response};
+use budget::{Budget, LimitExceeded};
 use bytes::Bytes;
 use domain::conflict_retries::ConflictRetries;
 use http::header::{CACHE_CONTROL, ETAG, IF_NONE_MATCH, SET_COOKIE};
@@ -67,20 +68,26 @@ async fn serve(
         }
     };
     let (is_read, is_public) = (route.method == Method::GET, route.access == RouteAccess::Public);
+    let mut budget = Budget::default();
     if !is_read {
         let limits = &shared.options.limits;
         let (limit, setting) = match is_public {
             true => (MAX_PUBLIC_BODY_BYTES.min(limits.max_body_size), "requests that need no login"),
             false => (limits.max_body_size, "api.max_body_size"),
         };
-        ctx.body = body::read(body, limit, setting, limits.body_timeout).await?;
+        ctx.body = budget.run(body::read(body, limit, setting, limits.body_timeout)).await?;
     }
     drop(upload);
     let is_stream = route.service == Service::Stream;
     let slots = (!is_stream).then(|| shared.admission.process(is_public.then_some(&*address))).transpose()?;
     let gateway = shared.clone();
     let work = async move {
-        let reply = call(ctx, &uri).await;
+        let reply = match (budget.run(call(ctx, &uri)).await, budget.exceeded()) {
+            // Whatever the handler made of it, the same request may succeed later.
+            (Err(error), Some(limit @ LimitExceeded::Node)) if error.status.is_client_error() => Err(body::over(limit)),
+            (reply, _) => reply,
+        };
+        drop(budget);
         let status = reply.as_ref().map_or_else(|error| error.status, |reply| reply.status);
         gateway.audit.record(&audited, status).await;
         drop(slots);

@@ -12,6 +12,7 @@ use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
 use crate::auth::trusted_proxies;
+use crate::http::body::over;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
 
 /// Headers that are left out of the payload.
@@ -94,6 +95,9 @@ pub async fn post(ctx: RequestContext) -> Result<Reply> {
     let reply = Reply::json_status(StatusCode::ACCEPTED, &body)?;
     // `json!` would copy the values.
     let payload = Value::from_iter([("headers", headers.into()), ("headers_lower", lower.into()), ("body", body)]);
+    if triggers.len() > 1 {
+        budget::charge(budget::json::footprint(&payload) * (triggers.len() - 1)).map_err(over)?;
+    }
     let payloads = std::iter::repeat_n(payload, triggers.len());
     let trace = trace_context(&ctx, hook);
     let now = ctx.services().now();

@@ -4,6 +4,8 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Body;
+use budget::LimitExceeded;
+use budget::json::{VALUE_BYTES, measure};
 use bytes::{Bytes, BytesMut};
 use encoding_rs::Encoding;
 use http::header::CONTENT_TYPE;
@@ -20,8 +22,15 @@ use super::{ApiError, Result};
 /// Multiple of the limit up to which an oversized body is read and discarded, so that the client can read the response.
 const DRAIN_FACTOR: usize = 16;
 
-/// Reads a body; 413 if it has more bytes than `limit`, which the error text explains with `setting`, 408 if it doesn't
-/// arrive within `timeout`.
+/// Maximum nesting of arrays and objects. Documents that contain a body add levels of their own.
+const MAX_DEPTH: usize = 64;
+/// Size in bytes up to which a body needs so little memory that it isn't measured before it is parsed.
+const SMALL_BODY_BYTES: usize = 1024;
+/// Number of parsed copies of a body that handlers have at once.
+const COPIES: usize = 2;
+
+/// Reads a body, and charges it and its parsed form to the budget. 413 if it has more bytes than `limit`, which the error
+/// text explains with `setting`, 408 if it doesn't arrive within `timeout`, 503 if the node has no memory for it now.
 pub async fn read(body: Body, limit: usize, setting: &str, timeout: Duration) -> Result<Bytes> {
     tokio::time::timeout(timeout, collect(body, limit, setting)).await.unwrap_or_else(|_| {
         let seconds = timeout.as_secs_f64();
@@ -42,22 +51,42 @@ pub async fn discard(mut body: Body, limit: usize) {
 }
 
 async fn collect(mut body: Body, limit: usize, setting: &str) -> Result<Bytes> {
-    let mut all = BytesMut::new();
+    let (mut all, before) = (BytesMut::new(), budget::mark());
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|_| ApiError::bad_request("The request body could not be read."))?;
         let Ok(data) = frame.into_data() else { continue };
         let size = all.len() + data.len();
-        if size > limit {
+        let accepted = if size > limit {
+            let fault = format!("The request body of at least {size} bytes is over the limit of {limit} ({setting}).");
+            Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, fault))
+        } else {
+            budget::hold(data.len()).await.map_err(over)
+        };
+        if let Err(error) = accepted {
             drop(all);
+            before.refund();
             discard(body, limit).await;
-            return Err(ApiError::new(
-                StatusCode::PAYLOAD_TOO_LARGE,
-                format!("The request body of at least {size} bytes is over the limit of {limit} ({setting})."),
-            ));
+            return Err(error);
         }
         all.extend_from_slice(&data);
     }
+    // The parser rejects a body whose value is too large, and a text has no value.
+    let parsed = (all.len() > SMALL_BODY_BYTES).then(|| measure(&all).bytes);
+    let parsed = parsed.filter(|bytes| *bytes <= budget::limits().document_memory()).unwrap_or(0);
+    budget::hold(COPIES * parsed).await.map_err(over)?;
     Ok(all.freeze())
+}
+
+/// Returns the error for a request that exceeds a limit: 503 if other work is the cause, otherwise 413.
+pub fn over(limit: LimitExceeded) -> ApiError {
+    match limit {
+        LimitExceeded::Node => ApiError::unavailable(format!("The node is busy: {limit}. Try again later.")),
+        _ => ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, format!("The request is too large: {limit}.")),
+    }
+}
+
+fn check_parsed_size(bytes: usize) -> Result<()> {
+    if bytes > budget::limits().document_memory() { Err(over(LimitExceeded::Document)) } else { Ok(()) }
 }
 
 fn refused(reason: impl std::fmt::Display) -> ApiError {
@@ -77,7 +106,7 @@ pub fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value> {
             Ok(text) => Ok(Value::from(text)),
             Err(error) => Err(refused(error)),
         },
-        "application/x-www-form-urlencoded" | "multipart/form-data" => Ok(form(body)),
+        "application/x-www-form-urlencoded" | "multipart/form-data" => form(body),
         _ => Err(refused(format!("Unsupported Content-Type: \"{content_type}\""))),
     }
 }
@@ -98,7 +127,9 @@ fn decoded<'a>(content_type: &str, body: &'a [u8]) -> Cow<'a, [u8]> {
     }
 }
 
-fn form(body: &[u8]) -> Value {
+fn form(body: &[u8]) -> Result<Value> {
+    // A field has a name, a list with room for four values, and a value.
+    check_parsed_size(body.split(|&byte| byte == b'&').count() * 6 * VALUE_BYTES)?;
     let mut object = Object::new();
     // Python's parser drops empty values.
     for (name, value) in url::form_urlencoded::parse(body).filter(|(_, value)| !value.is_empty()) {
@@ -107,25 +138,29 @@ fn form(body: &[u8]) -> Value {
             values.push(value.into_owned().into());
         }
     }
-    Value::Object(object)
+    Ok(Value::Object(object))
 }
 
 fn json(body: &[u8]) -> Result<Value> {
     if body.iter().all(u8::is_ascii_whitespace) {
         return Ok(Value::Object(Object::new()));
     }
+    let shape = measure(body);
+    if shape.depth > MAX_DEPTH {
+        return Err(refused(format!("too many nested structures: the limit is {MAX_DEPTH} levels")));
+    }
+    check_parsed_size(shape.bytes)?;
     serde_json::from_slice(body).map_err(|error| refused(describe(&error, body)))
 }
 
 /// Beginnings of serde_json's errors, and the reasons that StackStorm's JSON parser gives.
-const REASONS: [(&str, &str); 7] = [
+const REASONS: [(&str, &str); 6] = [
     ("EOF", "unexpected end of data"),
     ("trailing characters", "unexpected content after document"),
     ("trailing comma", "trailing comma is not allowed"),
     ("control character", "unexpected control character in string"),
     ("invalid escape", "invalid escaped character in string"),
     ("invalid unicode", "invalid escaped character in string"),
-    ("recursion limit", "too many nested structures"),
 ];
 
 /// Returns the error in the words of StackStorm's JSON parser, with line, column and offset.
@@ -196,8 +231,16 @@ mod tests {
         assert_eq!(fault("{"), format!("{prefix}unexpected end of data: line 1 column 2 (char 1)"));
         assert_eq!(fault("{nope"), format!("{prefix}unexpected character: line 1 column 2 (char 1)"));
         assert_eq!(fault("{}\n x"), format!("{prefix}unexpected content after document: line 2 column 2 (char 4)"));
-        let deep = "[".repeat(100_000);
-        assert!(fault(&deep).contains("too many nested structures"));
+    }
+
+    #[test]
+    fn depth_and_parsed_size_are_limited() {
+        let nested = |depth| "[".repeat(depth) + &"]".repeat(depth);
+        assert!(parse(&HeaderMap::new(), nested(MAX_DEPTH).as_bytes()).is_ok());
+        assert!(fault(&nested(MAX_DEPTH + 1)).ends_with("too many nested structures: the limit is 64 levels"));
+        let many = format!("[{}0]", r#"{"a":0},"#.repeat(200_000));
+        assert!(fault(&many).contains("64 MiB of memory once parsed (a quarter of limits.work_memory)"));
+        assert_eq!(form("a=1&".repeat(200_000).as_bytes()).unwrap_err().status, StatusCode::PAYLOAD_TOO_LARGE);
     }
 
     #[test]
