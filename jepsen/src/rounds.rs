@@ -25,6 +25,12 @@ use crate::show;
 
 const DISK_SIZE: &str = "200m";
 
+/// Returns all workloads, except for oversized input in an upgrade: it kills nodes of earlier releases.
+fn default_workloads(arguments: &RunArguments) -> Vec<WorkloadKind> {
+    let is_safe = |kind: &WorkloadKind| *kind != WorkloadKind::Oversized || arguments.former_bin_dir.is_none();
+    WorkloadKind::value_variants().iter().copied().filter(is_safe).collect()
+}
+
 /// Returns the number of violations in all rounds, and of rounds that failed. A failed round doesn't end a long run.
 pub async fn run(arguments: &RunArguments) -> Result<usize> {
     let first_seed = arguments.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
@@ -42,7 +48,7 @@ pub async fn run(arguments: &RunArguments) -> Result<usize> {
         let coordinator = arguments.coordinators[round % arguments.coordinators.len()];
         let options = RunOptions {
             seed: first_seed.wrapping_add(round as u64),
-            workloads: chosen(&arguments.workloads, WorkloadKind::value_variants()),
+            workloads: chosen(&arguments.workloads, &default_workloads(arguments)),
             schedule: Schedule::ByChance {
                 nemeses: chosen(&arguments.nemeses, Nemesis::value_variants()),
                 duration: Duration::from_secs(60 * length),

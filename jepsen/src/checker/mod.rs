@@ -6,6 +6,7 @@ pub mod availability;
 pub mod executions;
 pub mod leases;
 mod linearizability;
+pub mod oversized;
 pub mod packs;
 pub mod policies;
 pub mod registers;
@@ -49,6 +50,7 @@ pub enum Record {
     Sensors(sensors::SensorsRecord),
     Packs(packs::PacksRecord),
     Leases(leases::LeasesRecord),
+    Oversized(oversized::OversizedRecord),
 }
 
 impl Record {
@@ -63,6 +65,7 @@ impl Record {
             Self::Sensors(_) => "sensors",
             Self::Packs(_) => "packs",
             Self::Leases(_) => "leases",
+            Self::Oversized(_) => "oversized",
         }
     }
 
@@ -77,6 +80,7 @@ impl Record {
             Self::Sensors(record) => sensors::check(record),
             Self::Packs(record) => packs::check(record),
             Self::Leases(record) => leases::check(record),
+            Self::Oversized(record) => oversized::check(record),
         };
         if !self.has_results() {
             let summary = format!("the workload {} recorded nothing that could be checked", self.name());
@@ -98,6 +102,7 @@ impl Record {
             Self::Sensors(record) => !record.entries.is_empty() && !record.events.is_empty(),
             Self::Packs(record) => !record.nodes.is_empty(),
             Self::Leases(record) => leases::has_results(record),
+            Self::Oversized(record) => record.calls.iter().any(|call| call.outcome.ok().is_some()),
         }
     }
 
@@ -111,6 +116,7 @@ impl Record {
             Self::Policies(record) => record.requested.samples(),
             Self::Workflows(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),
+            Self::Oversized(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Timers(_) | Self::Sensors(_) | Self::Packs(_) | Self::Leases(_) => Vec::new(),
         }
     }

@@ -5,6 +5,7 @@
 
 mod executions;
 mod leases;
+mod oversized;
 mod packs;
 mod policies;
 mod registers;
@@ -105,6 +106,8 @@ pub enum WorkloadKind {
     Packs,
     /// The consensus group's state as each node reports it.
     Leases,
+    /// Requests that would take far too much memory.
+    Oversized,
 }
 
 impl WorkloadKind {
@@ -120,6 +123,7 @@ impl WorkloadKind {
             Self::Sensors => Arc::new(sensors::Sensors::new(shared)?),
             Self::Packs => Arc::new(packs::Packs::new(shared)?),
             Self::Leases => Arc::new(leases::Leases::default()),
+            Self::Oversized => Arc::new(oversized::Oversized::default()),
         };
         Ok(workload)
     }

@@ -1,0 +1,111 @@
+//! Input that would take far too much memory: the node rejects it, names the limit, stays small and keeps answering.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use e2e::{Api, Node, NodeOptions, eventually, oversized};
+use futures::future::try_join_all;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+const TEST_TIMEOUT: Duration = Duration::from_secs(120);
+const AT_ONCE: usize = 16;
+const MAX_PEAK_BYTES: u64 = 1_000_000_000;
+
+fn assert_small(node: &Node) -> Result<()> {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().context("the node has ended")?))?;
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no peak")?;
+    let peak = peak.trim_end_matches("kB").trim().parse::<u64>()? * 1024;
+    assert!(peak < MAX_PEAK_BYTES, "the node took {peak} bytes");
+    Ok(())
+}
+
+async fn assert_works(api: &Api) -> Result<()> {
+    let id = api.run("core.noop", json!({})).await?;
+    assert_eq!(api.finished(&id, TEST_TIMEOUT).await["status"], "succeeded");
+    Ok(())
+}
+
+/// Writes the pack `big` with a workflow of this name.
+fn write_workflow(node: &Node, name: &str, action: &str, definition: &str) -> Result<()> {
+    let pack = node.data_dir.join("packs/big");
+    std::fs::create_dir_all(pack.join("actions/workflows"))?;
+    let manifest = "ref: big\nname: big\ndescription: d\nversion: 1.0.0\nauthor: a\nemail: a@example.com\n";
+    std::fs::write(pack.join("pack.yaml"), manifest)?;
+    let action = format!("name: {name}\nrunner_type: orquesta\nentry_point: workflows/{name}.yaml\n{action}");
+    std::fs::write(pack.join(format!("actions/{name}.yaml")), action)?;
+    Ok(std::fs::write(pack.join(format!("actions/workflows/{name}.yaml")), definition)?)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_are_rejected_with_their_limit() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    for input in oversized::inputs() {
+        let replies = try_join_all((0..AT_ONCE).map(|_| api.raw(Method::POST, input.path, &input.body)));
+        for reply in tokio::try_join!(replies, assert_works(&api))?.0 {
+            assert!(reply.text.contains("limit"), "{}: {} {:.500}", input.name, reply.status, reply.text);
+        }
+    }
+    write_workflow(&node, "aliases", &oversized::aliases(), "")?;
+    let reply = api.call(Method::POST, "/v1/packs/register", Some(&json!({"packs": ["big"]}))).await?;
+    assert_eq!(reply.status, 400);
+    assert!(reply.text.contains("limits.work_memory"), "{:.500}", reply.text);
+    assert_small(&node)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn workflows_fail_with_their_limit() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    let definition = |publish: &str| {
+        format!("version: 1.0\ntasks:\n  a:\n    action: core.noop\n    next:\n    - publish:\n      - x: {publish}\n")
+    };
+    write_workflow(&node, "one", "", &definition(&json!(oversized::TEMPLATE).to_string()))?;
+    // Each of these expressions is within the limits of its own.
+    write_workflow(&node, "many", "", &definition(&json!(vec!["<% 'x' * 10000000 %>"; 1_000]).to_string()))?;
+    api.post("/v1/packs/register", &json!({"packs": ["big"]})).await?;
+    for action in ["big.one", "big.many"] {
+        for id in try_join_all((0..AT_ONCE).map(|_| api.run(action, json!({})))).await? {
+            let execution = api.finished(&id, TEST_TIMEOUT).await;
+            assert_eq!(execution["status"], "failed");
+            assert!(execution["result"].to_string().contains("limits.work_memory"), "{action}: {execution:.2000}");
+        }
+    }
+    assert_works(&api).await?;
+    assert_small(&node)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_events_share_the_memory_of_the_node() -> Result<()> {
+    let env = [("SQUALL_LIMITS__WORK_MEMORY", 16 << 20), ("SQUALL_LIMITS__NODE_MEMORY", 16 << 20)];
+    let env = env.map(|(name, bytes): (&str, usize)| (name.to_owned(), bytes.to_string())).to_vec();
+    let node = Node::start_with(NodeOptions { env, ..NodeOptions::default() }).await?;
+    let api = node.admin().await?;
+    let rule = json!({
+        "name": "large", "enabled": true, "action": {"ref": "core.noop"},
+        "trigger": {"type": "core.st2.webhook", "parameters": {"url": "large"}},
+    });
+    api.post("/v1/rules", &rule).await?;
+    // Nearly the largest body that these limits allow, so that the node has room for two at a time.
+    let body = json!(vec![json!({"a": 0}); 8_000]);
+    let send = || async {
+        eventually("the event is accepted", TEST_TIMEOUT, || async {
+            let reply = api.call(Method::POST, "/v1/webhooks/large", Some(&body)).await.ok()?;
+            if reply.status != 202 {
+                assert_eq!(reply.status, 503, "{}", reply.text);
+                assert!(reply.text.contains("limits.node_memory"), "{}", reply.text);
+                assert!(reply.headers.contains_key("retry-after"));
+            }
+            (reply.status == 202).then_some(())
+        })
+        .await;
+    };
+    futures::future::join_all((0..AT_ONCE).map(|_| send())).await;
+    eventually("each event has run its action", TEST_TIMEOUT, || async {
+        let succeeded = api.get("/v1/executions?status=succeeded&include_attributes=id").await.ok()?;
+        succeeded.as_array().map(Vec::<Value>::len).filter(|count| *count == AT_ONCE)
+    })
+    .await;
+    Ok(())
+}
