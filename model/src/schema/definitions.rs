@@ -7,7 +7,7 @@ use python::{str_repr, to_repr};
 use serde_json::{Value, json};
 
 use super::error::{SchemaError, best_match};
-use super::validator::Validator;
+use super::validator::violations;
 use crate::resource::Object;
 
 /// Attributes of a runner's parameter that an action may override.
@@ -29,7 +29,7 @@ pub fn check_parameter_schemas(schemas: &Object) -> Result<(), SchemaError> {
 }
 
 fn check_definition(name: &str, schema: &Value) -> Result<(), SchemaError> {
-    let found = Validator::new(&DEFINITION).check_nested(&DEFINITION, name, schema);
+    let found = violations(&DEFINITION, |validator| validator.check_nested(&DEFINITION, name, schema));
     // Reports the first violation, not the best match.
     let Some(first) = found.into_iter().next() else { return Ok(()) };
     let mut error = SchemaError::from(first.clone());

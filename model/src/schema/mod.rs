@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use crate::resource::Object;
 use error::best_match;
-use validator::Validator;
+use validator::check_root;
 
 pub use definitions::{check_overrides, check_parameter_schemas, effective_parameters};
 pub use error::SchemaError;
@@ -65,7 +65,7 @@ pub fn validate(schema: &Value, value: &Value) -> Result<(), SchemaError> {
         }
         _ => Cow::Borrowed(value),
     };
-    if Validator::new(schema).is_valid(schema, &filled) {
+    if check_root(schema, &filled).is_empty() {
         return Ok(());
     }
     let relaxed = defaults::allowing_null_properties(schema);
@@ -80,7 +80,7 @@ fn field_fits(schema: &Value, value: Option<&Value>) -> bool {
         None => !required,
         Some(Value::Null) if !required && schema.get("default").is_none_or(Value::is_null) => true,
         Some(Value::Null) if is_empty(schema) => false,
-        Some(value) => Validator::new(schema).is_valid(schema, value),
+        Some(value) => check_root(schema, value).is_empty(),
     }
 }
 
@@ -102,7 +102,7 @@ fn normalized(schema: &Value) -> Value {
 /// Returns the violation to report if the value doesn't match the schema. Unlike [`validate`], neither fills in defaults
 /// nor allows null.
 pub fn first_error(schema: &Value, value: &Value) -> Option<SchemaError> {
-    best_match(Validator::new(schema).check(schema, value)).map(SchemaError::from)
+    best_match(check_root(schema, value)).map(SchemaError::from)
 }
 
 #[cfg(test)]

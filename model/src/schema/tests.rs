@@ -190,3 +190,10 @@ fn errors_name_the_field() {
         assert_eq!(validate(&schema, &value).unwrap_err().to_string(), expected);
     }
 }
+
+#[test]
+fn schema_that_multiplies_its_work_is_cut_off() {
+    let twice = json!({"allOf": [{"$ref": "#"}, {"$ref": "#"}]});
+    let error = first_error(&twice, &json!(1)).unwrap();
+    assert_eq!(error.message, "the value and its schema exceed the limit on the work of one validation");
+}

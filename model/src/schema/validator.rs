@@ -1,6 +1,8 @@
 //! Validation by draft 4 as in Python's jsonschema: the same keywords in the same order, the same messages, and the
 //! same choice of the one error that is reported.
 
+use std::cell::Cell;
+
 use python::{str_repr, to_repr};
 use serde_json::Value;
 
@@ -10,6 +12,27 @@ use crate::resource::Object;
 
 /// Maximum depth of nested schemas and of `$ref` loops.
 const MAX_DEPTH: usize = 64;
+/// Maximum effort of one validation. References can make a small schema check a value any number of times.
+const MAX_EFFORT: usize = 128 << 20;
+/// Effort of checking a value with a schema. That of a violation is its memory in bytes.
+const CHECK_EFFORT: usize = 16;
+
+/// Returns the violations that `check` finds with a validator for `root`, or one that says that it takes too much effort.
+pub(super) fn violations(root: &Value, check: impl FnOnce(Validator<'_>) -> Vec<Violation>) -> Vec<Violation> {
+    let effort = Cell::new(0);
+    let found = check(Validator { root, depth: 0, effort: &effort });
+    if effort.get() > MAX_EFFORT {
+        return vec![Violation::new(
+            "the value and its schema exceed the limit on the work of one validation".to_owned(),
+        )];
+    }
+    found
+}
+
+/// Returns the violations of a root schema.
+pub(super) fn check_root(schema: &Value, value: &Value) -> Vec<Violation> {
+    violations(schema, |validator| validator.check(validator.root, value))
+}
 
 /// Checks values against a root schema.
 #[derive(Debug, Clone, Copy)]
@@ -17,14 +40,21 @@ pub(super) struct Validator<'s> {
     /// Schema in which `$ref`s are resolved.
     root: &'s Value,
     depth: usize,
+    effort: &'s Cell<usize>,
 }
 
 impl<'s> Validator<'s> {
-    pub const fn new(root: &'s Value) -> Self {
-        Self { root, depth: 0 }
+    pub fn check(self, schema: &'s Value, value: &Value) -> Vec<Violation> {
+        if self.effort.get() > MAX_EFFORT {
+            return Vec::new();
+        }
+        let found = self.check_keywords(schema, value);
+        let bytes: usize = found.iter().map(|violation| size_of::<Violation>() + violation.message.len()).sum();
+        self.effort.set(self.effort.get() + CHECK_EFFORT + bytes);
+        found
     }
 
-    pub fn check(self, schema: &'s Value, value: &Value) -> Vec<Violation> {
+    fn check_keywords(self, schema: &'s Value, value: &Value) -> Vec<Violation> {
         let Some(keywords) = schema.as_object() else { return Vec::new() };
         if self.depth >= MAX_DEPTH {
             return vec![Violation::new(format!("the schema is nested deeper than {MAX_DEPTH} levels"))];
