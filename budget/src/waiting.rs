@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::account::{charge_beyond, mark, observe, set_overdue};
+use crate::account::{Budget, charge_beyond, mark, observe, remaining, set_overdue};
 use crate::limits::{LimitExceeded, limits, node_usage};
 
 /// Time for which work that can be rejected waits.
@@ -38,6 +38,28 @@ pub async fn compute<T>(mut work: impl FnMut() -> T) -> T {
     }
 }
 
+/// Like [`compute`], as a unit of work on a thread that may block.
+pub fn compute_blocking<T>(mut work: impl FnMut() -> T) -> T {
+    let mut since = None;
+    loop {
+        let is_overdue = has_passed(&mut since, OVERDRAFT_DELAY);
+        let mut budget = Budget::default();
+        let outcome = budget.enter(|| {
+            if is_overdue {
+                set_overdue();
+            }
+            work()
+        });
+        if is_overdue || budget.exceeded() != Some(LimitExceeded::Node) {
+            return outcome;
+        }
+        drop((outcome, budget));
+        while !has_room(limits().work_memory) && !has_passed(&mut since, OVERDRAFT_DELAY) {
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
 /// Reads a value whose size is known only afterwards, and charges it. If the node's memory isn't enough, the value is
 /// dropped and read again later. A value that exceeds the whole budget is returned all the same: it was accepted before.
 pub async fn load<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
@@ -56,18 +78,23 @@ where
     }
 }
 
-/// Waits until the node has `bytes` left, or is idle. After [`OVERDRAFT_DELAY`] in all, lets the budget exceed the limit.
+/// Waits until the node has room. After [`OVERDRAFT_DELAY`] in all, lets the budget exceed the limit.
 async fn wait_for_room(bytes: usize, since: &mut Option<Instant>) {
     loop {
         sleep(POLL_INTERVAL).await;
         if has_passed(since, OVERDRAFT_DELAY) {
             return set_overdue();
         }
-        let others = node_usage().saturating_sub(limits().work_memory - crate::remaining());
-        if others == 0 || node_usage() + bytes <= limits().node_memory {
+        if has_room(bytes) {
             return;
         }
     }
+}
+
+/// Returns `true` if the node has `bytes` left, or no other budget has drawn any.
+fn has_room(bytes: usize) -> bool {
+    let own = limits().work_memory - remaining();
+    node_usage() <= own || node_usage() + bytes <= limits().node_memory
 }
 
 /// Returns `true` if `time` has passed since the first call with this `since`.

@@ -43,12 +43,12 @@ pub struct PackFiles {
     pub resources: HashMap<Kind, Vec<Metadata>>,
 }
 
-/// Reads all files of a pack. If one can't be read, its error takes the place of its content.
+/// Reads all files of a pack, on one budget. If one can't be read, its error takes the place of its content.
 ///
 /// If the directory has no manifest, that of the next pack with the same name in `pack_dirs` is used: users of
 /// StackStorm put files into `packs/default/actions`, where StackStorm has a `pack.yaml` beside them.
 pub async fn read(dir: PackDir, base_path: PathBuf, pack_dirs: Vec<PathBuf>) -> Result<PackFiles> {
-    Ok(blocking(move || Ok(read_blocking(dir, &base_path, &pack_dirs))).await?)
+    Ok(blocking(move || Ok(budget::compute_blocking(|| read_blocking(dir.clone(), &base_path, &pack_dirs)))).await?)
 }
 
 fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf]) -> PackFiles {

@@ -49,7 +49,9 @@ pub async fn examine(
     let read = match INSPECTED.get(&text) {
         Some(known) => known,
         None => {
-            let work = move || INSPECTED.get_or_compile(&text, || InspectedDefinition::read(&text));
+            let work = move || {
+                INSPECTED.get_or_compile(&text, || budget::compute_blocking(|| InspectedDefinition::read(&text)))
+            };
             let done = tokio::task::spawn_blocking(work).await;
             done.map_err(|error| DomainError::Invalid(format!("The definition can't be inspected: {error}")))?
         }
@@ -83,7 +85,7 @@ pub async fn examine_mistral(
         let faults: Vec<Value> = mistral::inspect(&document).iter().map(|fault| json!(fault)).collect();
         Ok((Workbook::read(&document), document, faults))
     };
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = tokio::task::spawn_blocking(move || budget::compute_blocking(work)).await;
     let read = done.map_err(|error| DomainError::Invalid(format!("The definition can't be inspected: {error}")))?;
     let (workbook, document, further) = match read {
         Ok(read) => read,
