@@ -34,6 +34,13 @@ struct QueuedJob<T> {
     /// Time since when it waits.
     since: Instant,
     failures: u32,
+    is_redelivered: bool,
+}
+
+impl<T> QueuedJob<T> {
+    fn new(job: T) -> Self {
+        Self { job, since: Instant::now(), failures: 0, is_redelivered: false }
+    }
 }
 
 impl<T> JobQueue<T> {
@@ -55,14 +62,19 @@ impl<T> JobQueue<T> {
             if state.jobs.len() >= self.capacity {
                 return Err(BusError::Full(self.name));
             }
-            state.jobs.push_back(QueuedJob { job, since: Instant::now(), failures: 0 });
+            state.jobs.push_back(QueuedJob::new(job));
             Ok(())
         })
     }
 
     /// Adds a job that a broker delivered, even if the queue is full.
     pub fn accept(&self, job: T) {
-        self.state.update(|state| state.jobs.push_back(QueuedJob { job, since: Instant::now(), failures: 0 }));
+        self.state.update(|state| state.jobs.push_back(QueuedJob::new(job)));
+    }
+
+    /// Like [`Self::accept`], for a job that the broker had delivered to a node that was then lost.
+    pub fn accept_redelivered(&self, job: T) {
+        self.state.update(|state| state.jobs.push_back(QueuedJob { is_redelivered: true, ..QueuedJob::new(job) }));
     }
 
     pub fn waiting(&self) -> usize {
@@ -144,9 +156,9 @@ impl<T: Clone> Consumer<T> {
             state.busy += 1;
             Some(Some(queued))
         });
-        let QueuedJob { job, failures, .. } = next.await?;
+        let QueuedJob { job, failures, is_redelivered, .. } = next.await?;
         let (queue, consumer) = (Arc::clone(&self.queue), Arc::clone(&self.busy));
-        Some(Delivery { job, failures: failures + 1, is_done: false, queue, consumer })
+        Some(Delivery { job, is_redelivered, failures: failures + 1, is_done: false, queue, consumer })
     }
 }
 
@@ -161,6 +173,8 @@ impl<T> Drop for Consumer<T> {
 /// ([`Bus::dead_letters`](crate::Bus::dead_letters)).
 pub struct Delivery<T: Clone = Job> {
     pub job: T,
+    /// Set if another node had the job, and was lost.
+    pub is_redelivered: bool,
     /// Number of failures, with this delivery.
     failures: u32,
     is_done: bool,
@@ -200,8 +214,7 @@ impl<T: Clone> Drop for Delivery<T> {
         self.queue.state.update(|state| {
             state.busy -= 1;
             if !self.is_done && !is_given_up && !state.closed {
-                let (job, since) = (self.job.clone(), Instant::now());
-                state.jobs.push_front(QueuedJob { job, since, failures: self.failures });
+                state.jobs.push_front(QueuedJob { failures: self.failures, ..QueuedJob::new(self.job.clone()) });
             }
         });
     }

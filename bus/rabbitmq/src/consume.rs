@@ -66,7 +66,7 @@ impl OpenConnection {
                     match decode(&message) {
                         Some(job) => {
                             unacknowledged.push_back((idle_since, message.delivery_tag));
-                            local.accept(job);
+                            if message.redelivered { local.accept_redelivered(job) } else { local.accept(job) }
                         }
                         None => {
                             let dead_letter = BasicRejectOptions { requeue: false };
