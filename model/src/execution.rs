@@ -104,6 +104,9 @@ pub struct Execution {
     /// Shared by all revisions in memory, because it contains the whole event.
     pub cause: Option<Arc<TriggeredBy>>,
     pub parent: Option<Id>,
+    /// Number of workflows above the execution.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub depth: usize,
     pub log: Vec<StatusChange>,
     pub start_timestamp: Timestamp,
     pub end_timestamp: Option<Timestamp>,

@@ -1,5 +1,6 @@
 //! Cancellation of executions.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use bus::Event;
@@ -10,9 +11,6 @@ use store::StoreExt;
 use super::StoredExecution;
 use super::update::{advance, change_stored};
 use crate::{Result, Services};
-
-/// Maximum number of nested workflows that are followed to their root.
-const MAX_DEPTH: usize = 100;
 
 #[derive(Debug, Clone)]
 pub enum CancelOutcome {
@@ -37,12 +35,12 @@ pub async fn request_workflow_cancel(services: &Services, execution: &Versioned<
 ///
 /// For an Orquesta workflow within other workflows, the root workflow is canceled too, and with it all of them.
 pub async fn cancel(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
-    let canceled = cancel_without_parents(services, id, expected, user).await?;
+    let canceled = cancel_and_forward(services, id, expected, user).await?;
     if let CancelOutcome::Accepted(execution) = &canceled
         && execution.is_orquesta()
         && let Some(root) = root_of(services, execution).await?
     {
-        cancel_without_parents(services, root, None, user).await?;
+        cancel_and_forward(services, root, None, user).await?;
     }
     Ok(canceled)
 }
@@ -50,8 +48,9 @@ pub async fn cancel(services: &Services, id: Id, expected: Option<u64>, user: &s
 /// Returns the root of the workflows that the execution belongs to.
 pub(super) async fn root_of(services: &Services, execution: &Execution) -> Result<Option<Id>> {
     let (mut root, mut next) = (None, execution.parent);
-    for _ in 0..MAX_DEPTH {
-        let Some(parent) = next else { break };
+    // Imported executions may name any parent, so the links could form a cycle.
+    let mut visited = HashSet::new();
+    while let Some(parent) = next.filter(|parent| visited.insert(*parent)) {
         let Some(above) = services.store.read::<Execution>(parent).await? else { break };
         (root, next) = (Some(above.id), above.parent);
     }
@@ -59,12 +58,17 @@ pub(super) async fn root_of(services: &Services, execution: &Execution) -> Resul
 }
 
 /// Like [`cancel`], but doesn't cancel the workflows above the execution.
-pub async fn cancel_without_parents(
-    services: &Services,
-    id: Id,
-    expected: Option<u64>,
-    user: &str,
-) -> Result<CancelOutcome> {
+async fn cancel_and_forward(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
+    let canceled = mark_canceled(services, id, expected, user).await?;
+    if let CancelOutcome::Accepted(execution) = &canceled {
+        request_workflow_cancel(services, execution).await;
+    }
+    Ok(canceled)
+}
+
+/// Stores the cancellation of one execution and notifies its runner. If it is a workflow, the caller passes the request
+/// on to the engine.
+pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
     let mut accepted = false;
     let execution = change_stored(services, id, None, expected, |execution, now| {
         accepted = execution.status.is_cancelable();
@@ -96,6 +100,5 @@ pub async fn cancel_without_parents(
         return Ok(if already { CancelOutcome::AlreadyCanceled(execution) } else { CancelOutcome::Refused(execution) });
     }
     services.bus.publish(Arc::new(Event::Cancel { execution: id }));
-    request_workflow_cancel(services, &execution).await;
     Ok(CancelOutcome::Accepted(execution))
 }

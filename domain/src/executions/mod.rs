@@ -35,7 +35,7 @@ use std::sync::Arc;
 
 use model::{Execution, Versioned};
 
-pub use cancel::{CancelOutcome, cancel, cancel_without_parents, request_workflow_cancel};
+pub use cancel::{CancelOutcome, cancel, mark_canceled, request_workflow_cancel};
 pub use claim::{add_mistral_workflow, can_restart_workflow, claim, detach_from_runner, invalidate_claim};
 pub use external::{hand_over, is_external, next_check};
 pub use finish::{Outcome, adopt, claim_and_finish, finish, finish_masking};

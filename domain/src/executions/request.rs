@@ -32,6 +32,8 @@ pub struct ExecutionRequest {
     pub notify: Option<Value>,
     pub callback: Option<Object>,
     pub parent: Option<Id>,
+    /// Number of workflows above the execution.
+    pub depth: usize,
     pub cause: Option<Arc<TriggeredBy>>,
     pub workflow_execution: Option<Id>,
     pub task_execution: Option<Id>,
@@ -82,6 +84,13 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
     request.context.insert("pack".to_owned(), plan.action.pack.as_str().into());
     if request.draft.is_some() && !plan.is_workflow() {
         return Err(DomainError::Invalid(format!("Action \"{}\" is no workflow.", request.action)));
+    }
+    if plan.is_workflow() && request.depth >= services.settings.max_workflow_depth {
+        return Err(DomainError::Invalid(format!(
+            "Workflow \"{}\" is nested more deeply than workflow.max_depth = {} allows. Check whether it calls \
+             itself without end, or raise the limit.",
+            request.action, services.settings.max_workflow_depth
+        )));
     }
     let rendered = match request.verbatim {
         true => Ok(std::mem::take(&mut request.parameters)),
@@ -204,6 +213,7 @@ fn build(
         context: request.context,
         cause: request.cause,
         parent: request.parent,
+        depth: request.depth,
         log: vec![StatusChange { timestamp: now, status: Status::Requested }],
         start_timestamp: now,
         end_timestamp: None,

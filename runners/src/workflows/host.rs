@@ -8,7 +8,7 @@ use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
 use domain::datastore::{self, DatastoreCaller};
 use domain::executions::secrets::ExecutionSecrets;
-use domain::executions::{self, ExecutionRequest, Outcome, inquiry};
+use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry};
 use domain::masking::SecretTexts;
 use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services, execution_view};
@@ -24,6 +24,10 @@ use workflow::engine::{
     ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, StatusReport,
     WorkflowHost, message,
 };
+
+use super::control::control_request;
+use super::domain_error;
+use super::nesting::{trim_context, trim_result};
 
 #[derive(Debug)]
 pub struct NodeHost {
@@ -100,6 +104,7 @@ impl NodeHost {
             context.insert("re-run".to_owned(), link);
         }
         context.insert("trace_context".to_owned(), json!({"id_": parent.trace_id()}));
+        trim_context(&mut context);
         context
     }
 
@@ -134,6 +139,7 @@ impl NodeHost {
             notifies,
             rendered: order.chain.is_some(),
             parent: Some(order.parent),
+            depth: parent.depth.saturating_add(1),
             workflow_execution: Some(workflow),
             task_execution: Some(order.task_execution),
             task_input: nested.cloned().unwrap_or_default(),
@@ -201,7 +207,25 @@ impl NodeHost {
     /// Passes a pause or resume on to a child workflow.
     async fn forward_control_request(&self, execution: Id, status: Status, revision: u64) -> Result<(), DomainError> {
         let changed = self.show(execution, status, |heard| heard.accept_parent(revision)).await?;
-        self.services.forward_control_request(&changed).await
+        self.store_control_request(&changed).await
+    }
+
+    /// Puts what an execution's status asks of its workflow into the inbox, for the loop of an engine. Applying it here,
+    /// within a step of the parent, would take a further piece of the stack for each level of nesting.
+    async fn store_control_request(&self, execution: &Execution) -> Result<(), DomainError> {
+        let request = control_request(&*self.state, execution, self.services.now()).await.map_err(domain_error)?;
+        let Some((workflow, message)) = request else { return Ok(()) };
+        self.state.deliver(workflow, &message).await.map(drop).map_err(domain_error)
+    }
+
+    /// Cancels an execution, but not the workflows above it.
+    async fn cancel(&self, execution: Id, user: &str) -> Result<(), DomainError> {
+        match executions::mark_canceled(&self.services, execution, None, user).await? {
+            CancelOutcome::Accepted(execution)
+            | CancelOutcome::AlreadyCanceled(execution)
+            // An earlier call may have failed after it had stored the status.
+            | CancelOutcome::Refused(execution) => self.store_control_request(&execution).await,
+        }
     }
 
     /// Stops a child execution of a workflow that is stopping.
@@ -212,7 +236,7 @@ impl NodeHost {
             Status::Pending => inquiry::complete(&self.services, execution, Status::Canceled, None).await.map(drop),
             // Plain actions that are running may finish.
             Status::Running if !execution.action_is_workflow => Ok(()),
-            _ => executions::cancel_without_parents(&self.services, execution.id, None, user).await.map(drop),
+            _ => self.cancel(execution.id, user).await,
         };
         match stopped {
             Err(DomainError::Superseded(_) | DomainError::NotFound(_)) => Ok(()),
@@ -223,11 +247,13 @@ impl NodeHost {
     /// Completes a workflow's execution, again with its new revision if its runner releases it meanwhile.
     async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: &Value) -> Result<(), HostError> {
         let plan = Plan::of_execution(&self.services, &execution).await;
+        let mut result = result.clone();
+        trim_result(&mut result);
         let (status, result) = match plan {
-            Ok(plan) => plan.validate_output(&self.services, status, result.clone()),
+            Ok(plan) => plan.validate_output(&self.services, status, result),
             Err(DomainError::Store(error)) if error.is_retryable() => return Err(failed(error)),
             // Even if the action has changed or is gone, the workflow has ended.
-            Err(_) => (status, result.clone()),
+            Err(_) => (status, result),
         };
         let mut races = ConflictRetries::default();
         while !execution.status.is_completed() {
@@ -310,7 +336,7 @@ impl WorkflowHost for NodeHost {
         }
         let before = execution.status;
         if report.first && matches!(before, Status::Pausing | Status::Canceling) {
-            return self.services.forward_control_request(&execution).await.map_err(failed);
+            return self.store_control_request(&execution).await.map_err(failed);
         }
         let execution = if report.first && before == status {
             Arc::new(execution)

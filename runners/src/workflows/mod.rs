@@ -1,9 +1,11 @@
 //! Workflows: runs the engine, and brings it completions of child executions and control requests.
 
 mod action_chain;
+mod control;
 mod handoff;
 mod host;
 mod inspect;
+mod nesting;
 mod past_values;
 mod rerun;
 #[cfg(test)]
@@ -20,9 +22,10 @@ use serde_json::Value;
 use store::{StoreError, StoreExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-use workflow::engine::{ControlOperation, Engine, EngineError, Options, load_conductor, message, view};
+use workflow::engine::{Engine, EngineError, Options, load_conductor, message, view};
 use workflow::{Deletion, Message, StateError, WorkflowRow, WorkflowState};
 
+use self::control::control_request;
 pub use self::handoff::WorkflowRunner;
 use self::host::NodeHost;
 use self::past_values::{hidden, refuse_marked_results};
@@ -105,20 +108,9 @@ impl domain::workflows::WorkflowService for Workflows {
     }
 
     async fn on_control_request(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
-        let wish = match execution.status {
-            Status::Pausing => ControlOperation::Pause,
-            Status::Resuming => ControlOperation::Resume,
-            Status::Canceling => ControlOperation::Cancel,
-            // Completed by request: the child executions that are under way stop.
-            ended if ended.is_completed() => ControlOperation::Cancel,
-            _ => return Ok(()),
-        };
-        let Some(head) = self.head(execution.id).await? else { return Ok(()) };
-        if head.finished.is_some() {
-            return Ok(());
-        }
-        let request = Id::derive("wish", head.created, &[&execution.id.to_string(), &execution.log.len().to_string()]);
-        self.deliver(head.id, message::wish(request, wish, self.services.now())).await
+        let request = control_request(&*self.state, execution, self.services.now()).await.map_err(domain_error)?;
+        let Some((workflow, message)) = request else { return Ok(()) };
+        self.deliver(workflow, message).await
     }
 
     async fn inspect(&self, definition: &str) -> Result<Vec<Value>, DomainError> {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use e2e::{Api, Node, eventually};
+use e2e::{Api, Node, NodeOptions, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -22,6 +22,19 @@ impl Bed {
         let node = Node::start().await?;
         let api = node.admin().await?.with_examples().await?;
         Ok(Self { node, api, dir: tempfile::tempdir()? })
+    }
+
+    /// Starts a node without the examples, with settings as environment variables.
+    pub async fn with_settings(settings: &[(&str, &str)]) -> Result<Self> {
+        let env = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+        let node = Node::start_with(NodeOptions { env }).await?;
+        let api = node.admin().await?;
+        Ok(Self { node, api, dir: tempfile::tempdir()? })
+    }
+
+    /// Creates the workflow `default.<name>`.
+    pub async fn workflow(&self, name: &str, runner: &str, parameters: Value, definition: &str) -> Result<()> {
+        self.api.post("/v1/actions", &workflow_action(name, runner, &parameters, definition)).await.map(drop)
     }
 
     /// Creates a file and returns its path.
@@ -82,6 +95,15 @@ impl Bed {
         let list = self.api.get(&format!("/v1/executions/{id}/children")).await?;
         Ok(list.as_array().context("a list")?.clone())
     }
+}
+
+/// Returns the body of a request that saves the workflow `default.<name>`.
+pub fn workflow_action(name: &str, runner: &str, parameters: &Value, definition: &str) -> Value {
+    let file = format!("workflows/{name}.yaml");
+    json!({
+        "pack": "default", "name": name, "runner_type": runner, "entry_point": file, "parameters": parameters,
+        "data_files": [{"file_path": file, "content": definition}],
+    })
 }
 
 pub fn text(value: &Value) -> String {

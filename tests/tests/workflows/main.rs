@@ -4,5 +4,6 @@ mod bed;
 mod control;
 mod examples;
 mod mistral;
+mod nesting;
 mod recovery;
 mod rerun;
