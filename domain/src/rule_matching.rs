@@ -2,6 +2,7 @@
 
 use expr::Context;
 use expr::criteria::MatchInput;
+use model::execution::UntrustedText;
 use model::{Object, Rule, TriggerInstance};
 use serde_json::{Value, json};
 
@@ -38,6 +39,8 @@ pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerIns
         parameters: rule.action.parameters.clone(),
         context,
         strict: true,
+        // The sender of an event chooses the tag of its trace.
+        untrusted: UntrustedText { in_context: true, ..UntrustedText::default() },
         vars: Object::from_iter([("trigger".to_owned(), instance.payload.clone())]),
         ..ExecutionRequest::default()
     }

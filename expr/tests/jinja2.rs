@@ -73,7 +73,7 @@ fn parts_of_lists_are_lists_for_with_items() {
     let ctx = json!({"l": [1, 2, 3], "d": {"a": 1}});
     let ctx = ctx.as_object().unwrap();
     let scope = Scope { ctx, task: None, item: None, tasks: &NoTasks, keys: &OneKey };
-    assert_eq!(evaluate_list(&json!("{{ ctx('l')[1:] }}"), &scope), Ok(Some(vec![json!(2), json!(3)])));
+    assert_eq!(evaluate_list(&json!("{{ ctx('l')[1:] }}"), &scope).unwrap().unwrap().value, [2, 3]);
     assert_eq!(evaluate_list(&json!("{{ ctx().d.items() }}"), &scope), Ok(None));
 }
 

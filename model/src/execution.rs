@@ -1,5 +1,7 @@
 //! Action executions: StackStorm's ActionExecution and LiveAction in one document.
 
+mod untrusted;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,6 +16,8 @@ use crate::result_value::ResultValue;
 use crate::status::Status;
 use crate::time::Timestamp;
 use crate::trace;
+
+pub use untrusted::{UntrustedData, UntrustedText};
 
 /// Context key for the user whose datastore keys templates read, where that isn't `api_user`: a chat bot may name the
 /// author of a command without being permitted to read the author's keys.
@@ -95,6 +99,8 @@ pub struct Execution {
     pub parameters: Object,
     /// The secret parameters and other texts that are masked, encrypted with the datastore's key.
     pub secrets: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub untrusted: UntrustedText,
     pub result: Option<ResultValue>,
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]

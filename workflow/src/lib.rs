@@ -36,6 +36,7 @@ pub mod postgres;
 pub mod rows;
 mod sql;
 pub mod sqlite;
+pub mod untrusted_result;
 
 pub use changes::{NewWorkflow, WorkflowChanges};
 pub use document::Document;

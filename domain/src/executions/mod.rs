@@ -9,6 +9,7 @@
 //! | follow up | [`post_run`] | the post-run role |
 //!
 //! [`draft`] lets a workflow run with a definition that isn't saved. [`secrets`] encrypts what is secret of an execution.
+//! [`untrusted`] tells which of its parts have text from outside.
 //! [`update`](mod@update) stores the changes of all steps. A runner may leave an execution to an outside system
 //! ([`external`]).
 //! Besides, an execution may be canceled ([`cancel`](mod@cancel)), wait for a person ([`inquiry`]), or come from another
@@ -29,6 +30,7 @@ mod retry_policy;
 mod running_claims;
 pub mod schedule;
 pub mod secrets;
+pub mod untrusted;
 pub mod update;
 
 use std::sync::Arc;

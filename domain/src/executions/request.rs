@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
-use expr::params::{ParamError, render_live};
+use expr::params::{GivenParameters, ParamError, render_request};
+use model::execution::UntrustedText;
 use model::schema::validate_parameters;
 use model::{Execution, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
 use serde_json::{Value, json};
@@ -13,6 +14,7 @@ use store::{Batch, StoreExt, WriteOutcome};
 use super::StoredExecution;
 use super::draft;
 use super::secrets::{self, ExecutionSecrets};
+use super::untrusted;
 use super::update::set_error;
 use crate::catalog::{Plan, mentions_config};
 use crate::datastore::DatastoreCaller;
@@ -51,8 +53,10 @@ pub struct ExecutionRequest {
     pub notifies: bool,
     /// If the parameters can't be rendered, they must match the schema as they are, or no execution is created (rules).
     pub strict: bool,
-    /// Variables for templates in addition to the usual ones (`trigger` in rules).
+    /// Variables for templates in addition to the usual ones (`trigger` in rules). They are untrusted.
     pub vars: Object,
+    /// Parts of the request that may contain text from outside. Such parameters aren't rendered.
+    pub untrusted: UntrustedText,
     /// Snapshots that `cause` refers to.
     pub snapshots: Vec<Arc<ResourceSnapshot>>,
     /// For a workflow: the definition that runs instead of the saved one.
@@ -91,6 +95,9 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
              itself without end, or raise the limit.",
             request.action, services.settings.max_workflow_depth
         )));
+    }
+    if services.settings.evaluate_untrusted_text {
+        request.untrusted = UntrustedText::default();
     }
     let rendered = match request.verbatim {
         true => Ok(std::mem::take(&mut request.parameters)),
@@ -137,7 +144,13 @@ async fn live_parameters(
     request: &mut ExecutionRequest,
 ) -> Result<Result<Object, ParamError>> {
     let user = request.context.get("user").and_then(Value::as_str).unwrap_or(&services.settings.system_user);
+    let mut untrusted_variables: Vec<&str> = Vec::new();
     let mut vars = std::mem::take(&mut request.vars);
+    let own_variables: Vec<String> = vars.keys().cloned().collect();
+    if !services.settings.evaluate_untrusted_text {
+        untrusted_variables.extend(own_variables.iter().map(String::as_str));
+        untrusted_variables.extend(request.untrusted.in_context.then_some("action_context"));
+    }
     vars.insert("action_context".to_owned(), Value::Object(request.context.clone()));
     if plan.wants_config || request.parameters.values().any(mentions_config) {
         let config = config_context(services, &plan.action.pack, user).await?;
@@ -148,12 +161,23 @@ async fn live_parameters(
     }
     let schemas = [&plan.action.parameters, &plan.runner.runner_parameters];
     let key_user = model::execution::datastore_user(&request.context).unwrap_or(user);
-    let (parameters, rendered) = (&request.parameters, request.rendered);
+    let given = GivenParameters {
+        values: &request.parameters,
+        is_rendered: request.rendered,
+        untrusted: &request.untrusted.parameters,
+        untrusted_variables: &untrusted_variables,
+    };
     let caller = DatastoreCaller { user: key_user, trusted: false };
-    let render = |context: &expr::Context<'_>| render_live(schemas, parameters, rendered, context);
+    let render = |context: &expr::Context<'_>| render_request(schemas, given, context);
     let (live, decrypted) = rendering::render_as(services, caller, &vars, render).await?;
     request.secrets.extend(&decrypted);
-    Ok(live)
+    Ok(live.map(|live| {
+        let untrusted = &mut request.untrusted;
+        untrusted.in_result |=
+            request.parent.is_some() && untrusted.parameters.is_empty() && !live.untrusted.is_empty();
+        untrusted.parameters = live.untrusted;
+        live.values
+    }))
 }
 
 /// Changes the text of an error about parameters.
@@ -208,6 +232,7 @@ fn build(
         runner_snapshot: plan.runner_snapshot.id,
         parameters,
         secrets: None,
+        untrusted: request.untrusted,
         result: None,
         result_size: 0,
         context: request.context,
@@ -326,6 +351,9 @@ pub async fn rerun(
 ) -> Result<StoredExecution> {
     let Rerun { parameters, tasks, reset, input, delay, id } = options;
     let mut merged = secrets::parameters(services, original)?.into_owned();
+    let mut untrusted = untrusted::text_of(services, original).parameters;
+    // Clients send unchanged parameters back, and those remain what they were.
+    untrusted.retain(|name| parameters.get(name).is_none_or(|value| merged.get(name) == Some(value)));
     merged.extend(parameters);
     context.insert("trace_context".to_owned(), json!({"id_": original.trace_id()}));
     let mut link = Object::from_iter([("ref".to_owned(), json!(original.id))]);
@@ -338,6 +366,7 @@ pub async fn rerun(
         context,
         delay,
         task_input: input,
+        untrusted: UntrustedText { parameters: untrusted, ..UntrustedText::default() },
         id,
         draft: draft::definition(services, original).await?,
         secrets: ExecutionSecrets::open(services, original)?.texts,

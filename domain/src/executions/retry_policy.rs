@@ -4,9 +4,9 @@ use model::{Execution, Policy, Status};
 use serde_json::{Value, json};
 
 use super::completion_triggers::follower_id;
-use super::draft;
 use super::request::{ExecutionRequest, PreparedExecution, prepare};
 use super::secrets::{self, ExecutionSecrets};
+use super::{draft, untrusted};
 use crate::{DomainError, Result, Services};
 
 const RETRY_POLICY: &str = "action.retry";
@@ -80,6 +80,7 @@ fn request(services: &Services, policy: &Policy, execution: &Execution, count: u
         cause: execution.cause.clone(),
         task_input: execution.task_input.clone(),
         id: Some(id),
+        untrusted: untrusted::text_of(services, execution),
         verbatim: true,
         ..ExecutionRequest::default()
     })

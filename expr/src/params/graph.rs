@@ -5,11 +5,13 @@ use std::sync::{Arc, LazyLock};
 
 use fancy_regex::Regex;
 use model::Object;
+use petgraph::Incoming;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use python::json::dumps;
 use serde_json::Value;
 
+use super::{GivenParameters, LiveParameters};
 use crate::error::{ParamError, RenderError};
 use crate::jinja::Context;
 use crate::jinja::engine::{Compiled, compile, is_global};
@@ -19,6 +21,8 @@ struct Node<'v> {
     value: Option<&'v Value>,
     /// Takes precedence over the value.
     template: Option<Template>,
+    /// Set if it may contain text from outside.
+    is_untrusted: bool,
 }
 
 struct Template {
@@ -37,30 +41,44 @@ pub(super) struct Graph<'v> {
 }
 
 impl<'v> Graph<'v> {
-    pub(super) fn new(context: &'v Context<'v>) -> Self {
+    pub(super) fn new(
+        schemas: [&'v Object; 2],
+        given: GivenParameters<'v>,
+        context: &'v Context<'v>,
+    ) -> Result<Self, ParamError> {
         let mut graph = Self { context, nodes: DiGraph::new(), index: HashMap::new(), optional: Vec::new() };
         for (name, value) in context.vars {
             graph.add_value(name, value);
         }
-        graph
+        for (name, value) in given.values {
+            if given.is_template(name, value) { graph.add(name, value)? } else { graph.add_value(name, value) }
+        }
+        graph.add_defaults(schemas)?;
+        for name in given.untrusted.iter().map(String::as_str).chain(given.untrusted_variables.iter().copied()) {
+            if let Some(node) = graph.index.get(name) {
+                graph.nodes[*node].is_untrusted = true;
+            }
+        }
+        Ok(graph)
     }
 
     fn node(&mut self, name: &str) -> NodeIndex {
         if let Some(node) = self.index.get(name) {
             return *node;
         }
-        let node = self.nodes.add_node(Node { name: name.to_owned(), value: None, template: None });
+        let node =
+            self.nodes.add_node(Node { name: name.to_owned(), value: None, template: None, is_untrusted: false });
         self.index.insert(name.to_owned(), node);
         node
     }
 
-    pub(super) fn add_value(&mut self, name: &str, value: &'v Value) {
+    fn add_value(&mut self, name: &str, value: &'v Value) {
         let node = self.node(name);
         self.nodes[node].value = Some(value);
     }
 
     /// Adds a value, or a template with its dependencies. Text with a syntax error is a plain value.
-    pub(super) fn add(&mut self, name: &str, value: &'v Value) -> Result<(), ParamError> {
+    fn add(&mut self, name: &str, value: &'v Value) -> Result<(), ParamError> {
         if !has_template(value) {
             self.add_value(name, value);
             return Ok(());
@@ -90,7 +108,7 @@ impl<'v> Graph<'v> {
 
     /// Adds the defaults of parameters that are missing, null or immutable. As in StackStorm, a default that is a
     /// template also replaces a template of the caller, while a plain default doesn't.
-    pub(super) fn add_defaults(&mut self, schemas: [&'v Object; 2]) -> Result<(), ParamError> {
+    fn add_defaults(&mut self, schemas: [&'v Object; 2]) -> Result<(), ParamError> {
         for (name, schema) in schemas.iter().flat_map(|schema| schema.iter()) {
             let present = self.index.get(name).copied();
             let value = present.and_then(|node| self.nodes[node].value);
@@ -105,7 +123,7 @@ impl<'v> Graph<'v> {
     }
 
     /// Returns the values of all nodes. Fails if a dependency is missing or cyclic, or a template can't be rendered.
-    pub(super) fn resolve(mut self) -> Result<Object, ParamError> {
+    pub(super) fn resolve(mut self) -> Result<LiveParameters, ParamError> {
         if let Some(missing) = self.nodes.node_weights().find(|node| node.value.is_none() && node.template.is_none()) {
             return Err(ParamError::Invalid(format!("Dependency unsatisfied in variable \"{}\"", missing.name)));
         }
@@ -126,16 +144,22 @@ impl<'v> Graph<'v> {
                 cyclic.into_iter().collect::<Vec<_>>().join(", ")
             )));
         }
-        let mut resolved = Object::new();
+        let (mut resolved, mut untrusted) = (Object::new(), BTreeSet::new());
         for node in groups.into_iter().flatten() {
-            let Node { name, value, template } = &self.nodes[node];
+            if self.nodes.neighbors_directed(node, Incoming).any(|used| self.nodes[used].is_untrusted) {
+                self.nodes[node].is_untrusted = true;
+            }
+            let Node { name, value, template, is_untrusted } = &self.nodes[node];
+            if *is_untrusted {
+                untrusted.insert(name.clone());
+            }
             let value = match template {
                 Some(template) => render(name, template, &Context { vars: &resolved, keys: self.context.keys })?,
                 None => value.cloned().unwrap_or_default(),
             };
             resolved.insert(name.clone(), value);
         }
-        Ok(resolved)
+        Ok(LiveParameters { values: resolved, untrusted })
     }
 }
 

@@ -1,16 +1,19 @@
 //! Parameters of an execution: rendered in dependency order, then cast by their schemas.
 //!
-//! [`render_live`] applies when an execution is requested, [`render_final`] when it starts. Both build a graph of the
+//! [`render_request`] applies when an execution is requested, [`render_final`] when it starts. Both build a graph of the
 //! context's variables and the parameters; a parameter whose value or default is a template depends on the names in it.
 //! If there is no template, they skip the graph.
 
 mod cast;
 mod graph;
 
+use std::collections::BTreeSet;
+
 use model::Object;
 use serde_json::Value;
 
 use crate::jinja::Context;
+use crate::jinja::engine::compile;
 use graph::{Graph, has_template, is_immutable};
 
 pub use crate::error::ParamError;
@@ -28,17 +31,61 @@ pub struct FinalParameters {
 /// Schemas of an action's parameters, and of its runner's.
 pub type Schemas<'s> = [&'s Object; 2];
 
-/// Renders and casts the parameters given in a request (StackStorm's "live" parameters). If they are `rendered` already,
-/// they are never templates, only defaults are. Defaults of other parameters are added only if they are templates, so
-/// that the rendered values are validated too. `context.vars` holds `action_context`, `config_context` and all other
-/// variables that templates may use.
-pub fn render_live(
+/// Parameters of a request.
+#[derive(Debug, Clone, Copy)]
+pub struct GivenParameters<'a> {
+    pub values: &'a Object,
+    /// Set if they are rendered already: then only defaults are templates.
+    pub is_rendered: bool,
+    /// Parameters that may contain text from outside. They are never templates.
+    pub untrusted: &'a BTreeSet<String>,
+    /// Variables of the context that may contain text from outside.
+    pub untrusted_variables: &'a [&'a str],
+}
+
+impl<'a> GivenParameters<'a> {
+    /// Creates parameters without text from outside.
+    pub fn new(values: &'a Object, is_rendered: bool) -> Self {
+        static NONE: BTreeSet<String> = BTreeSet::new();
+        Self { values, is_rendered, untrusted: &NONE, untrusted_variables: &[] }
+    }
+
+    fn is_template(&self, name: &str, value: &Value) -> bool {
+        !self.is_rendered && !self.untrusted.contains(name) && has_template(value)
+    }
+
+    /// Returns the names of the parameters that are templates.
+    pub fn templates(&self) -> impl Iterator<Item = &String> {
+        self.values.iter().filter(|(name, value)| self.is_template(name, value)).map(|(name, _)| name)
+    }
+}
+
+/// Rendered parameters.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct LiveParameters {
+    pub values: Object,
+    /// Parameters that were untrusted, or are computed from something that is. Includes defaults that `values` lacks.
+    pub untrusted: BTreeSet<String>,
+}
+
+/// Returns `true` if a template may read a variable that `is_selected` accepts.
+pub fn reads_variable(template: &str, is_selected: impl Fn(&str) -> bool) -> bool {
+    // What can't be compiled isn't rendered.
+    crate::is_template(template)
+        && compile(template, false).is_ok_and(|compiled| compiled.names.iter().any(|name| is_selected(name)))
+}
+
+/// Renders and casts the parameters given in a request (StackStorm's "live" parameters). Defaults of other parameters
+/// are added only if they are templates, so that the rendered values are validated too. `context.vars` holds
+/// `action_context`, `config_context` and all other variables that templates may use.
+pub fn render_request(
     schemas: Schemas<'_>,
-    given: &Object,
-    rendered: bool,
+    given: GivenParameters<'_>,
     context: &Context<'_>,
-) -> Result<Object, ParamError> {
-    let mut resolved = resolve(schemas, given, rendered, context)?;
+) -> Result<LiveParameters, ParamError> {
+    let LiveParameters { values: mut resolved, mut untrusted } = resolve(schemas, given, context)?;
+    let given = given.values;
+    untrusted.retain(|name| given.contains_key(name) || schemas.iter().any(|schema| schema.contains_key(name)));
     let templates = schemas.iter().flat_map(|schema| schema.iter()).filter(|(name, schema)| {
         schema.get("default").is_some_and(has_template) && !is_immutable(schema) && !given.contains_key(*name)
     });
@@ -48,7 +95,17 @@ pub fn render_live(
             live.insert(name.clone(), cast_parameter(name, value, schemas)?);
         }
     }
-    Ok(live)
+    Ok(LiveParameters { values: live, untrusted })
+}
+
+/// Like [`render_request`], for parameters without text from outside.
+pub fn render_live(
+    schemas: Schemas<'_>,
+    given: &Object,
+    is_rendered: bool,
+    context: &Context<'_>,
+) -> Result<Object, ParamError> {
+    render_request(schemas, GivenParameters::new(given, is_rendered), context).map(|live| live.values)
 }
 
 /// Completes the parameters when an execution starts: adds defaults (null where there is none), renders these, casts
@@ -56,7 +113,7 @@ pub fn render_live(
 pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) -> Result<FinalParameters, ParamError> {
     let [action_schema, runner_schema] = schemas;
     let mut result = FinalParameters::default();
-    for (name, value) in resolve(schemas, live, true, context)? {
+    for (name, value) in resolve(schemas, GivenParameters::new(live, true), context)?.values {
         let side = if runner_schema.contains_key(&name) {
             &mut result.runner
         } else if action_schema.contains_key(&name) {
@@ -72,24 +129,23 @@ pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) 
 
 /// Returns the given parameters and all defaults, rendered, maybe with the variables of the context. Defaults replace
 /// null, and whatever is given for an immutable parameter.
-fn resolve(schemas: Schemas<'_>, given: &Object, rendered: bool, context: &Context<'_>) -> Result<Object, ParamError> {
+fn resolve(
+    schemas: Schemas<'_>,
+    given: GivenParameters<'_>,
+    context: &Context<'_>,
+) -> Result<LiveParameters, ParamError> {
     let parameters = || schemas.iter().flat_map(|schema| schema.iter());
     let has_default_template = parameters().any(|(_, schema)| schema.get("default").is_some_and(has_template));
-    if has_default_template || !rendered && given.values().any(has_template) {
-        let mut graph = Graph::new(context);
-        for (name, value) in given {
-            if rendered { graph.add_value(name, value) } else { graph.add(name, value)? }
-        }
-        graph.add_defaults(schemas)?;
-        return graph.resolve();
+    if has_default_template || given.templates().next().is_some() {
+        return Graph::new(schemas, given, context)?.resolve();
     }
-    let mut resolved = given.clone();
+    let mut resolved = given.values.clone();
     for (name, schema) in parameters() {
         if resolved.get(name).is_none_or(Value::is_null) || is_immutable(schema) {
             resolved.insert(name.clone(), schema.get("default").cloned().unwrap_or_default());
         }
     }
-    Ok(resolved)
+    Ok(LiveParameters { values: resolved, untrusted: given.untrusted.clone() })
 }
 
 fn cast_parameter(name: &str, value: Value, [action, runner]: Schemas<'_>) -> Result<Value, ParamError> {

@@ -5,6 +5,7 @@ use std::fmt;
 use model::{Object, Scope as KeyScope};
 use serde_json::Value;
 
+use super::UntrustedData;
 use crate::error::RawEvalError;
 use crate::jinja::lookups::{Answer, Lookup};
 use crate::keys::{KeyRequest, KeySource};
@@ -57,6 +58,11 @@ pub trait Tasks: fmt::Debug {
     /// Returns the dialect of the workflow that the tasks belong to.
     fn dialect(&self) -> Dialect {
         Dialect::Orquesta
+    }
+
+    /// Returns the data that may contain text from outside; `None` if the workflow has none.
+    fn untrusted(&self) -> Option<&UntrustedData> {
+        None
     }
 
     /// Evaluates a function that only Mistral has, such as `env()`. There is an argument for each parameter; it is null

@@ -9,7 +9,8 @@ use fancy_regex::{Captures, Regex};
 use serde_json::Value;
 
 use super::scope::Scope;
-use super::template;
+use super::untrusted::may_read;
+use super::{Traced, template};
 use crate::error::{EvalError, RawEvalError};
 use crate::yaql;
 
@@ -19,6 +20,10 @@ const MAX_DEPTH: usize = 20;
 const MAX_TEXTS: usize = 500;
 /// Maximum size in bytes of the resulting text.
 const MAX_TEXT: usize = 16 << 20;
+
+/// Private-use characters around the number of a withheld value.
+const WITHHELD_START: &str = "\u{f8f3}";
+const WITHHELD_END: &str = "\u{f8f4}";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Language {
@@ -89,11 +94,13 @@ pub(super) fn strip(piece: &str, language: Language) -> &str {
 }
 
 /// Returns the value of a text, and whether an array in it is a list for Orquesta.
-pub(super) fn evaluate(text: &str, scope: &Scope<'_>) -> Result<(Value, bool), EvalError> {
-    match language(text) {
-        None => Ok((Value::String(text.to_owned()), true)),
-        Some(language) => Evaluation { scope, language, texts: Cell::new(0) }.text(text, 0),
-    }
+pub(super) fn evaluate(text: &str, scope: &Scope<'_>) -> Result<(Traced, bool), EvalError> {
+    let Some(language) = language(text) else {
+        return Ok((Traced { value: Value::String(text.to_owned()), is_untrusted: false }, true));
+    };
+    let evaluation = Evaluation { scope, language, texts: Cell::new(0), is_untrusted: Cell::new(false) };
+    let (value, is_list) = evaluation.text(text, 0)?;
+    Ok((Traced { value, is_untrusted: evaluation.is_untrusted.get() }, is_list))
 }
 
 /// Evaluation of one text, and of the results in it that contain expressions of the same language.
@@ -102,6 +109,8 @@ struct Evaluation<'a> {
     language: Language,
     /// Number of texts evaluated so far.
     texts: Cell<usize>,
+    /// Set once an expression has read untrusted data.
+    is_untrusted: Cell<bool>,
 }
 
 impl Evaluation<'_> {
@@ -119,13 +128,21 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Returns `true` if a source may read untrusted data. Then its result must not be evaluated.
+    fn reads_untrusted(&self, source: &str) -> bool {
+        let reads = self.scope.tasks.untrusted().is_some_and(|data| may_read(data, source, self.language, self.scope));
+        self.is_untrusted.set(self.is_untrusted.get() || reads);
+        reads
+    }
+
     fn yaql(&self, text: &str, depth: usize) -> Result<(Value, bool), EvalError> {
-        let mut out = text.to_owned();
+        let (mut out, mut withheld) = (text.to_owned(), Vec::new());
         for piece in yaql_pieces(text) {
+            let is_final = self.reads_untrusted(piece) || self.scope.is_mistral();
             let result = yaql::evaluate(strip(piece, Language::Yaql), self.scope, text != piece);
             let mut result = result.map_err(self.failed(piece))?;
             if let Value::String(inner) = &result.value
-                && !self.scope.is_mistral()
+                && !is_final
             {
                 let (value, is_list) = self.text(inner, depth + 1)?;
                 result = yaql::Evaluated { text: python::to_str(&value), value, is_list };
@@ -133,20 +150,25 @@ impl Evaluation<'_> {
             if text == piece {
                 return Ok((result.value, result.is_list));
             }
-            out = self.replaced(&out, piece, &result.text)?;
+            out = self.insert(&out, piece, result.text, &mut withheld)?;
         }
-        Ok((Value::String(out), true))
+        Ok((Value::String(self.restore(out, &withheld, text)?), true))
     }
 
     fn jinja(&self, text: &str, depth: usize) -> Result<(Value, bool), EvalError> {
         let (mut out, raws) = cut_raw(text);
+        let mut withheld = Vec::new();
         if has_block(&out) {
+            if self.reads_untrusted(&out) {
+                return Ok((Value::String(template::block(text, self.scope).map_err(self.failed(text))?), true));
+            }
             out = template::block(&out, self.scope).map_err(self.failed(&out))?;
         }
         let whole = out.clone();
         let pieces = inline_pieces(&whole);
         let several = pieces.len() > 1 && raws.is_empty();
         for piece in pieces {
+            let is_final = self.reads_untrusted(piece) || self.scope.is_mistral();
             let result = template::inline(strip(piece, Language::Jinja), self.scope).map_err(self.failed(piece))?;
             if several && result.changes {
                 // Later expressions see what this one modified, so all are evaluated as one template.
@@ -154,31 +176,76 @@ impl Evaluation<'_> {
                 if whole.ends_with('\n') {
                     rendered.push('\n');
                 }
+                if self.reads_untrusted(&whole) {
+                    return Ok((Value::String(rendered), true));
+                }
                 return self.text(&rendered, depth + 1);
             }
             let (value, is_list) = match result.value {
-                Value::String(text) if !self.scope.is_mistral() => self.text(&text, depth + 1)?,
+                Value::String(text) if !is_final => self.text(&text, depth + 1)?,
                 other => (other, result.is_list),
             };
             if whole == piece && raws.is_empty() {
                 return Ok((value, is_list));
             }
-            out = self.replaced(&out, piece, &python::to_str(&value))?;
+            out = self.insert(&out, piece, python::to_str(&value), &mut withheld)?;
         }
         if !raws.is_empty() {
+            // The values that were inserted are rendered with the raw sections.
+            if crate::is_template(&out) {
+                self.reads_untrusted(&out);
+            }
             out = raws.iter().enumerate().fold(out, |text, (index, raw)| text.replace(&mark(index), raw));
             out = template::block(&out, self.scope).map_err(self.failed(&out))?;
         }
-        Ok((Value::String(out), true))
+        Ok((Value::String(self.restore(out, &withheld, text)?), true))
     }
 
-    fn replaced(&self, text: &str, piece: &str, value: &str) -> Result<String, EvalError> {
-        let growth = text.matches(piece).count().saturating_mul(value.len());
-        if text.len().saturating_add(growth) > MAX_TEXT {
-            let limit = format!("the text is longer than {} MiB", MAX_TEXT >> 20);
-            return Err(self.failed(piece)(RawEvalError::limit(limit)));
+    /// Replaces an expression by its value. A value that may be untrusted goes to `withheld`, and a mark takes its place:
+    /// the rest of the evaluation still searches the text for expressions.
+    fn insert(
+        &self,
+        text: &str,
+        piece: &str,
+        mut value: String,
+        withheld: &mut Vec<String>,
+    ) -> Result<String, EvalError> {
+        if self.is_untrusted.get() {
+            self.check_length(withheld.iter().map(String::len).sum::<usize>() + value.len(), piece)?;
+            let mark = format!("{WITHHELD_START}{}{WITHHELD_END}", withheld.len());
+            withheld.push(std::mem::replace(&mut value, mark));
         }
-        Ok(text.replace(piece, value))
+        let growth = text.matches(piece).count().saturating_mul(value.len());
+        self.check_length(text.len().saturating_add(growth), piece)?;
+        Ok(text.replace(piece, &value))
+    }
+
+    /// Replaces the marks of withheld values, in one pass, so that nothing in a value counts as a mark.
+    fn restore(&self, text: String, withheld: &[String], source: &str) -> Result<String, EvalError> {
+        if withheld.is_empty() {
+            return Ok(text);
+        }
+        let mut parts = text.split(WITHHELD_START);
+        let mut restored = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let marked = part.split_once(WITHHELD_END);
+            match marked.and_then(|(index, rest)| Some((withheld.get(index.parse::<usize>().ok()?)?, rest))) {
+                Some((value, rest)) => {
+                    self.check_length(restored.len() + value.len() + rest.len(), source)?;
+                    restored.extend([value.as_str(), rest]);
+                }
+                None => restored.extend([WITHHELD_START, part]),
+            }
+        }
+        Ok(restored)
+    }
+
+    fn check_length(&self, bytes: usize, source: &str) -> Result<(), EvalError> {
+        if bytes > MAX_TEXT {
+            let limit = format!("the text is longer than {} MiB", MAX_TEXT >> 20);
+            return Err(self.failed(source)(RawEvalError::limit(limit)));
+        }
+        Ok(())
     }
 
     /// Returns a function that adds the words of Orquesta or Mistral to an error of `expression`.

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
 
 use super::Workflows;
-use super::handoff::HandoffError;
+use super::handoff::{HandoffError, untrusted_variables};
 use crate::runner::{Attempt, AttemptError};
 
 impl Workflows {
@@ -52,6 +52,7 @@ async fn begin(run: &Attempt<'_>, definition: Definition) -> Result<Begin, Attem
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),
         skip_notify: texts(run.parameters.runner.get("skip_notify")),
         notify: execution.notify.clone(),
+        untrusted: untrusted_variables(run, ["__context", "action_context"]),
     })
 }
 

@@ -1,5 +1,6 @@
 //! The runners of workflows: each reads a definition, begins the workflow in the engine, and releases the execution.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -78,6 +79,7 @@ impl Workflows {
             document,
             context: context_of(run, id),
             inputs: run.parameters.action.clone(),
+            untrusted: untrusted_variables(run, ["st2", "parent"]),
         };
         Ok(self.engine.begin(begin).await?)
     }
@@ -102,6 +104,7 @@ impl Workflows {
             workflow,
             target: text(parameters, "task_name").map(str::to_owned),
             inputs,
+            is_untrusted: !untrusted_variables(run, ["st2", "parent"]).is_empty(),
             context: context_of(run, id),
         };
         Ok(self.engine.begin_mistral(begin).await?)
@@ -152,6 +155,16 @@ async fn definition_text(run: &Attempt<'_>) -> Result<String, AttemptError> {
     let file = run.entry_file(&run.pack_directory().await?)?;
     let text = tokio::fs::read_to_string(&file).await;
     text.map_err(|error| AttemptError(format!("The definition {} can't be read: {error}", file.display())))
+}
+
+/// Returns the variables that may contain text from outside when a workflow begins: parameters, and those that show the
+/// execution's context.
+pub(super) fn untrusted_variables(run: &Attempt<'_>, of_context: [&str; 2]) -> BTreeSet<String> {
+    let mut untrusted = executions::untrusted::text_of(run.services, run.execution);
+    if untrusted.in_context {
+        untrusted.parameters.extend(of_context.map(str::to_owned));
+    }
+    untrusted.parameters
 }
 
 /// Returns the context of a workflow's expressions, besides its inputs.

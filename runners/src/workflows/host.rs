@@ -8,12 +8,12 @@ use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
 use domain::datastore::{self, DatastoreCaller};
 use domain::executions::secrets::ExecutionSecrets;
-use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry};
+use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry, untrusted};
 use domain::masking::SecretTexts;
 use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services, execution_view};
 use expr::{KeyLookup, KeyRequest};
-use model::execution::KEY_USER;
+use model::execution::{KEY_USER, UntrustedText};
 use model::{Execution, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -121,7 +121,14 @@ impl NodeHost {
             Value::Null => Object::new(),
             _ => return Ok(LaunchOutcome::Refused("The input of the task is not a mapping.".to_owned())),
         };
+        let mut untrusted = UntrustedText {
+            parameters: order.untrusted.clone(),
+            in_context: untrusted::text_of(&self.services, &parent).in_context,
+            in_result: false,
+        };
         if let Some(Value::Object(changed)) = parent.task_input.get(&order.task) {
+            // Clients send unchanged values back, and those remain what they were.
+            untrusted.parameters.retain(|name| changed.get(name).is_none_or(|new| parameters.get(name) == Some(new)));
             parameters.extend(changed.clone());
         }
         let nested = order.again.as_ref().and_then(|link| link.get("input")).and_then(Value::as_object);
@@ -145,6 +152,7 @@ impl NodeHost {
             task_input: nested.cloned().unwrap_or_default(),
             id: Some(order.id),
             secrets,
+            untrusted,
             ..ExecutionRequest::default()
         };
         let prepared = match executions::prepare(&self.services, request).await {
@@ -244,6 +252,15 @@ impl NodeHost {
         }
     }
 
+    /// Marks the result of a workflow as untrusted for its parent, unless the parent expects that of its parameters.
+    async fn distrust_result(&self, execution: Versioned<Execution>) -> Result<Versioned<Execution>, HostError> {
+        if execution.parent.is_none() || !execution.untrusted.parameters.is_empty() {
+            return Ok(execution);
+        }
+        let mark = |execution: &mut Execution, _| Ok(!std::mem::replace(&mut execution.untrusted.in_result, true));
+        executions::update(&self.services, execution.id, mark).await.map(Arc::unwrap_or_clone).map_err(failed)
+    }
+
     /// Completes a workflow's execution, again with its new revision if its runner releases it meanwhile.
     async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: &Value) -> Result<(), HostError> {
         let plan = Plan::of_execution(&self.services, &execution).await;
@@ -332,6 +349,7 @@ impl WorkflowHost for NodeHost {
         let Some(status) = shown(report.status) else { return Ok(()) };
         let Some(execution) = self.execution(report.execution).await? else { return Ok(()) };
         if status.is_completed() {
+            let execution = if report.is_untrusted { self.distrust_result(execution).await? } else { execution };
             return self.end(execution, status, report.result.as_ref().unwrap_or(&Value::Null)).await;
         }
         let before = execution.status;

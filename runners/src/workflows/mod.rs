@@ -14,6 +14,7 @@ mod tests;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use domain::executions::untrusted::has_untrusted_result;
 use domain::workflows::PastValues;
 use domain::{DomainError, Services, execution_view};
 use futures::future::BoxFuture;
@@ -23,7 +24,7 @@ use store::{StoreError, StoreExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use workflow::engine::{Engine, EngineError, Options, load_conductor, message, view};
-use workflow::{Deletion, Message, StateError, WorkflowRow, WorkflowState};
+use workflow::{Deletion, Message, StateError, WorkflowRow, WorkflowState, untrusted_result};
 
 use self::control::control_request;
 pub use self::handoff::WorkflowRunner;
@@ -104,6 +105,10 @@ fn status_message(execution: &Execution, at: Timestamp) -> Message {
 impl domain::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
         let Some(workflow) = execution.workflow_execution else { return Ok(()) };
+        if execution.status.is_completed() && has_untrusted_result(&self.services, execution).await? {
+            self.deliver(workflow, untrusted_result::message(execution.id, execution.attempt, self.services.now()))
+                .await?;
+        }
         self.deliver(workflow, status_message(execution, self.services.now())).await
     }
 

@@ -157,6 +157,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         item: None,
         action: action.to_owned(),
         input: Value::Null,
+        untrusted: [].into(),
         delay: None,
         at: now(),
         chain: None,
@@ -317,6 +318,7 @@ async fn a_pause_that_was_shown_is_told_by_the_next_report() {
     bench.keep(above, id("parent"), 1).await;
     let child = bench.running(Some(above)).await.id;
     let report = StatusReport {
+        is_untrusted: false,
         execution: child,
         status: workflow::orquesta::Status::Paused,
         result: None,
@@ -368,6 +370,7 @@ async fn a_workflow_has_begun_though_its_launches_are_not_marked() {
         document: Document::load("tasks:\n  a: {action: p.plain}\n").unwrap(),
         context: Object::new(),
         inputs: Object::new(),
+        untrusted: [].into(),
     };
     workflows.engine.begin(begin).await.unwrap();
     let state = Bench::open(&bench.dir).await;

@@ -7,3 +7,4 @@ mod mistral;
 mod nesting;
 mod recovery;
 mod rerun;
+mod untrusted;

@@ -1,12 +1,14 @@
 //! Running action chain: applies messages and collects their effects. Does no I/O.
 
+use std::collections::BTreeSet;
+
 use expr::KeySource;
 use model::{Id, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::definition::{Definition, Node};
-use super::render::{render, source};
+use super::render::{readers, render, source};
 use super::result::{Entry, Error, of_chain};
 use crate::WorkflowChanges;
 use crate::engine::{
@@ -14,6 +16,7 @@ use crate::engine::{
     chain_rows,
 };
 use crate::orquesta::{Env, Identity, Status};
+use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Action chain to start. It is stored unchanged with the chain.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -33,6 +36,9 @@ pub struct Begin {
     pub skip_notify: Vec<String>,
     /// Notification settings for nodes without their own.
     pub notify: Option<Value>,
+    /// Variables of templates that may contain text from outside at the start.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub untrusted: BTreeSet<String>,
 }
 
 impl Begin {
@@ -65,6 +71,9 @@ pub struct Variables {
     pub vars: Object,
     pub published: Object,
     pub error: Option<Error>,
+    /// Variables of templates that may contain text from outside. A name stays listed for the life of the chain.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub untrusted: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -97,6 +106,8 @@ impl Chain {
     /// Renders the variables and launches the first node.
     pub fn start(begin: Begin, env: Env<'_>) -> Self {
         let mut chain = Self { status: Status::Running, ..Self::new(begin, env.now) };
+        chain.variables.untrusted =
+            &chain.begin.untrusted | &readers(&chain.begin.definition.vars, &chain.begin.untrusted);
         let mut scope = chain.begin.parameters.clone();
         scope.insert("__context".to_owned(), Value::Object(chain.begin.context.clone()));
         match render_all(&chain.begin.definition.vars, &scope, env.keys, "variable \"{}\"") {
@@ -259,6 +270,11 @@ impl Chain {
         let number = self.effects.launches;
         self.effects.launches += 1;
         let id = self.identity().derive("chain-execution", &[number]);
+        let untrusted = readers(node.parameters(), &self.variables.untrusted);
+        if !untrusted.is_empty() {
+            // An action may return what it was given.
+            self.distrust_result(node.name.clone());
+        }
         let silent = self.begin.skip_notify.contains(&node.name);
         let notify = if silent { None } else { node.notify.clone().or_else(|| self.begin.notify.clone()) };
         self.current = Some(CurrentNode {
@@ -279,12 +295,17 @@ impl Chain {
             item: None,
             action: node.action.clone(),
             input: Value::Object(parameters),
+            untrusted,
             delay: None,
             at: env.now,
             chain: Some(Box::new(ChainLink { node: node.shown(), notify, silent })),
             again: None,
             mistral: None,
         }));
+    }
+
+    fn distrust_result(&mut self, node: String) {
+        self.variables.untrusted.extend([node, "__results".to_owned()]);
     }
 
     fn parameters_of(&self, node: &Node, keys: &dyn KeySource) -> Result<Object, String> {
@@ -300,6 +321,8 @@ impl Chain {
         let what = format!("publish parameter \"{{}}\" in task \"{name}\"");
         match render_all(&node.publish, &self.scope(), env.keys, &what) {
             Ok(published) => {
+                let untrusted = readers(&node.publish, &self.variables.untrusted);
+                self.variables.untrusted.extend(untrusted);
                 self.variables.vars.extend(published.clone());
                 self.variables.published.extend(published);
             }
@@ -359,6 +382,12 @@ impl WorkflowInstance for Chain {
         self.begin.user_context()
     }
 
+    fn has_untrusted_result(&self) -> bool {
+        let Variables { untrusted, error, .. } = &self.variables;
+        // Errors quote values.
+        *untrusted != self.begin.untrusted || error.is_some() && !untrusted.is_empty()
+    }
+
     fn effects(&mut self) -> &mut Effects {
         &mut self.effects
     }
@@ -384,6 +413,11 @@ impl WorkflowInstance for Chain {
             MessageBody::Wish { wish } => {
                 self.effects.note("wish", json!({ "wish": wish }));
                 self.handle_control_request(wish, env);
+            }
+            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => {
+                if let Some(current) = self.current.as_ref().filter(|current| current.execution == source) {
+                    self.distrust_result(current.node.clone());
+                }
             }
             // Action chains can't be re-run from a task, and have no timers.
             MessageBody::Rerun { .. } | MessageBody::Timer { .. } => {}

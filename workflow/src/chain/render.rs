@@ -1,5 +1,8 @@
 //! Rendering of templates in action chains.
 
+use std::collections::BTreeSet;
+
+use expr::params::reads_variable;
 use expr::{Context, KeySource, RenderError, render_text};
 use model::Object;
 use serde_json::Value;
@@ -7,6 +10,12 @@ use serde_json::Value;
 /// Returns a value's template for error messages.
 pub fn source(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// Returns the names of the values whose templates read one of `variables`.
+pub fn readers(values: &Object, variables: &BTreeSet<String>) -> BTreeSet<String> {
+    let reads = |value| !variables.is_empty() && reads_variable(&source(value), |name| variables.contains(name));
+    values.iter().filter(|(_, value)| reads(value)).map(|(name, _)| name.clone()).collect()
 }
 
 /// Renders a value. A string always gives a string. Mappings and lists are rendered as one JSON text, which is then

@@ -81,6 +81,7 @@ fn begin(definition: Value, parameters: Value) -> Begin {
         display_published: true,
         skip_notify: vec!["b".to_owned()],
         notify: Some(json!({"on-complete": {"routes": ["r"]}})),
+        untrusted: [].into(),
     }
 }
 

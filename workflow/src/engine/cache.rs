@@ -89,6 +89,7 @@ mod tests {
 
     fn instance(id: Id) -> Box<dyn WorkflowInstance> {
         let begin = Begin {
+            untrusted: [].into(),
             id,
             execution: id,
             definition: Definition::default(),

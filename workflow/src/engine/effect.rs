@@ -1,5 +1,7 @@
 //! Effects of a step, which are stored in the log and in the outbox.
 
+use std::collections::BTreeSet;
+
 use model::{Id, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -8,6 +10,10 @@ use crate::orquesta::Status;
 
 /// Effect of a step. Effects are carried out in order.
 #[derive(Debug, Clone, PartialEq)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "effects last for one step, and a box would cost each launch an allocation"
+)]
 pub enum Effect {
     Launch(ChildExecutionRequest),
     Report(StatusReport),
@@ -21,7 +27,7 @@ pub enum Effect {
 impl Effect {
     /// Reports a status of a workflow to its execution.
     pub const fn report(execution: Id, status: Status, result: Option<Value>, at: Timestamp, first: bool) -> Self {
-        Self::Report(StatusReport { execution, status, result, at, first, revision: 0 })
+        Self::Report(StatusReport { execution, status, result, at, first, revision: 0, is_untrusted: false })
     }
 }
 
@@ -107,6 +113,9 @@ pub struct ChildExecutionRequest {
     pub action: String,
     /// Mapping or null.
     pub input: Value,
+    /// Parameters in `input` that may contain text from outside.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub untrusted: BTreeSet<String>,
     /// Delay in milliseconds.
     pub delay: Option<u64>,
     pub at: Timestamp,
@@ -136,6 +145,9 @@ pub struct StatusReport {
     pub status: Status,
     /// For a completed workflow: `output`, and `errors` if it has failed.
     pub result: Option<Value>,
+    /// Set if the result may contain text from outside.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_untrusted: bool,
     pub at: Timestamp,
     /// Set in the first report to this execution. The workflow has not received control requests from before it.
     pub first: bool,

@@ -216,7 +216,7 @@ impl ImportedWorkflow {
             staged,
             errors,
             output: self.output,
-            reruns: Vec::new(),
+            ..State::default()
         };
 
         let program = Arc::new(Program::new(Definition::read(&document)));

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use model::resource::Object;
 use model::{Id, Timestamp};
 
-use super::effect::Effects;
+use super::effect::{Effect, Effects};
 use super::storage::Loader;
 use super::{MessageBody, Result, chain_rows, mistral_rows, orquesta_rows};
 use crate::orquesta::{Env, Identity, Status};
@@ -31,6 +31,9 @@ pub trait WorkflowInstance: Debug + Send + Sync {
 
     /// Returns the context that names the user for whom datastore keys are fetched.
     fn context(&self) -> Object;
+
+    /// Returns `true` if the result of the completed workflow may contain text from outside.
+    fn has_untrusted_result(&self) -> bool;
 
     fn effects(&mut self) -> &mut Effects;
 
@@ -63,6 +66,12 @@ pub fn changes(instance: &mut dyn WorkflowInstance, rev: u64, now: Timestamp) ->
     let head = WorkflowRowUpdate { execution, status, finished, body: String::new() };
     let mut rows = WorkflowChanges::new(head, now);
     rows.head.body = instance.write(&mut rows, rev)?;
-    rows.effects(instance.effects().take(), instance.identity(), rev)?;
+    let mut effects = instance.effects().take();
+    for effect in &mut effects {
+        if let Effect::Report(report) = effect {
+            report.is_untrusted = report.result.is_some() && instance.has_untrusted_result();
+        }
+    }
+    rows.effects(effects, instance.identity(), rev)?;
     Ok(rows)
 }

@@ -29,6 +29,8 @@ struct HeadBody {
     #[serde(default)]
     uuids: u64,
     reported: Status,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_untrusted: bool,
 }
 
 /// Adds the rows that have changed, and returns the body of the head.
@@ -74,6 +76,7 @@ pub fn write(instance: &mut Instance, rows: &mut WorkflowChanges) -> Result<Stri
         timers: instance.timers,
         uuids: instance.uuids.load(Ordering::Relaxed),
         reported: instance.effects.reported,
+        is_untrusted: instance.untrusted.is_all,
     })
 }
 
@@ -84,6 +87,7 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Instance> {
     instance.control = body.control;
     instance.is_held = body.is_held;
     instance.effects.launches = body.launches;
+    instance.untrusted.is_all |= body.is_untrusted;
     instance.timers = body.timers;
     instance.uuids = AtomicU64::new(body.uuids);
     instance.effects.reported = body.reported;

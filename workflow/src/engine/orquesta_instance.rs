@@ -16,6 +16,7 @@ use crate::WorkflowChanges;
 use crate::orquesta::{
     ActionRequest, Conductor, Document, Env, ErrorEntry, Identity, Program, Status, TaskEvent, TaskRequest,
 };
+use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Maximum number of scheduling rounds in one step. Stops cycles of tasks that run no action.
 const MAX_ROUNDS: usize = 20_000;
@@ -54,6 +55,8 @@ pub struct Begin {
     /// Context for expressions in addition to the inputs: `st2` and `parent`.
     pub context: Object,
     pub inputs: Object,
+    /// Inputs and variables of `context` that may contain text from outside.
+    pub untrusted: BTreeSet<String>,
 }
 
 impl OrquestaInstance {
@@ -70,7 +73,14 @@ impl OrquestaInstance {
 
     pub fn start(begin: &Begin, program: Arc<Program>, env: Env<'_>) -> Self {
         let identity = Identity { id: begin.id, created: env.now };
-        let conductor = Conductor::create(program, identity, begin.context.clone(), begin.inputs.clone(), env);
+        let conductor = Conductor::create(
+            program,
+            identity,
+            begin.context.clone(),
+            begin.inputs.clone(),
+            begin.untrusted.clone(),
+            env,
+        );
         let mut instance = Self::new(begin.execution, conductor);
         instance.unstored_definition = Some(begin.document.clone());
         if !instance.conductor.status().is_completed() {
@@ -218,7 +228,11 @@ impl OrquestaInstance {
 
     fn launch(&mut self, request: TaskRequest, env: Env<'_>) {
         let TaskRequest { id: task, route, actions, delay, concurrency, .. } = request;
-        for ActionRequest { action, input, item } in actions {
+        for ActionRequest { action, input, untrusted, item } in actions {
+            if !untrusted.is_empty() {
+                // An action may return what it was given.
+                self.conductor.distrust_task(&task);
+            }
             if item.is_some() {
                 self.event(&task, route, TaskEvent::new(item, Status::Running, None), env);
             }
@@ -238,6 +252,7 @@ impl OrquestaInstance {
                 item,
                 action: action.as_str().map_or_else(|| action.to_string(), str::to_owned),
                 input,
+                untrusted,
                 delay: delay
                     .filter(|_| waits)
                     .and_then(|seconds| u64::try_from(seconds).ok())
@@ -305,6 +320,14 @@ impl WorkflowInstance for OrquestaInstance {
         contexts.first().map(|initial| Object::clone(initial)).unwrap_or_default()
     }
 
+    fn has_untrusted_result(&self) -> bool {
+        let state = self.conductor.state();
+        let mut outputs = state.output.iter().flat_map(Object::keys);
+        // Errors quote results and values.
+        state.status.is_abended() && !state.untrusted.is_empty()
+            || outputs.any(|name| state.untrusted.variables.contains(name))
+    }
+
     fn effects(&mut self) -> &mut Effects {
         &mut self.effects
     }
@@ -322,6 +345,11 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
             MessageBody::Wish { wish } => self.handle_control_request(wish),
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
+            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => {
+                if let Some(running) = self.running.get(&source) {
+                    self.conductor.distrust_task(&running.task);
+                }
+            }
             // Only Mistral workflows have timers.
             MessageBody::Timer { .. } => {}
         }

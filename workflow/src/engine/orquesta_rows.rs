@@ -2,7 +2,7 @@
 //!
 //! | row | content |
 //! |---|---|
-//! | head | counters, status, last reported status |
+//! | head | counters, status, last reported status, names of untrusted data |
 //! | tasks | instances by `seq` |
 //! | items | items of staged tasks, by the number of the staged entry |
 //! | cells `staged` | staged tasks without their items |
@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 
+use expr::workflow::UntrustedData;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -34,6 +35,8 @@ struct HeadBody {
     output: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     below: Vec<NestedRerun>,
+    #[serde(default, skip_serializing_if = "UntrustedData::is_empty")]
+    untrusted: UntrustedData,
 }
 
 /// Staged task with the number of its items instead of the items.
@@ -107,6 +110,7 @@ pub fn write(instance: &mut OrquestaInstance, rows: &mut WorkflowChanges) -> Res
         reruns: state.reruns.clone(),
         output: state.output.is_some(),
         below: instance.nested_reruns.clone(),
+        untrusted: state.untrusted.clone(),
     })
 }
 
@@ -126,6 +130,7 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<OrquestaIns
         errors,
         output: if body.output { loader.document("output").await? } else { None },
         reruns: body.reruns,
+        untrusted: body.untrusted,
     };
     let program = Program::from_document(&load_definition(loader).await?);
     let identity = Identity { id: head.id, created: head.created };

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use expr::workflow::UntrustedData;
 use model::{Id, Object, Timestamp};
 use serde_json::{Value, json};
 
@@ -15,6 +16,7 @@ use crate::engine::{
     ControlOperation, Effect, Effects, EngineError, MessageBody, Timer, WorkflowInstance, mistral_rows,
 };
 use crate::orquesta::{Contexts, Env, Identity, Items, ListId, Status};
+use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Maximum number of decisions in one step. Stops cycles of tasks that run no action.
 const MAX_ROUNDS: usize = 100_000;
@@ -50,6 +52,8 @@ pub struct Instance {
     pub timers: u64,
     /// Number of UUIDs that expressions have created.
     pub uuids: AtomicU64,
+    /// Once some data may contain text from outside, all count as untrusted: `$` is the whole context.
+    pub untrusted: UntrustedData,
     pub effects: Effects,
     pub unstored: Unstored,
     pub(super) workbook: Arc<Workbook>,
@@ -79,6 +83,7 @@ impl Instance {
             is_held: false,
             timers: 0,
             uuids: AtomicU64::new(0),
+            untrusted: UntrustedData { is_all: begin.is_untrusted, ..UntrustedData::default() },
             effects: Effects::new(begin.execution),
             unstored: Unstored { begin: true, ..Unstored::default() },
             workbook: Arc::new(Workbook::read(&begin.document)),
@@ -300,6 +305,10 @@ impl WorkflowInstance for Instance {
         self.begin.context.clone()
     }
 
+    fn has_untrusted_result(&self) -> bool {
+        self.untrusted.is_all
+    }
+
     fn effects(&mut self) -> &mut Effects {
         &mut self.effects
     }
@@ -314,6 +323,7 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Wish { wish } => self.handle_control_request(wish),
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
+            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => self.untrusted.is_all = true,
             MessageBody::Timer { task, number } => self.take_timer(task, number, env),
         }
         self.proceed(env);

@@ -1,7 +1,9 @@
 //! Requests of a task: an action of a pack, another workflow of the workbook, or a result that is known at once. Ad-hoc
 //! and standard actions are replaced by others.
 
-use expr::workflow::each_text;
+use std::collections::BTreeSet;
+
+use expr::workflow::{UntrustedData, each_text};
 use model::Object;
 use serde_json::{Value, json};
 
@@ -31,6 +33,8 @@ pub(super) enum Request {
 pub(super) struct ActionCall {
     pub action: String,
     pub input: Object,
+    /// Parameters in `input` that may contain text from outside.
+    pub untrusted: BTreeSet<String>,
     /// Names of the ad-hoc and standard actions that it stands for, outermost first.
     pub ad_hoc: Vec<String>,
     /// Delay in milliseconds.
@@ -46,31 +50,43 @@ impl Instance {
             Value::String(name) => name,
             other => return Err(format!("The name of what the task runs is not a text: {other}.")),
         };
-        let mut input = match &task.input {
+        let scope = self.scope_of_task(seq);
+        let (mut input, untrusted) = match &task.input {
             Value::Object(fields) => {
-                let mut input = Object::new();
+                let (mut input, mut untrusted) = (Object::new(), BTreeSet::new());
                 for (parameter, value) in fields {
-                    let value = if is_for_action(parameter, value, &name)? {
-                        value.clone()
-                    } else {
-                        self.evaluate(value, ctx, seq, env)?
-                    };
-                    input.insert(parameter.clone(), value);
+                    if is_for_action(parameter, value, &name)? {
+                        input.insert(parameter.clone(), value.clone());
+                        continue;
+                    }
+                    let (value, marked) = scope.evaluate_input(&json!({ parameter: value }), ctx, env)?;
+                    input.extend(mapping(value)?);
+                    untrusted.extend(marked);
                 }
-                input
+                (input, untrusted)
             }
-            other => mapping(self.evaluate(other, ctx, seq, env)?)?,
+            other => {
+                let (input, untrusted) = scope.evaluate_input(other, ctx, env)?;
+                (mapping(input)?, untrusted)
+            }
         };
         if let (Call::Workflow(_), Some((name, workflow))) = (&task.call, self.workbook.find(&name)) {
             let target = if workflow.is_reverse { input.remove("task_name") } else { None };
             let target = target.and_then(|target| target.as_str().map(str::to_owned));
             return Ok(Request::Workflow { name: name.clone(), target, inputs: input });
         }
-        self.action_request(name, input, seq, env)
+        self.action_request(name, input, untrusted, seq, env)
     }
 
     /// Replaces ad-hoc actions by their base, and standard actions by what does the same here.
-    fn action_request(&self, mut name: String, mut input: Object, seq: u32, env: Env<'_>) -> Result<Request> {
+    fn action_request(
+        &self,
+        mut name: String,
+        mut input: Object,
+        mut untrusted: BTreeSet<String>,
+        seq: u32,
+        env: Env<'_>,
+    ) -> Result<Request> {
         let mut ad_hoc = Vec::new();
         while let Some(action) = self.workbook.actions.get(&name) {
             if ad_hoc.len() == MAX_AD_HOC_NESTING {
@@ -86,7 +102,11 @@ impl Instance {
             if let Some(unknown) = input.keys().next() {
                 return Err(format!("The action \"{name}\" has the unexpected input \"{unknown}\"."));
             }
-            input = mapping(self.evaluate(&action.base_input, &given, seq, env)?)?;
+            let in_given = UntrustedData { variables: untrusted, ..UntrustedData::default() };
+            let mut scope = self.scope_of_task(seq);
+            scope.untrusted = &in_given;
+            let (base_input, marked) = scope.evaluate_input(&action.base_input, &given, env)?;
+            (input, untrusted) = (mapping(base_input)?, marked);
             ad_hoc.push(std::mem::replace(&mut name, action.base.clone()));
         }
         if name == "st2.action" {
@@ -94,9 +114,10 @@ impl Instance {
                 return Err("The action \"st2.action\" is missing the input \"ref\".".to_owned());
             };
             (name, input) = (reference, mapping(input.remove("parameters").unwrap_or_default())?);
+            untrusted = input.keys().filter(|_| untrusted.contains("parameters")).cloned().collect();
         }
         if !name.starts_with("std.") {
-            return Ok(Request::Action(ActionCall { action: name, input, ad_hoc, ..ActionCall::default() }));
+            return Ok(Request::Action(ActionCall { action: name, input, untrusted, ad_hoc, ..ActionCall::default() }));
         }
         Ok(match StandardAction::new(&name, input)? {
             StandardAction::Result(status, result) => {
@@ -106,13 +127,22 @@ impl Instance {
             StandardAction::Delayed(output, delay) => Request::Action(ActionCall {
                 action: "core.noop".to_owned(),
                 input: Object::new(),
+                untrusted: BTreeSet::new(),
                 ad_hoc,
                 delay: Some(delay),
                 output: vec![output],
             }),
             StandardAction::Run(action, input) => {
                 ad_hoc.push(name);
-                Request::Action(ActionCall { action: action.to_owned(), input, ad_hoc, ..ActionCall::default() })
+                // Its parameters are composed of several of the standard action's.
+                let untrusted = input.keys().filter(|_| !untrusted.is_empty()).cloned().collect();
+                Request::Action(ActionCall {
+                    action: action.to_owned(),
+                    input,
+                    untrusted,
+                    ad_hoc,
+                    ..ActionCall::default()
+                })
             }
             StandardAction::Endless => Request::Nothing,
         })

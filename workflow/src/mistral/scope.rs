@@ -1,6 +1,8 @@
 //! Evaluation of expressions, and the data of the workflow that they read with functions.
 
-use expr::workflow::{CurrentTask, Dialect, Scope, Tasks, evaluate};
+use std::collections::BTreeSet;
+
+use expr::workflow::{CurrentTask, Dialect, Scope, Tasks, UntrustedData, evaluate, evaluate_input};
 use model::Object;
 use serde_json::Value;
 
@@ -15,15 +17,21 @@ pub(super) struct ExpressionScope<'a> {
     pub invocation: u32,
     /// `seq` of the task instance.
     task: Option<u32>,
+    pub untrusted: &'a UntrustedData,
 }
 
 impl Instance {
     pub(super) fn scope_of_task(&self, seq: u32) -> ExpressionScope<'_> {
-        ExpressionScope { instance: self, invocation: self.tasks[seq as usize].route, task: Some(seq) }
+        ExpressionScope {
+            instance: self,
+            invocation: self.tasks[seq as usize].route,
+            task: Some(seq),
+            untrusted: &self.untrusted,
+        }
     }
 
     pub(super) const fn scope_of_workflow(&self, invocation: u32) -> ExpressionScope<'_> {
-        ExpressionScope { instance: self, invocation, task: None }
+        ExpressionScope { instance: self, invocation, task: None, untrusted: &self.untrusted }
     }
 
     pub(super) fn evaluate(&self, value: &Value, ctx: &Object, seq: u32, env: Env<'_>) -> Result<Value> {
@@ -34,10 +42,18 @@ impl Instance {
 impl ExpressionScope<'_> {
     /// Evaluates the expressions inside a value. `$` and `_` stand for `item` if there is one, otherwise for `ctx`.
     pub fn evaluate(self, value: &Value, ctx: &Object, item: Option<&Value>, env: Env<'_>) -> Result<Value> {
+        evaluate(value, &self.scope(ctx, item, env)).map_err(|error| error.to_string())
+    }
+
+    /// Evaluates the input of an action. Also returns the names of the untrusted parameters.
+    pub fn evaluate_input(self, input: &Value, ctx: &Object, env: Env<'_>) -> Result<(Value, BTreeSet<String>)> {
+        evaluate_input(input, &self.scope(ctx, None, env)).map_err(|error| error.to_string())
+    }
+
+    fn scope<'s>(&'s self, ctx: &'s Object, item: Option<&'s Value>, env: Env<'s>) -> Scope<'s> {
         let id = self.task.map_or("", |seq| &*self.instance.tasks[seq as usize].id);
         let task = CurrentTask { id, route: self.invocation, result: None };
-        let scope = Scope { ctx, task: Some(task), item, tasks: &self, keys: env.keys };
-        evaluate(value, &scope).map_err(|error| error.to_string())
+        Scope { ctx, task: Some(task), item, tasks: self, keys: env.keys }
     }
 
     /// Returns the latest instance of a task. Of the task that the expression belongs to, it is the expression's own
@@ -51,6 +67,10 @@ impl ExpressionScope<'_> {
 impl Tasks for ExpressionScope<'_> {
     fn dialect(&self) -> Dialect {
         Dialect::Mistral
+    }
+
+    fn untrusted(&self) -> Option<&UntrustedData> {
+        self.instance.untrusted.is_all.then_some(self.untrusted)
     }
 
     fn mistral_function(&self, name: &str, arguments: &[Value]) -> Result<Value> {

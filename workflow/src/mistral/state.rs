@@ -25,6 +25,9 @@ pub struct Begin {
     pub inputs: Object,
     /// Data of the execution: `st2` and `parent`. Expressions read them with `env()`.
     pub context: Object,
+    /// Set if the inputs or the context may contain text from outside.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_untrusted: bool,
 }
 
 /// One run of a workflow definition: the main one, or one that a task has started.

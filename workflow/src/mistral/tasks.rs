@@ -89,7 +89,7 @@ impl Instance {
     }
 
     fn launch(&mut self, caller: Caller, call: ActionCall, env: Env<'_>) {
-        let ActionCall { action, input, ad_hoc, delay, output } = call;
+        let ActionCall { action, input, untrusted, ad_hoc, delay, output } = call;
         let id = self.identity().derive("workflow-execution", &[self.effects.launches]);
         self.effects.launches += 1;
         let task = &self.tasks[caller.task as usize];
@@ -102,6 +102,7 @@ impl Instance {
             item: caller.item,
             action,
             input: Value::Object(input),
+            untrusted,
             delay,
             at: env.now,
             chain: None,

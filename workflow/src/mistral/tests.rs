@@ -94,6 +94,7 @@ fn name_of(order: &ChildExecutionRequest) -> String {
 impl Player {
     fn new(case: &Case) -> Self {
         let begin = Begin {
+            is_untrusted: false,
             id: Id::of_content(b"workflow"),
             execution: Id::of_content(b"execution"),
             document: case.definition.clone(),
@@ -222,6 +223,7 @@ impl Player {
 /// Starts a workflow with these tasks.
 fn start(tasks: &Value, keys: &dyn KeySource) -> Instance {
     let begin = Begin {
+        is_untrusted: false,
         id: Id::of_content(b"workflow"),
         execution: Id::of_content(b"execution"),
         document: json!({"version": "2.0", "acme.flow": {"tasks": tasks}}),

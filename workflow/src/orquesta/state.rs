@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 
+use expr::workflow::UntrustedData;
 use model::Timestamp;
 use model::resource::Object;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,8 @@ pub struct State {
     pub errors: Vec<ErrorEntry>,
     pub output: Option<Object>,
     pub reruns: Vec<Vec<u32>>,
+    #[serde(default, skip_serializing_if = "UntrustedData::is_empty")]
+    pub untrusted: UntrustedData,
 }
 
 /// Task instance: one run of a task with its retries.

@@ -28,6 +28,7 @@ acme.flow:
 
 fn begin_mistral(text: &str, inputs: Object) -> mistral::Begin {
     mistral::Begin {
+        is_untrusted: false,
         id: id(1),
         execution: id(2),
         document: python::yaml::load(text).unwrap(),

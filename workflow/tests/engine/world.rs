@@ -100,7 +100,14 @@ pub fn now() -> Timestamp {
 
 pub fn begin(text: &str, inputs: Value) -> Begin {
     let Value::Object(inputs) = inputs else { panic!("inputs are a mapping") };
-    Begin { id: id(1), execution: id(2), document: Document::load(text).unwrap(), context: Object::new(), inputs }
+    Begin {
+        id: id(1),
+        execution: id(2),
+        document: Document::load(text).unwrap(),
+        context: Object::new(),
+        inputs,
+        untrusted: [].into(),
+    }
 }
 
 pub fn engine(state: &Arc<dyn WorkflowState>, world: &Arc<World>, cached: usize) -> Arc<Engine> {

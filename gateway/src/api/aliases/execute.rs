@@ -1,11 +1,14 @@
 //! Matching of chat commands to action aliases, and the executions that they request.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use domain::aliases::{self, ChatCommand, MAX_COMMAND_BYTES, Match, Pattern};
-use domain::executions::{self, ExecutionRequest};
+use domain::executions::{self, ExecutionRequest, untrusted};
 use domain::rendering;
-use model::{ActionAlias, Execution, Id, Object};
+use expr::params::reads_variable;
+use model::execution::UntrustedText;
+use model::{ActionAlias, Execution, Id, Object, has_text};
 use serde_json::{Value, json};
 use store::{Query as Find, StoreExt};
 
@@ -78,13 +81,14 @@ struct Chat {
 }
 
 impl Chat {
-    fn take(body: &mut Object) -> Self {
+    fn take(ctx: &RequestContext, body: &mut Object) -> Self {
         let mut text = |name| body.take_text(name).filter(|text| !text.is_empty());
         let (route, channel) = (text("notification_route"), text("notification_channel"));
         let user = body.take_text("user");
         let source_channel = body.take_text("source_channel").unwrap_or_default();
         let source_context = body.take::<Value>("source_context");
         let data = json!({"user": user, "source_channel": source_channel, "source_context": source_context});
+        let data = untrusted::escape(ctx.services(), data);
         let notify = json!({"on-complete": {"data": data, "routes": [route.or(channel)]}});
         Self { user, source_channel, notify }
     }
@@ -96,7 +100,7 @@ pub async fn execute(ctx: RequestContext) -> Result<Reply> {
     let name = body.take_text("name").unwrap_or_default();
     let format = body.take_text("format").unwrap_or_default();
     let command = take_command(&mut body)?;
-    let chat = Chat::take(&mut body);
+    let chat = Chat::take(&ctx, &mut body);
     let find = Find::eq("name", name.as_str()).order(store::Order::Asc("pack"));
     let Some(alias) = ctx.services().store.find_first::<ActionAlias>(&find).await? else {
         let name = python::str_repr(&name);
@@ -119,7 +123,7 @@ pub async fn execute(ctx: RequestContext) -> Result<Reply> {
 pub async fn match_and_execute(ctx: RequestContext) -> Result<Reply> {
     let mut body = ctx.object()?;
     let command = take_command(&mut body)?;
-    let chat = Chat::take(&mut body);
+    let chat = Chat::take(&ctx, &mut body);
     let found = find_match(&ctx, command).await?;
     require_action(&ctx, &found.alias.action_ref).await?;
     let mut results = Vec::with_capacity(found.parameters.len());
@@ -139,6 +143,7 @@ async fn run(ctx: &RequestContext, alias: &ActionAlias, given: Object, chat: &Ch
     context.insert("api_user".to_owned(), json!(chat.user));
     context.insert("user".to_owned(), user.as_str().into());
     context.insert("source_channel".to_owned(), chat.source_channel.as_str().into());
+    let untrusted = UntrustedText { parameters: from_chat(alias, &given), in_context: true, in_result: false };
     let parameters = with_fixed(ctx, alias, given, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
     let parameters = match services.catalog.action(&alias.action_ref).await? {
@@ -151,11 +156,19 @@ async fn run(ctx: &RequestContext, alias: &ActionAlias, given: Object, chat: &Ch
         context,
         notify: Some(chat.notify.clone()),
         id,
+        untrusted,
         ..ExecutionRequest::default()
     };
     let execution = executions::request(services, request).await?;
     tracing::debug!(execution = %execution.id, alias = alias.reference, "requested by chat");
     answer(ctx, alias, &execution).await
+}
+
+/// Returns the parameters with text from the chat: those of the command, and fixed ones that name its sender or channel.
+fn from_chat(alias: &ActionAlias, given: &Object) -> BTreeSet<String> {
+    let reads_chat = |text: &str| reads_variable(text, |name| matches!(name, "api_user" | "source_channel"));
+    let fixed = alias.immutable_parameters.iter().filter(|(_, value)| has_text(value, &reads_chat));
+    given.keys().chain(fixed.map(|(name, _)| name)).cloned().collect()
 }
 
 /// Adds the parameters that the alias fixes; 400 if the command sets them too.

@@ -1,9 +1,9 @@
 //! The conductor: its data, creation and loading, and the status of the workflow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
-use expr::workflow::{EvalError, evaluate};
+use expr::workflow::{EvalError, Traced, UntrustedData, evaluate_traced};
 use expr::{KeySource, TextCache};
 use model::Timestamp;
 use model::resource::Object;
@@ -57,9 +57,18 @@ pub struct Conductor {
 
 impl Conductor {
     /// Creates a workflow: evaluates `input` and `vars` on top of the parent context, and stages the first tasks. If an
-    /// expression fails, the workflow is created as failed, with all such errors in its log.
-    pub fn create(program: Arc<Program>, identity: Identity, parent: Object, inputs: Object, env: Env<'_>) -> Self {
-        let state = State { version: VERSION, inputs, ..State::default() };
+    /// expression fails, the workflow is created as failed, with all such errors in its log. `untrusted` names the inputs
+    /// and the variables of the parent context that may contain text from outside.
+    pub fn create(
+        program: Arc<Program>,
+        identity: Identity,
+        parent: Object,
+        inputs: Object,
+        untrusted: BTreeSet<String>,
+        env: Env<'_>,
+    ) -> Self {
+        let untrusted = UntrustedData { variables: untrusted, ..UntrustedData::default() };
+        let state = State { version: VERSION, inputs, untrusted, ..State::default() };
         let mut conductor = Self { index: Index::default(), program, identity, state };
         match conductor.initial_context(parent, env) {
             Ok(initial) => {
@@ -117,20 +126,38 @@ impl Conductor {
     }
 
     /// Returns the initial context, or all errors of its evaluation.
-    fn initial_context(&self, parent: Object, env: Env<'_>) -> Result<Object, Vec<EvalError>> {
+    fn initial_context(&mut self, parent: Object, env: Env<'_>) -> Result<Object, Vec<EvalError>> {
         let mut context = parent;
         let mut failures = Vec::new();
-        let Definition { inputs, vars, .. } = &self.program.definition;
-        let given = |input: &Assignment| self.state.inputs.get(&input.name).unwrap_or(&input.value).clone();
-        let inputs = inputs.iter().map(|input| (&input.name, given(input)));
-        let vars = vars.iter().map(|var| (&var.name, var.value.clone()));
-        for (name, value) in inputs.chain(vars) {
-            match evaluate(&value, &self.scope(&context, None, env)) {
-                Ok(value) => merge(&mut context, &Object::from_iter([(name.clone(), value)])),
+        let program = self.program.clone();
+        let Definition { inputs, vars, .. } = &program.definition;
+        let assignments = inputs.iter().map(|input| (input, true)).chain(vars.iter().map(|var| (var, false)));
+        for (Assignment { name, value, .. }, is_input) in assignments {
+            let evaluated = match self.state.inputs.get(name).filter(|_| is_input) {
+                Some(given) if self.state.untrusted.variables.contains(name) => {
+                    Ok(Traced { value: given.clone(), is_untrusted: true })
+                }
+                given => evaluate_traced(given.unwrap_or(value), &self.scope(&context, None, env)),
+            };
+            match evaluated {
+                Ok(value) => merge(&mut context, &Object::from_iter([(name.clone(), self.assign(name, value))])),
                 Err(failure) => failures.push(failure),
             }
         }
         if failures.is_empty() { Ok(context) } else { Err(failures) }
+    }
+
+    /// Returns the new value of a variable, and records if it is untrusted.
+    pub(super) fn assign(&mut self, name: &str, value: Traced) -> Value {
+        if value.is_untrusted {
+            self.state.untrusted.variables.insert(name.to_owned());
+        }
+        value.value
+    }
+
+    /// Records that the items or results of a task may contain text from outside.
+    pub fn distrust_task(&mut self, task: &str) {
+        self.state.untrusted.tasks.insert(task.to_owned());
     }
 
     /// Requests a status of the workflow: running, paused, resuming, canceled or failed. Returns

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, evaluate};
+use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
 use expr::{KeyLookup, KeyRequest, KeySource};
 use model::resource::Object;
 use serde_json::{Value, json};
@@ -79,8 +79,9 @@ impl Conductor {
         let Ok(mut ctx) = self.terminal_context() else { return };
         let mut output = Object::new();
         for entry in &program.definition.output {
-            match evaluate(&entry.value, &self.scope(&ctx, None, env)) {
+            match evaluate_traced(&entry.value, &self.scope(&ctx, None, env)) {
                 Ok(value) => {
+                    let value = self.assign(&entry.name, value);
                     ctx.insert(entry.name.clone(), value.clone());
                     output.insert(entry.name.clone(), value);
                 }
@@ -129,6 +130,10 @@ impl Conductor {
 }
 
 impl Tasks for Conductor {
+    fn untrusted(&self) -> Option<&UntrustedData> {
+        Some(&self.state.untrusted).filter(|untrusted| !untrusted.is_empty())
+    }
+
     fn status(&self, task: &str, route: u32) -> Option<String> {
         let (_, task) = self.find_task(task, route)?;
         (task.status != Status::Unset).then(|| task.status.to_string())
@@ -197,7 +202,7 @@ tasks:
         let program = Arc::new(Program::new(Definition::read(&Document::load(TEXT).unwrap())));
         let identity = Identity { id: Id::from_bytes([1; 12]), created: env.now };
         let inputs = Object::from_iter([("name".to_owned(), json!("Ana"))]);
-        let mut conductor = Conductor::create(program, identity, Object::new(), inputs, env);
+        let mut conductor = Conductor::create(program, identity, Object::new(), inputs, [].into(), env);
         conductor.request_status(Status::Running).unwrap();
         conductor.next_tasks(env);
         for (status, result) in [(Status::Running, None), (Status::Succeeded, Some(Arc::new(json!("hello"))))] {

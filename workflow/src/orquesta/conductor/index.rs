@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use model::resource::Object;
-use serde_json::Value;
 
 use super::super::machines::task::OtherItems;
 use super::base::{ConductError, Result};
+use super::schedule::ActionRequest;
 use crate::orquesta::{ErrorEntry, Graph, Items, NodeId, State, Status, StatusCounts, TaskState};
 
 pub(super) type TaskRoute = (NodeId, u32);
@@ -18,8 +18,7 @@ pub(super) type TaskRoute = (NodeId, u32);
 pub(super) struct RenderedItems {
     pub ctx: Arc<Object>,
     pub delay: Option<i64>,
-    /// Action and input of each item.
-    pub actions: Vec<(Value, Value)>,
+    pub actions: Vec<ActionRequest>,
     pub concurrency: Option<i64>,
 }
 

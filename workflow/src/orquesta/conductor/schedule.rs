@@ -1,8 +1,9 @@
 //! Selection and rendering of the tasks to run next.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use expr::workflow::{CurrentTask, EvalError, Scope, evaluate, evaluate_list};
+use expr::workflow::{CurrentTask, EvalError, Scope, evaluate, evaluate_input, evaluate_list};
 use model::resource::Object;
 use python::type_name;
 use serde_json::Value;
@@ -34,6 +35,8 @@ pub struct ActionRequest {
     /// Null if the task has no action and succeeds at once.
     pub action: Value,
     pub input: Value,
+    /// Parameters in `input` that may contain text from outside.
+    pub untrusted: BTreeSet<String>,
     pub item: Option<u32>,
 }
 
@@ -78,11 +81,11 @@ impl Conductor {
         let scope = self.scope(&ctx, Some(CurrentTask { id: &staged.id, route: staged.route, result: None }), env);
         let delay = delay_of(task, staged, &scope)?;
         let action = action_of(task, &scope)?;
-        let input = evaluate(&task.input, &scope)?;
+        let (input, untrusted) = evaluate_input(&task.input, &scope)?;
         Ok(Some(TaskRequest {
             id: staged.id.clone(),
             route: staged.route,
-            actions: vec![ActionRequest { action, input, item: None }],
+            actions: vec![ActionRequest { action, input, untrusted, item: None }],
             delay,
             items_count: None,
             concurrency: None,
@@ -121,10 +124,7 @@ impl Conductor {
             let message = format!("The list of items has {now} entries, but had {before} when the task started.");
             return Err(EvalError { class: "ValueError", message });
         }
-        let actions = chosen.into_iter().filter_map(|item| {
-            let (action, input) = rendered.actions.get(item)?.clone();
-            Some(ActionRequest { action, input, item: u32::try_from(item).ok() })
-        });
+        let actions = chosen.into_iter().filter_map(|item| rendered.actions.get(item).cloned());
         Ok(Some(TaskRequest {
             id: staged.id.clone(),
             route: staged.route,
@@ -137,20 +137,26 @@ impl Conductor {
     }
 
     /// Evaluates the list of items, and the action and input of each.
-    fn evaluate_items(&self, number: u64, task: &Task, with: &WithItems, env: Env<'_>) -> Result<RenderedItems> {
+    fn evaluate_items(&mut self, number: u64, task: &Task, with: &WithItems, env: Env<'_>) -> Result<RenderedItems> {
         let staged = &self.state.staged[&number];
-        let ctx = self.state.contexts.merged(staged.ctx_in);
-        let scope = self.scope(&ctx, Some(CurrentTask { id: &staged.id, route: staged.route, result: None }), env);
+        let (ctx, id) = (self.state.contexts.merged(staged.ctx_in), staged.id.clone());
+        let current = Some(CurrentTask { id: &id, route: staged.route, result: None });
+        let scope = self.scope(&ctx, current, env);
         let delay = delay_of(task, staged, &scope)?;
         let list = evaluate_list(&Value::String(with.expression.clone()), &scope)?
             .ok_or_else(|| type_error(format!("The value of \"{}\" is not type of list.", with.expression)))?;
         let concurrency = concurrency_of(with, &scope)?;
-        let mut actions = Vec::with_capacity(list.len());
-        for element in &list {
+        if list.is_untrusted {
+            self.distrust_task(&id);
+        }
+        let scope = self.scope(&ctx, current, env);
+        let mut actions = Vec::with_capacity(list.value.len());
+        for (number, element) in (0..).zip(&list.value) {
             let item = item_of(&with.names, element);
             let scope = Scope { item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
-            actions.push((action, evaluate(&task.input, &scope)?));
+            let (input, untrusted) = evaluate_input(&task.input, &scope)?;
+            actions.push(ActionRequest { action, input, untrusted, item: Some(number) });
         }
         Ok(RenderedItems { ctx: ctx.clone(), delay, actions, concurrency })
     }

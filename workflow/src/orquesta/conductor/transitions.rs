@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use expr::workflow::{CurrentTask, EvalError, evaluate};
+use expr::workflow::{CurrentTask, EvalError, evaluate_traced};
 use model::resource::Object;
 
 use super::super::machines::task::Command;
@@ -114,8 +114,9 @@ impl Conductor {
         let mut failures = Vec::new();
         for publication in publish {
             let task = CurrentTask { id: &node.name, route: place.1, result: result.as_deref() };
-            match evaluate(&publication.value, &self.scope(&rolling, Some(task), env)) {
+            match evaluate_traced(&publication.value, &self.scope(&rolling, Some(task), env)) {
                 Ok(value) => {
+                    let value = self.assign(&publication.name, value);
                     // Within one transition, a value replaces the old one instead of being merged.
                     rolling.insert(publication.name.clone(), value.clone());
                     published.insert(publication.name.clone(), value);

@@ -1,0 +1,68 @@
+//! Text from outside in executions: that of events, chat messages and responses to inquiries. It is never evaluated,
+//! unless `workflow.evaluate_untrusted_text` is set.
+//!
+//! Marks follow the flow of data, not the content: whatever is computed from a marked value is marked.
+
+use model::execution::UntrustedText;
+use model::{Execution, Object};
+use serde_json::Value;
+
+use super::inquiry;
+use crate::{Result, Services};
+
+/// Key of `pack.yaml` that makes results untrusted: those of the pack's actions, and of all tasks of its workflows.
+const UNTRUSTED_RESULTS: &str = "untrusted_results";
+
+/// Returns the parts of an execution that must not be evaluated.
+pub fn text_of(services: &Services, execution: &Execution) -> UntrustedText {
+    if services.settings.evaluate_untrusted_text {
+        return UntrustedText::default();
+    }
+    let mut untrusted = execution.untrusted.clone();
+    if !untrusted.in_context && comes_from_outside(&execution.context) {
+        // An earlier release stored it, without marks.
+        untrusted.in_context = true;
+        untrusted.parameters.extend(execution.parameters.keys().cloned());
+    }
+    untrusted
+}
+
+/// Returns `true` if a rule or a chat command started an execution, or a workflow above it.
+fn comes_from_outside(context: &Object) -> bool {
+    let mut levels = std::iter::successors(Some(context), |context| context.get("parent")?.as_object());
+    levels.any(|context| context.contains_key("trigger_instance") || context.contains_key("action_alias_ref"))
+}
+
+/// Returns `true` if the result of a task's execution is untrusted for a reason that its workflow doesn't know.
+pub async fn has_untrusted_result(services: &Services, execution: &Execution) -> Result<bool> {
+    if services.settings.evaluate_untrusted_text {
+        return Ok(false);
+    }
+    if execution.untrusted.in_result || execution.runner_type == inquiry::RUNNER {
+        return Ok(true);
+    }
+    let parent = execution.context.get("parent").and_then(Value::as_object);
+    let contexts = [Some(&execution.context), parent].into_iter().flatten();
+    let packs: Vec<&str> = contexts.filter_map(|context| context.get("pack")?.as_str()).collect();
+    for pack in packs {
+        let pack = services.catalog.pack(pack).await?;
+        if pack.is_some_and(|pack| pack.rest.get(UNTRUSTED_RESULTS) == Some(&Value::Bool(true))) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Escapes text from outside for a place that is rendered once, such as the data of a notification.
+pub fn escape(services: &Services, value: Value) -> Value {
+    let text = |text: String| if expr::is_template(&text) { text.replace('{', "{{ '{' }}") } else { text };
+    match value {
+        value if services.settings.evaluate_untrusted_text => value,
+        Value::String(value) => text(value).into(),
+        Value::Array(items) => items.into_iter().map(|item| escape(services, item)).collect(),
+        Value::Object(fields) => {
+            fields.into_iter().map(|(name, field)| (text(name), escape(services, field))).collect()
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,37 @@
+//! Marks of text from outside, in executions and in the data of their workflows.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::is_default;
+
+/// Parts of an execution that may contain text from outside, such as that of an event. Such text is never evaluated.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UntrustedText {
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub parameters: BTreeSet<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub in_context: bool,
+    /// Set if the result is untrusted for another reason than parameters that the parent workflow has marked.
+    #[serde(skip_serializing_if = "is_default")]
+    pub in_result: bool,
+}
+
+/// Names of a workflow's data that may contain text from outside. A name stays listed until the workflow ends.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UntrustedData {
+    pub variables: BTreeSet<String>,
+    /// Tasks whose items or results are untrusted.
+    pub tasks: BTreeSet<String>,
+    /// Set if all data are untrusted.
+    pub is_all: bool,
+}
+
+impl UntrustedData {
+    pub fn is_empty(&self) -> bool {
+        !self.is_all && self.variables.is_empty() && self.tasks.is_empty()
+    }
+}
