@@ -17,6 +17,7 @@ use crate::catalog::Catalog;
 use crate::compiled::Compiled;
 use crate::crypto::Crypto;
 use crate::datastore::KeyAccess;
+use crate::executions::rights::UserRights;
 use crate::key_rotation::KeyDistribution;
 use crate::permits::PermitReleaser;
 use crate::workflows::WorkflowService;
@@ -190,6 +191,8 @@ pub struct Services {
     pub observer: OnceLock<Arc<dyn ExecutionObserver>>,
     /// Decides who may view keys of the system scope. Set once, before roles start. Without RBAC, everyone may.
     pub key_rights: OnceLock<Arc<dyn KeyAccess>>,
+    /// Decides what the authors of workflows and templates may do. Set once, before roles start; unset without RBAC.
+    pub user_rights: OnceLock<Arc<dyn UserRights>>,
     /// The datastore's key file on all nodes. Set once, before roles start; unset if the file is configured.
     pub key_distribution: OnceLock<Arc<dyn KeyDistribution>>,
     /// The nodes of the cluster. Set once, before roles start; unset for a single node without a name.
@@ -221,6 +224,7 @@ impl Services {
             workflows: OnceLock::new(),
             observer: OnceLock::new(),
             key_rights: OnceLock::new(),
+            user_rights: OnceLock::new(),
             key_distribution: OnceLock::new(),
             nodes: OnceLock::new(),
             chat: OnceLock::new(),

@@ -113,6 +113,9 @@ pub struct Execution {
     /// Number of workflows above the execution.
     #[serde(default, skip_serializing_if = "is_default")]
     pub depth: usize,
+    /// For a workflow: the users who wrote it through the API. Its tasks can do only what each of them may do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub authors: Vec<String>,
     pub log: Vec<StatusChange>,
     pub start_timestamp: Timestamp,
     pub end_timestamp: Option<Timestamp>,

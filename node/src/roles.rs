@@ -428,12 +428,14 @@ fn gateway_options(wiring: &RoleContext<'_>) -> Result<GatewayOptions> {
     })
 }
 
-/// Returns the permissions of users, for the API and for datastore keys in templates.
+/// Returns the permissions of users, and lets the services ask for those of authors.
 pub fn access(config: &Config, services: &Services) -> Access {
-    match config.rbac.enable {
-        true => Access::rbac(services.store.clone(), config.rbac.permission_isolation),
-        false => Access::off(),
+    if !config.rbac.enable {
+        return Access::off();
     }
+    let access = Access::rbac(services.store.clone(), config.rbac.permission_isolation);
+    services.user_rights.get_or_init(|| Arc::new(access.clone()));
+    access
 }
 
 /// Returns the options for authentication: backend, mode, tokens and cookies.

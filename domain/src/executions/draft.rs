@@ -32,6 +32,15 @@ pub fn shown(action: &Value) -> Value {
     shown
 }
 
+/// Returns the users whose rights limit another execution of the same draft.
+pub(super) fn authors(execution: &Execution) -> Vec<String> {
+    match execution.authors.is_empty() {
+        // An earlier release recorded none.
+        true => execution.user().map(str::to_owned).into_iter().collect(),
+        false => execution.authors.clone(),
+    }
+}
+
 /// Returns the definition that an execution runs instead of the saved one; `None` if it runs the saved one.
 pub async fn definition(services: &Services, execution: &Execution) -> Result<Option<String>> {
     if !execution.action_is_workflow {

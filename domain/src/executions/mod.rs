@@ -9,12 +9,13 @@
 //! | follow up | [`post_run`] | the post-run role |
 //!
 //! [`draft`] lets a workflow run with a definition that isn't saved. [`secrets`] encrypts what is secret of an execution.
-//! [`untrusted`] tells which of its parts have text from outside.
+//! [`untrusted`] tells which of its parts have text from outside. [`authorship`] and [`rights`] limit what users wrote.
 //! [`update`](mod@update) stores the changes of all steps. A runner may leave an execution to an outside system
 //! ([`external`]).
 //! Besides, an execution may be canceled ([`cancel`](mod@cancel)), wait for a person ([`inquiry`]), or come from another
 //! installation ([`adopt()`]). [`RunningClaims`] tells which nodes run executions.
 
+pub mod authorship;
 pub mod cancel;
 pub mod claim;
 mod completion_triggers;
@@ -27,6 +28,7 @@ pub mod output;
 pub mod post_run;
 pub mod request;
 mod retry_policy;
+pub mod rights;
 mod running_claims;
 pub mod schedule;
 pub mod secrets;

@@ -61,6 +61,8 @@ pub struct ExecutionRequest {
     pub snapshots: Vec<Arc<ResourceSnapshot>>,
     /// For a workflow: the definition that runs instead of the saved one.
     pub draft: Option<String>,
+    /// Users who wrote the draft; by default the user of the request.
+    pub draft_authors: Vec<String>,
     /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
     pub secrets: SecretTexts,
 }
@@ -95,6 +97,11 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
              itself without end, or raise the limit.",
             request.action, services.settings.max_workflow_depth
         )));
+    }
+    if request.draft.is_none() {
+        request.draft_authors.clear();
+    } else if request.draft_authors.is_empty() {
+        request.draft_authors.extend(request.context.get("user").and_then(Value::as_str).map(str::to_owned));
     }
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
@@ -239,6 +246,7 @@ fn build(
         cause: request.cause,
         parent: request.parent,
         depth: request.depth,
+        authors: request.draft_authors,
         log: vec![StatusChange { timestamp: now, status: Status::Requested }],
         start_timestamp: now,
         end_timestamp: None,
@@ -369,6 +377,7 @@ pub async fn rerun(
         untrusted: UntrustedText { parameters: untrusted, ..UntrustedText::default() },
         id,
         draft: draft::definition(services, original).await?,
+        draft_authors: draft::authors(original),
         secrets: ExecutionSecrets::open(services, original)?.texts,
         unchecked: true,
         ..ExecutionRequest::default()

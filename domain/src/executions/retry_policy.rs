@@ -22,7 +22,7 @@ pub(super) async fn retries(services: &Services, execution: &Execution) -> Resul
         let prepared = match request(services, policy, execution, count) {
             Ok(request) => {
                 let draft = draft::definition(services, execution).await?;
-                prepare(services, ExecutionRequest { draft, ..request }).await
+                prepare(services, ExecutionRequest { draft, draft_authors: draft::authors(execution), ..request }).await
             }
             Err(error) => Err(error),
         };

@@ -8,6 +8,7 @@ use auth::rbac::roles_of;
 use auth::{Grants, Target, TtlCache};
 use domain::DomainError;
 use domain::datastore::KeyAccess;
+use domain::executions::rights::UserRights;
 use store::{Store, StoreError};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
@@ -73,5 +74,16 @@ impl Access {
 impl KeyAccess for Access {
     async fn can_view(&self, user: &str, uid: &str) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.can_on("key_value_pair_view", &Target::plain(uid)))
+    }
+}
+
+#[async_trait]
+impl UserRights for Access {
+    async fn is_admin(&self, user: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.is_admin())
+    }
+
+    async fn can_execute(&self, user: &str, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.can_on("action_execute", &Target::action(action)))
     }
 }

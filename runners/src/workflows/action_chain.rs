@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
 
 use super::Workflows;
+use super::authors::store_authors;
 use super::handoff::{HandoffError, untrusted_variables};
 use crate::runner::{Attempt, AttemptError};
 
@@ -15,8 +16,13 @@ impl Workflows {
         let (place, text) = match run.draft().await? {
             Some(draft) => ("the draft".to_owned(), Ok(draft)),
             None => {
-                let file = run.entry_file(&run.pack_directory().await?)?;
-                (file.display().to_string(), tokio::fs::read_to_string(&file).await)
+                let pack = run.pack_directory().await?;
+                let file = run.entry_file(&pack)?;
+                let text = tokio::fs::read_to_string(&file).await;
+                if let Ok(text) = &text {
+                    store_authors(run, &pack, &file, text).await?;
+                }
+                (file.display().to_string(), text)
             }
         };
         let definition = parse(text).map_err(|AttemptError(error)| {

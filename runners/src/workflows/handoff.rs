@@ -14,6 +14,7 @@ use workflow::mistral::{self, Workbook};
 use workflow::orquesta::Document;
 
 use super::Workflows;
+use super::authors::store_authors;
 use super::inspect::{examine, examine_mistral};
 use super::rerun::Rerun;
 use crate::pool::until_store_answers;
@@ -147,14 +148,18 @@ impl From<AttemptError> for HandoffError {
     }
 }
 
-/// Returns the text of a draft, or else of the action's file.
+/// Returns the text of a draft, or else of the action's file, whose authors are stored in the execution.
 async fn definition_text(run: &Attempt<'_>) -> Result<String, AttemptError> {
     if let Some(draft) = run.draft().await? {
         return Ok(draft);
     }
-    let file = run.entry_file(&run.pack_directory().await?)?;
+    let pack = run.pack_directory().await?;
+    let file = run.entry_file(&pack)?;
     let text = tokio::fs::read_to_string(&file).await;
-    text.map_err(|error| AttemptError(format!("The definition {} can't be read: {error}", file.display())))
+    let text =
+        text.map_err(|error| AttemptError(format!("The definition {} can't be read: {error}", file.display())))?;
+    store_authors(run, &pack, &file, &text).await?;
+    Ok(text)
 }
 
 /// Returns the variables that may contain text from outside when a workflow begins: parameters, and those that show the

@@ -8,7 +8,7 @@ use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
 use domain::datastore::{self, DatastoreCaller};
 use domain::executions::secrets::ExecutionSecrets;
-use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry, untrusted};
+use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry, rights, untrusted};
 use domain::masking::SecretTexts;
 use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services, execution_view};
@@ -115,6 +115,11 @@ impl NodeHost {
         };
         if is_stopping(parent.status) && self.execution(order.id).await?.is_none() {
             return Ok(LaunchOutcome::Refused(format!("The execution of the workflow is {}.", parent.status)));
+        }
+        if let Some(reason) =
+            rights::task_rejection(&self.services, &parent.authors, &order.action).await.map_err(failed)?
+        {
+            return Ok(LaunchOutcome::Refused(reason));
         }
         let mut parameters = match &order.input {
             Value::Object(input) => input.clone(),

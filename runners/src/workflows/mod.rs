@@ -1,6 +1,7 @@
 //! Workflows: runs the engine, and brings it completions of child executions and control requests.
 
 mod action_chain;
+mod authors;
 mod control;
 mod handoff;
 mod host;

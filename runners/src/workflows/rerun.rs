@@ -98,7 +98,13 @@ impl Workflows {
                 "WorkflowIsActiveAndNotRerunableError: Unable to rerun workflow because it is not in a completed state.",
             ));
         }
+        // The workflow continues with the definition that it began with.
+        let original = self.services.store.read::<Execution>(rerun.original).await.map_err(DomainError::from)?;
+        let authors = original.ok_or_else(|| HandoffError::refused(GONE))?.doc.authors;
         executions::update(&self.services, execution.id, |execution, _| {
+            if !authors.is_empty() {
+                execution.authors.clone_from(&authors);
+            }
             execution.context.insert("workflow_execution".to_owned(), json!(workflow));
             if execution.is_mistral() {
                 executions::add_mistral_workflow(execution, workflow);

@@ -7,4 +7,5 @@ mod mistral;
 mod nesting;
 mod recovery;
 mod rerun;
+mod rights;
 mod untrusted;

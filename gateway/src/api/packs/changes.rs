@@ -7,6 +7,7 @@ use content::install::edit;
 use http::StatusCode;
 use store::{Batch, StoreError};
 
+use super::authors;
 use super::files::{directory, locate_in, not_written, place};
 use crate::http::{ApiError, RequestContext, Result};
 
@@ -40,6 +41,7 @@ pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], mu
     }
     if let Some(mut draft) = edit::begin(services, pack).await? {
         apply(draft.directory(), changes).await?;
+        authors::record(ctx, pack, draft.directory(), changes).await?;
         draft.stage(services, &mut batch).await?;
         draft.commit(services, batch).await?;
         return Ok(draft.activate(services).await?);
@@ -51,7 +53,7 @@ pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], mu
         for change in changes {
             steps.extend(Step::prepare(&root, change).await?.map(|step| (step, change)));
         }
-        Ok::<_, ApiError>(())
+        authors::record(ctx, pack, &root, changes).await
     };
     let (mut outcome, mut goes_on) = (prepared.await, false);
     if outcome.is_ok() {

@@ -1,5 +1,6 @@
 //! Packs: the registered ones, their files, and registration.
 
+mod authors;
 pub mod changes;
 pub mod dependents;
 pub mod files;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use store::Batch;
 
 use super::changes::{self, FileChange};
-use super::files;
+use super::{authors, files};
 use crate::api::refuse_system_pack;
 use crate::http::{ApiError, Reply, RequestContext, Result, TakeField, etag};
 
@@ -38,6 +38,7 @@ pub async fn update(ctx: RequestContext) -> Result<Reply> {
             }
             changes::apply(draft.directory(), &changes).await?;
             refuse_new(&known, problems(&ctx, name, draft.directory()).await)?;
+            authors::record(&ctx, name, draft.directory(), &changes).await?;
             let mut batch = Batch::new();
             draft.stage(ctx.services(), &mut batch).await?;
             draft.commit(ctx.services(), batch).await?;

@@ -1,0 +1,58 @@
+//! Records the caller as the author of the files that a request writes to a pack.
+
+use std::path::{Path, PathBuf};
+
+use content::checks::runner_names;
+use domain::executions::authorship::Work;
+use model::Object;
+use serde::Deserialize;
+
+use super::changes::FileChange;
+use crate::http::{ApiError, RequestContext, Result};
+
+/// The fields of an action's metadata file that decide what it runs.
+#[derive(Deserialize)]
+struct Metadata {
+    name: String,
+    runner_type: String,
+    entry_point: String,
+    parameters: Option<Object>,
+}
+
+/// Records the author of the files, and of the actions that they define once they are registered. `root` is the
+/// directory to which they are written.
+pub(super) async fn record(ctx: &RequestContext, pack: &str, root: &Path, changes: &[FileChange]) -> Result<()> {
+    if ctx.services().user_rights.get().is_none() {
+        return Ok(());
+    }
+    for change in changes {
+        let Some(content) = change.content.clone() else { continue };
+        let (pack, root, path) = (pack.to_owned(), root.to_owned(), PathBuf::from(&change.path));
+        let identify = move || {
+            let file = Work::from_file(&pack, &real_path(&root, &path), &content);
+            [Some(file), defined_action(&pack, &content)]
+        };
+        for work in tokio::task::spawn_blocking(identify).await.map_err(ApiError::internal)?.into_iter().flatten() {
+            work.record_author(ctx.services(), &ctx.identity.user).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Resolves the links in the existing part of a path, which is relative to `root`.
+fn real_path(root: &Path, path: &Path) -> PathBuf {
+    let real_root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
+    let resolve = |existing: &Path| {
+        let real = root.join(existing).canonicalize().ok()?.join(path.strip_prefix(existing).ok()?);
+        Some(real.strip_prefix(&real_root).ok()?.components().collect())
+    };
+    path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_owned())
+}
+
+/// Returns the action that a file defines, if it is the metadata of one.
+fn defined_action(pack: &str, content: &[u8]) -> Option<Work> {
+    let document = python::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
+    let Metadata { name, runner_type, entry_point, parameters } = serde_json::from_value(document).ok()?;
+    let runner_type = runner_names::current(&runner_type).ok()?;
+    Some(Work::from_metadata(pack, &name, runner_type, &entry_point, &parameters.unwrap_or_default()))
+}

@@ -1,0 +1,32 @@
+//! Authors of a workflow that begins. Its execution names them, so that their rights limit its tasks.
+
+use std::path::Path;
+
+use domain::executions::authorship::{self, Work};
+use domain::executions::{self, rights};
+
+use crate::runner::{Attempt, AttemptError};
+
+/// Finds the authors of a saved workflow, whose definition was read from `file`, and stores them in its execution.
+/// Returns those whom roles limit.
+pub(super) async fn store_authors(
+    run: &Attempt<'_>,
+    pack: &Path,
+    file: &Path,
+    text: &str,
+) -> Result<Vec<String>, AttemptError> {
+    if run.services.user_rights.get().is_none() {
+        return Ok(Vec::new());
+    }
+    let (pack, file) = tokio::try_join!(tokio::fs::canonicalize(pack), tokio::fs::canonicalize(file))?;
+    let work = Work::from_file(&run.action.pack, file.strip_prefix(pack).unwrap_or(&file), text.as_bytes());
+    let authors = authorship::authors(run.services, run.action, work).await?;
+    if authors != run.execution.authors {
+        executions::update(run.services, run.execution.id, |execution, _| {
+            execution.authors.clone_from(&authors);
+            Ok(true)
+        })
+        .await?;
+    }
+    Ok(rights::limited(run.services, &authors).await?)
+}
