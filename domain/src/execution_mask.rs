@@ -53,18 +53,21 @@ impl<'a> ExecutionMask<'a> {
     }
 
     pub fn parameters(&self) -> Value {
+        if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
+            return MASK.into();
+        }
+        Value::Object(self.parameters_by_name())
+    }
+
+    pub fn parameters_by_name(&self) -> Object {
         let Some(masked) = &self.masked else {
             let clear = secrets::parameters(self.services, self.execution).unwrap_or_else(|error| {
                 tracing::warn!(%error, "they are shown masked");
                 Cow::Borrowed(&self.execution.parameters)
             });
-            return Value::Object(clear.into_owned());
+            return clear.into_owned();
         };
-        if hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
-            return MASK.into();
-        }
-        let masked = masked.iter().map(|(name, value)| (name.clone(), self.masker.mask(value.clone())));
-        Value::Object(masked.collect())
+        masked.iter().map(|(name, value)| (name.clone(), self.masker.mask(value.clone()))).collect()
     }
 
     /// Masks the parts of a result that the action's `output_schema` marks as secret, below the runner's output key,

@@ -147,6 +147,11 @@ pub async fn masked_parameters(services: &Services, execution: &Execution) -> Re
     Ok((mask.parameters(), mask.masker))
 }
 
+/// Returns the masked parameters, also where the API shows one mask for all of them.
+pub async fn parameters_by_name(services: &Services, execution: &Execution) -> Result<Object> {
+    Ok(mask_of(services, execution, false).await?.parameters_by_name())
+}
+
 /// Returns what shows an execution's data: with its secrets if `show_secrets` is set or the node masks none.
 async fn mask_of<'a>(
     services: &'a Services,

@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use model::Object;
-use model::schema::{item_schema, mask, property_schemas};
+use model::schema::{MASK, item_schema, mask, property_schemas};
 use serde_json::{Value, json};
 
 use crate::datastore::DatastoreCaller;
@@ -12,11 +12,38 @@ use crate::{DomainError, Result, Services, rendering};
 /// Returns a pack's configuration for `user`: values with templates rendered and secrets decrypted, and the schema's
 /// defaults. If a template fails, the result is [`DomainError::Invalid`] with the name of its key.
 pub async fn pack_config(services: &Services, pack: &str, user: &str) -> Result<Object> {
+    render_config(Place { services, pack, user, authors: None }).await
+}
+
+/// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
+/// and without those from keys that `user` or one of `authors` may not view.
+pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+    let mut config = Value::Object(render_config(Place { services, pack, user, authors: Some(authors) }).await?);
+    if let Some(schema) = services.catalog.config_schema(pack).await? {
+        config = mask(&json!({"type": "object", "properties": schema.attributes}), &config);
+    }
+    remove_masked(&mut config);
+    Ok(if let Value::Object(config) = config { config } else { Object::new() })
+}
+
+/// Removes masked members, so that a template that reads one fails instead of passing the mask on.
+fn remove_masked(value: &mut Value) {
+    match value {
+        Value::Object(members) => {
+            members.retain(|_, member| member != MASK);
+            members.values_mut().for_each(remove_masked);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_masked),
+        _ => {}
+    }
+}
+
+async fn render_config(at: Place<'_>) -> Result<Object> {
+    let Place { services, pack, .. } = at;
     let config = services.catalog.config(pack).await?;
     let schema = services.catalog.config_schema(pack).await?;
     let attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
     let values = config.map(|config| config.values.clone()).unwrap_or_default();
-    let at = Place { services, pack, user };
     let mut rendered = Object::new();
     for (name, value) in values {
         let schema = attributes.get(&name).cloned().unwrap_or(Value::Null);
@@ -53,6 +80,8 @@ struct Place<'a> {
     services: &'a Services,
     pack: &'a str,
     user: &'a str,
+    /// Set if roles limit what the configuration's templates may read.
+    authors: Option<&'a [String]>,
 }
 
 fn render<'a>(at: &'a Place<'a>, path: String, value: Value, schema: Value) -> BoxFuture<'a, Result<Value>> {
@@ -90,9 +119,13 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
         ))
     };
     let vars = Object::new();
-    let reader = DatastoreCaller { user: at.user, trusted: true };
-    let (rendered, _) =
-        rendering::render_as(at.services, reader, &vars, |context| expr::render_text(template, context)).await?;
+    let reader = DatastoreCaller { user: at.user, trusted: at.authors.is_none() };
+    let render = |context: &expr::Context<'_>| expr::render_text(template, context);
+    if let Some(authors) = at.authors {
+        let (rendered, _) = rendering::render_limited(at.services, reader, authors, &vars, render).await?;
+        return Ok(rendered.map_or(MASK.into(), |text| if text.is_empty() { Value::Null } else { text.into() }));
+    }
+    let (rendered, _) = rendering::render_as(at.services, reader, &vars, render).await?;
     let text = rendered.map_err(|error| failed(error.to_string()))?;
     if text.is_empty() {
         return Ok(Value::Null);

@@ -6,7 +6,7 @@ use model::execution::UntrustedText;
 use model::{Object, Rule, TriggerInstance};
 use serde_json::{Value, json};
 
-use crate::executions::{ExecutionRequest, PreparedExecution, prepare};
+use crate::executions::{ExecutionRequest, ParameterSource, PreparedExecution, prepare};
 use crate::rendering::render_with_keys;
 use crate::token_permissions::PERMISSIONS;
 use crate::{DomainError, Result, Services};
@@ -15,7 +15,7 @@ use crate::{DomainError, Result, Services};
 pub async fn with_payload<R: Send>(
     services: &Services,
     payload: &Value,
-    evaluate: impl Fn(&MatchInput<'_>) -> R + Send,
+    evaluate: impl Fn(&MatchInput<'_>) -> R + Send + Sync,
 ) -> Result<R> {
     let (user, now, variables) = (&services.settings.system_user, services.now(), Object::new());
     let evaluate = move |context: &Context<'_>| evaluate(&MatchInput::new(payload, context.keys, now));
@@ -34,7 +34,10 @@ pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerIns
     if let Some(permissions) = rule.context.get(PERMISSIONS) {
         context.insert(PERMISSIONS.to_owned(), permissions.clone());
     }
+    // The API records the user who saves a rule. Rules of packs name none, or the system user.
+    let owner = rule.context.get("user").and_then(Value::as_str).filter(|user| *user != services.settings.system_user);
     ExecutionRequest {
+        source: ParameterSource::Authors(owner.map(str::to_owned).into_iter().collect()),
         action: rule.action.reference.clone(),
         parameters: rule.action.parameters.clone(),
         context,

@@ -1,7 +1,8 @@
 //! Datastore keys that templates and expressions read.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use indexmap::IndexSet;
 use model::Scope;
@@ -64,6 +65,44 @@ impl KeySource for FetchedKeys {
 
     fn decrypt(&self, _: &str) -> Result<String, String> {
         Err("secrets are decrypted on the server only".to_owned())
+    }
+}
+
+/// Decrypts only the secrets that it has returned as values of keys, which the reader may therefore view. A ciphertext
+/// from elsewhere, such as the event of a key, may be anybody's.
+#[derive(Debug)]
+pub struct ViewedSecrets<'a> {
+    keys: &'a dyn KeySource,
+    viewed: Mutex<HashSet<String>>,
+    has_rejected: AtomicBool,
+}
+
+impl<'a> ViewedSecrets<'a> {
+    pub fn new(keys: &'a dyn KeySource) -> Self {
+        Self { keys, viewed: Mutex::default(), has_rejected: AtomicBool::new(false) }
+    }
+
+    /// Returns `true` if it was asked to decrypt another ciphertext.
+    pub fn has_rejected(&self) -> bool {
+        self.has_rejected.load(Ordering::Relaxed)
+    }
+}
+
+impl KeySource for ViewedSecrets<'_> {
+    fn get(&self, request: &KeyRequest) -> KeyLookup {
+        let found = self.keys.get(request);
+        if let KeyLookup::Value { value, secret: true } = &found {
+            self.viewed.lock().insert(value.clone());
+        }
+        found
+    }
+
+    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
+        if self.viewed.lock().contains(ciphertext) {
+            return self.keys.decrypt(ciphertext);
+        }
+        self.has_rejected.store(true, Ordering::Relaxed);
+        Err("only administrators may decrypt a text that the template hasn't read from a secret key".to_owned())
     }
 }
 

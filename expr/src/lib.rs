@@ -22,5 +22,5 @@ mod yaql;
 
 pub use error::RenderError;
 pub use jinja::{Context, is_template, render, render_lenient, render_text};
-pub use keys::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource};
+pub use keys::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
 pub use python::TextCache;

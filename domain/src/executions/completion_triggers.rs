@@ -1,12 +1,10 @@
 //! Trigger instances that report the completion of an execution: notifications, and the action trigger.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use model::{Execution, Id, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
 
-use super::secrets;
 use crate::execution_view::{self, ViewOptions};
 use crate::rendering::render_with_keys;
 use crate::triggers::pending_instance;
@@ -91,7 +89,7 @@ pub(super) async fn notifications(services: &Services, execution: &Execution) ->
                 tracing::warn!(execution = %execution.id, "{NOTIFY_TRIGGER} is not registered: nobody is notified");
                 return Ok(Vec::new());
             }
-            known_result = Some(execution_view::result(services, execution).await?);
+            known_result = Some(execution_view::shown_result(services, execution, false).await?);
         }
         let result = known_result.as_ref().unwrap_or(&Value::Null);
         let payload = notification(services, execution, section, word, result).await?;
@@ -137,7 +135,7 @@ async fn notification(
     word: &str,
     result: &Value,
 ) -> Result<Value> {
-    let vars = variables(services, execution, result);
+    let vars = variables(services, execution, result).await?;
     let message = match section.get("message").and_then(Value::as_str).filter(|message| !message.is_empty()) {
         Some(template) => rendered(services, execution, &vars, template).await?,
         None => format!("Action {} {word}.", execution.action),
@@ -174,16 +172,17 @@ async fn notification(
     }))
 }
 
-fn variables(services: &Services, execution: &Execution, result: &Value) -> Object {
-    // If the secret parameters can't be read, the notification has masks in their place.
-    let parameters = secrets::parameters(services, execution).unwrap_or(Cow::Borrowed(&execution.parameters));
+/// Returns the variables of a notification's templates. Secrets are masked beforehand: a caller may have written the
+/// template, which could transform them.
+async fn variables(services: &Services, execution: &Execution, result: &Value) -> Result<Object> {
+    let parameters = execution_view::parameters_by_name(services, execution).await?;
     let mut vars = Object::new();
-    vars.insert("action_parameters".to_owned(), Value::Object(parameters.into_owned()));
+    vars.insert("action_parameters".to_owned(), Value::Object(parameters));
     vars.insert("action_context".to_owned(), Value::Object(execution.context.clone()));
     vars.insert("action_results".to_owned(), result.clone());
     let whole = Value::Object(vars.clone());
     vars.insert("__context".to_owned(), whole);
-    vars
+    Ok(vars)
 }
 
 /// Renders a template. One that fails is used unrendered: a flawed notification is better than none.

@@ -1,10 +1,10 @@
 //! Requests for executions: renders and validates parameters, stores the execution, and enqueues it for the scheduler.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
-use expr::params::{GivenParameters, ParamError, render_request};
+use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::schema::validate_parameters;
 use model::{Execution, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
@@ -13,20 +13,22 @@ use store::{Batch, StoreExt, WriteOutcome};
 
 use super::StoredExecution;
 use super::draft;
+use super::live_parameters::{ParameterSource, live_parameters};
 use super::secrets::{self, ExecutionSecrets};
 use super::untrusted;
 use super::update::set_error;
-use crate::catalog::{Plan, mentions_config};
-use crate::datastore::DatastoreCaller;
+use crate::catalog::Plan;
 use crate::masking::{Masker, SecretTexts};
-use crate::pack_config::{config_context, config_secrets};
-use crate::{DomainError, Result, Services, rendering};
+use crate::{DomainError, Result, Services};
 
 #[derive(Debug, Clone, Default)]
 pub struct ExecutionRequest {
     /// Ref of the action.
     pub action: String,
     pub parameters: Object,
+    pub source: ParameterSource,
+    /// Parameters that come from another execution. Templates of users whom roles limit can't read their secrets.
+    pub inherited: BTreeSet<String>,
     /// Must contain `user`; `pack` is added.
     pub context: Object,
     /// In milliseconds.
@@ -143,48 +145,6 @@ async fn missing(services: &Services, action: &str) -> DomainError {
         Ok(Some(found)) => DomainError::Invalid(format!("RunnerType {} is not found.", found.runner_type)),
         Ok(None) => DomainError::Invalid(format!("Action \"{action}\" cannot be found.")),
     }
-}
-
-async fn live_parameters(
-    services: &Services,
-    plan: &Plan,
-    request: &mut ExecutionRequest,
-) -> Result<Result<Object, ParamError>> {
-    let user = request.context.get("user").and_then(Value::as_str).unwrap_or(&services.settings.system_user);
-    let mut untrusted_variables: Vec<&str> = Vec::new();
-    let mut vars = std::mem::take(&mut request.vars);
-    let own_variables: Vec<String> = vars.keys().cloned().collect();
-    if !services.settings.evaluate_untrusted_text {
-        untrusted_variables.extend(own_variables.iter().map(String::as_str));
-        untrusted_variables.extend(request.untrusted.in_context.then_some("action_context"));
-    }
-    vars.insert("action_context".to_owned(), Value::Object(request.context.clone()));
-    if plan.wants_config || request.parameters.values().any(mentions_config) {
-        let config = config_context(services, &plan.action.pack, user).await?;
-        request.secrets.extend(&config_secrets(services, &plan.action.pack, &config).await?);
-        vars.insert("config_context".to_owned(), Value::Object(config));
-    } else {
-        vars.insert("config_context".to_owned(), Value::Object(Object::new()));
-    }
-    let schemas = [&plan.action.parameters, &plan.runner.runner_parameters];
-    let key_user = model::execution::datastore_user(&request.context).unwrap_or(user);
-    let given = GivenParameters {
-        values: &request.parameters,
-        is_rendered: request.rendered,
-        untrusted: &request.untrusted.parameters,
-        untrusted_variables: &untrusted_variables,
-    };
-    let caller = DatastoreCaller { user: key_user, trusted: false };
-    let render = |context: &expr::Context<'_>| render_request(schemas, given, context);
-    let (live, decrypted) = rendering::render_as(services, caller, &vars, render).await?;
-    request.secrets.extend(&decrypted);
-    Ok(live.map(|live| {
-        let untrusted = &mut request.untrusted;
-        untrusted.in_result |=
-            request.parent.is_some() && untrusted.parameters.is_empty() && !live.untrusted.is_empty();
-        untrusted.parameters = live.untrusted;
-        live.values
-    }))
 }
 
 /// Changes the text of an error about parameters.
@@ -362,6 +322,7 @@ pub async fn rerun(
     let mut untrusted = untrusted::text_of(services, original).parameters;
     // Clients send unchanged parameters back, and those remain what they were.
     untrusted.retain(|name| parameters.get(name).is_none_or(|value| merged.get(name) == Some(value)));
+    let inherited = merged.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
     merged.extend(parameters);
     context.insert("trace_context".to_owned(), json!({"id_": original.trace_id()}));
     let mut link = Object::from_iter([("ref".to_owned(), json!(original.id))]);
@@ -371,6 +332,7 @@ pub async fn rerun(
     let again = ExecutionRequest {
         action: original.action.clone(),
         parameters: merged,
+        inherited,
         context,
         delay,
         task_input: input,

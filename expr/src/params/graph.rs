@@ -1,6 +1,6 @@
 //! Dependency graph of variables and parameters, and its evaluation in order.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, LazyLock};
 
 use fancy_regex::Regex;
@@ -8,6 +8,7 @@ use model::Object;
 use petgraph::Incoming;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use petgraph::visit::{Dfs, Reversed, Walker};
 use python::json::dumps;
 use serde_json::Value;
 
@@ -122,8 +123,16 @@ impl<'v> Graph<'v> {
         Ok(())
     }
 
-    /// Returns the values of all nodes. Fails if a dependency is missing or cyclic, or a template can't be rendered.
-    pub(super) fn resolve(mut self) -> Result<LiveParameters, ParamError> {
+    /// Returns the named nodes, and all that they use.
+    fn used_by(&self, names: &[&String]) -> HashSet<NodeIndex> {
+        let mut search = Dfs::empty(Reversed(&self.nodes));
+        search.stack.extend(names.iter().filter_map(|name| self.index.get(*name)));
+        search.iter(Reversed(&self.nodes)).collect()
+    }
+
+    /// Returns the values of all nodes, or `only` of some and those that they use. Fails if a dependency is missing or
+    /// cyclic, or a template can't be rendered.
+    pub(super) fn resolve(mut self, only: Option<&[&String]>) -> Result<LiveParameters, ParamError> {
         if let Some(missing) = self.nodes.node_weights().find(|node| node.value.is_none() && node.template.is_none()) {
             return Err(ParamError::Invalid(format!("Dependency unsatisfied in variable \"{}\"", missing.name)));
         }
@@ -145,7 +154,10 @@ impl<'v> Graph<'v> {
             )));
         }
         let (mut resolved, mut untrusted) = (Object::new(), BTreeSet::new());
-        for node in groups.into_iter().flatten() {
+        let wanted = only.map(|names| self.used_by(names));
+        for node in
+            groups.into_iter().flatten().filter(|node| wanted.as_ref().is_none_or(|wanted| wanted.contains(node)))
+        {
             if self.nodes.neighbors_directed(node, Incoming).any(|used| self.nodes[used].is_untrusted) {
                 self.nodes[node].is_untrusted = true;
             }

@@ -98,6 +98,20 @@ pub fn render_request(
     Ok(LiveParameters { values: live, untrusted })
 }
 
+/// Returns the given parameters that are templates, rendered but not cast. Defaults are rendered only if these use them.
+/// So the templates of a caller can have another context than the defaults.
+pub fn render_templates(
+    schemas: Schemas<'_>,
+    given: GivenParameters<'_>,
+    context: &Context<'_>,
+) -> Result<Object, ParamError> {
+    let is_fixed = |name: &String| schemas.iter().any(|schema| schema.get(name).is_some_and(is_immutable));
+    let names: Vec<&String> = given.templates().filter(|name| !is_fixed(name)).collect();
+    let mut rendered = Graph::new(schemas, given, context)?.resolve(Some(&names))?.values;
+    rendered.retain(|name, _| names.contains(&name));
+    Ok(rendered)
+}
+
 /// Like [`render_request`], for parameters without text from outside.
 pub fn render_live(
     schemas: Schemas<'_>,
@@ -137,7 +151,7 @@ fn resolve(
     let parameters = || schemas.iter().flat_map(|schema| schema.iter());
     let has_default_template = parameters().any(|(_, schema)| schema.get("default").is_some_and(has_template));
     if has_default_template || given.templates().next().is_some() {
-        return Graph::new(schemas, given, context)?.resolve();
+        return Graph::new(schemas, given, context)?.resolve(None);
     }
     let mut resolved = given.values.clone();
     for (name, schema) in parameters() {

@@ -1,7 +1,8 @@
 //! Beginning of workflows of `action-chain`.
 
+use domain::executions::rights;
 use domain::executions::secrets::store_texts;
-use domain::pack_config::{config_secrets, pack_config};
+use domain::pack_config::{config_secrets, limited_config_context, pack_config};
 use model::{Object, texts};
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
@@ -13,6 +14,7 @@ use crate::runner::{Attempt, AttemptError};
 
 impl Workflows {
     pub(super) async fn begin_chain(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
+        let mut authors = rights::limited(run.services, &run.execution.authors).await?;
         let (place, text) = match run.draft().await? {
             Some(draft) => ("the draft".to_owned(), Ok(draft)),
             None => {
@@ -20,7 +22,7 @@ impl Workflows {
                 let file = run.entry_file(&pack)?;
                 let text = tokio::fs::read_to_string(&file).await;
                 if let Ok(text) = &text {
-                    store_authors(run, &pack, &file, text).await?;
+                    authors = store_authors(run, &pack, &file, text).await?;
                 }
                 (file.display().to_string(), text)
             }
@@ -31,7 +33,7 @@ impl Workflows {
         if definition.first().is_none() {
             return Err(refused(&format!("Failed to find default node in {}.", run.action.name)));
         }
-        Ok(self.engine.begin_chain(begin(run, definition).await?).await?)
+        Ok(self.engine.begin_chain(begin(run, definition, &authors).await?).await?)
     }
 }
 
@@ -43,7 +45,8 @@ fn parse(text: std::io::Result<String>) -> Result<Definition, AttemptError> {
     Definition::read(python::yaml::load(&text?)?).map_err(AttemptError)
 }
 
-async fn begin(run: &Attempt<'_>, definition: Definition) -> Result<Begin, AttemptError> {
+/// `authors` are those of the chain whom roles limit.
+async fn begin(run: &Attempt<'_>, definition: Definition, authors: &[String]) -> Result<Begin, AttemptError> {
     let execution = run.execution;
     let mut parent = execution.context.clone();
     parent.insert("execution_id".to_owned(), json!(execution.id));
@@ -54,7 +57,8 @@ async fn begin(run: &Attempt<'_>, definition: Definition) -> Result<Begin, Attem
         parameters: run.parameters.action.clone(),
         context: execution.context.clone(),
         parent,
-        config: config(run).await?,
+        config: config(run, authors).await?,
+        has_limited_authors: !authors.is_empty(),
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),
         skip_notify: texts(run.parameters.runner.get("skip_notify")),
         notify: execution.notify.clone(),
@@ -62,7 +66,10 @@ async fn begin(run: &Attempt<'_>, definition: Definition) -> Result<Begin, Attem
     })
 }
 
-async fn config(run: &Attempt<'_>) -> Result<Object, AttemptError> {
+async fn config(run: &Attempt<'_>, authors: &[String]) -> Result<Object, AttemptError> {
+    if !authors.is_empty() {
+        return Ok(limited_config_context(run.services, &run.action.pack, run.user(), authors).await?);
+    }
     let config = pack_config(run.services, &run.action.pack, run.user()).await?;
     // The chain's templates may put its secrets into parameters and results.
     let secrets = config_secrets(run.services, &run.action.pack, &config).await?;

@@ -1,17 +1,17 @@
 //! The workflow engine's access to executions and the datastore.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Weak};
 
 use async_trait::async_trait;
 use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
-use domain::datastore::{self, DatastoreCaller};
+use domain::datastore::DatastoreCaller;
 use domain::executions::secrets::ExecutionSecrets;
-use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, inquiry, rights, untrusted};
+use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, ParameterSource, inquiry, rights, untrusted};
 use domain::masking::SecretTexts;
 use domain::token_permissions::PERMISSIONS;
-use domain::{DomainError, Services, execution_view};
+use domain::{DomainError, Services, execution_view, rendering};
 use expr::{KeyLookup, KeyRequest};
 use model::execution::{KEY_USER, UntrustedText};
 use model::{Execution, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
@@ -67,6 +67,13 @@ impl NodeHost {
         };
         let answer = || async { Ok::<_, HostError>(self.execution(order.parent).await?.map(Arc::new)) };
         read.get_or_try_init(answer).await.cloned()
+    }
+
+    /// Returns the authors of a workflow whom roles limit.
+    async fn limited_authors(&self, execution: Option<Id>) -> Result<Vec<String>, HostError> {
+        let Some(id) = execution.filter(|_| self.services.user_rights.get().is_some()) else { return Ok(Vec::new()) };
+        let authors = self.execution(id).await?.map(|execution| execution.doc.authors).unwrap_or_default();
+        rights::limited(&self.services, &authors).await.map_err(failed)
     }
 
     /// Returns the context of a task's execution, with the same keys as in StackStorm.
@@ -131,7 +138,11 @@ impl NodeHost {
             in_context: untrusted::text_of(&self.services, &parent).in_context,
             in_result: false,
         };
+        let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
         if let Some(Value::Object(changed)) = parent.task_input.get(&order.task) {
+            // The user of the re-run wrote these.
+            authors.extend(parent.user().map(str::to_owned));
+            inherited.extend(parameters.keys().filter(|name| !changed.contains_key(*name)).cloned());
             // Clients send unchanged values back, and those remain what they were.
             untrusted.parameters.retain(|name| changed.get(name).is_none_or(|new| parameters.get(name) == Some(new)));
             parameters.extend(changed.clone());
@@ -145,6 +156,8 @@ impl NodeHost {
         let request = ExecutionRequest {
             action: order.action.clone(),
             parameters,
+            source: ParameterSource::Authors(authors),
+            inherited,
             context: Self::context_of(&parent, workflow, order),
             delay: order.delay,
             notify,
@@ -424,10 +437,12 @@ impl WorkflowHost for NodeHost {
         let nothing = Object::new();
         let st2 = context.get("st2").and_then(Value::as_object).unwrap_or(&nothing);
         let user = model::execution::datastore_user(st2).unwrap_or(&self.services.settings.system_user);
+        let execution = st2.get("action_execution_id").and_then(Value::as_str).and_then(|id| id.parse().ok());
+        let authors = self.limited_authors(execution).await?;
         let (mut answers, mut secrets) = (DatastoreValues::new(), SecretTexts::default());
         for key in keys {
             let reader = DatastoreCaller { user, trusted: false };
-            let answer = datastore::lookup(&self.services, reader, key).await.map_err(failed)?;
+            let answer = rendering::lookup(&self.services, reader, &authors, key).await.map_err(failed)?;
             if let KeyLookup::Value { secret: true, value } = &answer
                 && let Ok(text) = self.decrypt(value)
             {
@@ -436,7 +451,6 @@ impl WorkflowHost for NodeHost {
             answers.insert(key.clone(), answer);
         }
         // The expressions may put them into parameters of tasks and into the workflow's output.
-        let execution = st2.get("action_execution_id").and_then(Value::as_str).and_then(|id| id.parse().ok());
         if let Some(execution) = execution {
             executions::secrets::store_texts(&self.services, execution, &secrets).await.map_err(failed)?;
         }

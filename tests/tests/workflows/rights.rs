@@ -117,3 +117,113 @@ async fn authors_stay_known_however_a_workflow_is_saved() -> Result<()> {
     assert_rejected(&run(&ana, "default.theirs").await?);
     Ok(())
 }
+
+/// Adds the pack `older` with a secret in its configuration, and secret keys. Returns the ciphertext of `theirs`.
+async fn add_secrets(bed: &Bed) -> Result<String> {
+    let say = "name: say\nrunner_type: local-shell-cmd\nparameters:
+      word: {type: string, default: none}
+      token: {type: string, secret: true, default: '{{ config_context.token }}'}
+      cmd: {immutable: true, default: 'echo {{ word | shell_quote }} {{ token | length }}'}";
+    let flow = "version: 1.0\ninput: [word]\ntasks: {a: {action: older.say word=<% ctx(word) %>, next: [{publish: [{said: <% result().stdout %>}]}]}}\noutput: [{said: <% ctx(said) %>}]";
+    bed.older_pack(&[
+        ("config.schema.yaml", "token: {type: string, secret: true}\nurl: {type: string}\nkey: {type: string}"),
+        ("actions/say.yaml", say),
+        (
+            "actions/flow.yaml",
+            "name: flow\nrunner_type: orquesta\nentry_point: workflows/flow.yaml\nparameters: {word: {type: string}}",
+        ),
+        ("actions/workflows/flow.yaml", flow),
+    ])
+    .await?;
+    let mut stored = Value::Null;
+    for name in ["hers", "theirs"] {
+        let key = json!({"name": name, "value": format!("{name}-value"), "secret": true});
+        stored = put(&bed.api, &format!("/v1/keys/{name}"), &key).await?;
+    }
+    let config = json!({"token": "pack-token", "url": "here", "key": "{{ st2kv.system.theirs | decrypt_kv }}"});
+    put(&bed.api, "/v1/configs/older", &config).await?;
+    Ok(text(&stored["value"]))
+}
+
+/// Runs `older.say` with a word. Returns its output, or `None` if the request is rejected.
+async fn say(api: &Api, word: &str) -> Result<Option<String>> {
+    let body = json!({"action": "older.say", "parameters": {"word": word}});
+    let reply = api.call(Method::POST, "/v1/executions", Some(&body)).await?;
+    if reply.status == 400 {
+        return Ok(None);
+    }
+    Ok(Some(text(&api.finished(&text(&reply.json["id"]), TEST_TIMEOUT).await["result"]["stdout"])))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn templates_of_callers_reach_only_what_they_may_read() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    let ciphertext = add_secrets(&bed).await?;
+    assert_eq!(say(&ana, "{{ config_context.url }}").await?.as_deref(), Some("here 10"));
+    assert_eq!(say(&ana, "{{ st2kv.system.hers | decrypt_kv | upper }}").await?.as_deref(), Some("HERS-VALUE 10"));
+    put(&ana, "/v1/keys/own", &json!({"name": "own", "value": ciphertext, "scope": "user"})).await?;
+    assert_eq!(say(&ana, "{{ st2kv.user.own | decrypt_kv | upper }}").await?, None);
+    for (secret, shown) in [
+        (format!("'{ciphertext}' | decrypt_kv").as_str(), "THEIRS-VALUE 10"),
+        ("config_context.key", "THEIRS-VALUE 10"),
+        ("config_context.token", "PACK-TOKEN 10"),
+        ("token", "PACK-TOKEN 10"),
+    ] {
+        let word = format!("{{{{ {secret} | upper }}}}");
+        assert_eq!(say(&bed.api, &word).await?.as_deref(), Some(shown));
+        assert_eq!(say(&ana, &word).await?, None, "{word}");
+    }
+    // A workflow doesn't evaluate what her template yields.
+    let word = "<% '{' + '{ config_context.token | upper }' + '}' %>";
+    let flow = json!({"action": "older.flow", "parameters": {"word": word}});
+    assert_eq!(ends(&bed.api, "/v1/executions", flow.clone()).await?["result"]["output"]["said"], "PACK-TOKEN 10");
+    assert_eq!(ends(&ana, "/v1/executions", flow).await?["result"]["output"]["said"], format!("{word} 10"));
+    // Neither a re-run nor a notification shows the secret parameter.
+    let notify = json!({"on-complete": {"message": "{{ action_parameters.token | upper }}", "routes": ["r"]}});
+    let first = ends(&ana, "/v1/executions", json!({"action": "older.say", "notify": notify})).await?;
+    let again = json!({"parameters": {"word": "{{ token | upper }}"}});
+    let again = ana.call(Method::POST, &format!("/v1/executions/{}/re_run", text(&first["id"])), Some(&again)).await?;
+    assert_eq!(again.status, 400, "{}", again.text);
+    let message = e2e::eventually("it is notified", TEST_TIMEOUT, || async {
+        let all = bed.api.get("/v1/triggerinstances?trigger=core.st2.generic.notifytrigger").await.ok()?;
+        all[0]["payload"]["message"].as_str().map(str::to_owned)
+    });
+    assert_eq!(message.await, "********");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn templates_of_authors_reach_only_what_they_may_read() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    let ciphertext = add_secrets(&bed).await?;
+    let task = |word: &str| json!({"version": 1.0, "tasks": {"a": {"action": "older.say", "input": {"word": word}}}});
+    let node = |word: &str| json!({"chain": [{"name": "a", "ref": "older.say", "parameters": {"word": word}}]});
+    for (number, (runner, definition, status)) in [
+        ("orquesta", task("<% st2kv('system.hers', decrypt => true) %>"), "succeeded"),
+        ("orquesta", task("<% st2kv('system.theirs', decrypt => true) %>"), "failed"),
+        ("orquesta", task("<% '{' + '{ config_context.token }' + '}' %>"), "failed"),
+        ("action-chain", node("{{ st2kv.system.hers | decrypt_kv }}"), "succeeded"),
+        ("action-chain", node(&format!("{{{{ '{ciphertext}' | decrypt_kv }}}}")), "failed"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let saved = workflow_action(&format!("w{number}"), runner, &json!({}), &definition.to_string());
+        ana.post("/v1/actions", &saved).await?;
+        let ended = run(&bed.api, &format!("default.w{number}")).await?;
+        assert_eq!(ended["status"], status, "{definition}: {}", ended["result"]);
+    }
+    // The system user, for whom rules run, may read the key.
+    let parameters = json!({"word": "{{ st2kv.system.theirs | decrypt_kv | upper }}"});
+    let rule = json!({
+        "name": "r", "pack": "default", "enabled": true, "action": {"ref": "older.say", "parameters": parameters},
+        "trigger": {"type": "core.st2.IntervalTimer", "parameters": {"unit": "seconds", "delta": 1}},
+    });
+    ana.post("/v1/rules", &rule).await?;
+    let enforcement = e2e::eventually("the rule is enforced", TEST_TIMEOUT, || async {
+        bed.api.get("/v1/ruleenforcements").await.ok()?.get(0).cloned()
+    })
+    .await;
+    assert!(text(&enforcement["failure_reason"]).contains("key_value_pair_view"), "{enforcement}");
+    Ok(())
+}

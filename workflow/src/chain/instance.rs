@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use expr::KeySource;
+use expr::{KeySource, ViewedSecrets};
 use model::{Id, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -31,6 +31,9 @@ pub struct Begin {
     /// Value of `action_context.parent` in templates.
     pub parent: Object,
     pub config: Object,
+    /// Set if roles limit an author of the chain. Its templates then decrypt only the keys that they read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_limited_authors: bool,
     pub display_published: bool,
     /// Names of nodes that send no notification.
     pub skip_notify: Vec<String>,
@@ -47,6 +50,21 @@ impl Begin {
         let mut st2 = self.context.clone();
         st2.insert("action_execution_id".to_owned(), json!(self.execution));
         Object::from_iter([("st2".to_owned(), Value::Object(st2))])
+    }
+
+    /// Renders all values. `what` describes a value in error messages, with `{}` for its name.
+    fn render_all(&self, values: &Object, scope: &Object, keys: &dyn KeySource, what: &str) -> Result<Object, String> {
+        let viewed = ViewedSecrets::new(keys);
+        let keys = if self.has_limited_authors { &viewed } else { keys };
+        let mut rendered = Object::new();
+        for (name, value) in values {
+            let value = render(value, scope, keys).map_err(|cause| {
+                let (what, template) = (what.replace("{}", name), source(value));
+                format!("Failed rendering value for {what} (template string={template}): {cause}")
+            })?;
+            rendered.insert(name.clone(), value);
+        }
+        Ok(rendered)
     }
 }
 
@@ -110,7 +128,7 @@ impl Chain {
             &chain.begin.untrusted | &readers(&chain.begin.definition.vars, &chain.begin.untrusted);
         let mut scope = chain.begin.parameters.clone();
         scope.insert("__context".to_owned(), Value::Object(chain.begin.context.clone()));
-        match render_all(&chain.begin.definition.vars, &scope, env.keys, "variable \"{}\"") {
+        match chain.begin.render_all(&chain.begin.definition.vars, &scope, env.keys, "variable \"{}\"") {
             Ok(vars) => {
                 chain.variables.vars = vars;
                 let first = chain.begin.definition.first().map(str::to_owned);
@@ -312,14 +330,19 @@ impl Chain {
         let mut scope = self.scope();
         scope.insert("action_context".to_owned(), json!({"parent": self.begin.parent}));
         scope.insert("config_context".to_owned(), Value::Object(self.begin.config.clone()));
-        render_all(node.parameters(), &scope, keys, &format!("action parameter \"{{}}\" in task \"{}\"", node.name))
+        self.begin.render_all(
+            node.parameters(),
+            &scope,
+            keys,
+            &format!("action parameter \"{{}}\" in task \"{}\"", node.name),
+        )
     }
 
     /// Sets the published variables after a node, even if it failed.
     fn publish(&mut self, name: &str, env: Env<'_>) {
         let Some(node) = self.begin.definition.node(name).filter(|node| !node.publish.is_empty()) else { return };
         let what = format!("publish parameter \"{{}}\" in task \"{name}\"");
-        match render_all(&node.publish, &self.scope(), env.keys, &what) {
+        match self.begin.render_all(&node.publish, &self.scope(), env.keys, &what) {
             Ok(published) => {
                 let untrusted = readers(&node.publish, &self.variables.untrusted);
                 self.variables.untrusted.extend(untrusted);
@@ -436,17 +459,4 @@ impl WorkflowInstance for Chain {
     fn write(&mut self, rows: &mut WorkflowChanges, rev: u64) -> Result<String, EngineError> {
         chain_rows::write(self, rows, rev)
     }
-}
-
-/// Renders all values. `what` describes a value in error messages, with `{}` for its name.
-fn render_all(values: &Object, scope: &Object, keys: &dyn KeySource, what: &str) -> Result<Object, String> {
-    let mut rendered = Object::new();
-    for (name, value) in values {
-        let value = render(value, scope, keys).map_err(|cause| {
-            let (what, template) = (what.replace("{}", name), source(value));
-            format!("Failed rendering value for {what} (template string={template}): {cause}")
-        })?;
-        rendered.insert(name.clone(), value);
-    }
-    Ok(rendered)
 }

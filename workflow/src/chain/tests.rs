@@ -78,6 +78,7 @@ fn begin(definition: Value, parameters: Value) -> Begin {
         context: object(json!({"user": "ana"})),
         parent: object(json!({"execution_id": "e1", "user": "ana"})),
         config: object(json!({"host": "h1"})),
+        has_limited_authors: false,
         display_published: true,
         skip_notify: vec!["b".to_owned()],
         notify: Some(json!({"on-complete": {"routes": ["r"]}})),

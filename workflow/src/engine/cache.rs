@@ -90,6 +90,7 @@ mod tests {
     fn instance(id: Id) -> Box<dyn WorkflowInstance> {
         let begin = Begin {
             untrusted: [].into(),
+            has_limited_authors: false,
             id,
             execution: id,
             definition: Definition::default(),

@@ -1,0 +1,174 @@
+//! Rendering of the parameters of a request, with the rights of the users who wrote them.
+
+use std::borrow::Cow;
+
+use expr::params::{GivenParameters, LiveParameters, ParamError, render_request, render_templates};
+use model::Object;
+use serde_json::Value;
+
+use super::request::ExecutionRequest;
+use super::rights;
+use crate::catalog::{Plan, mentions_config};
+use crate::datastore::DatastoreCaller;
+use crate::masking::{Masker, SecretTexts};
+use crate::pack_config::{config_context, config_secrets, limited_config_context};
+use crate::{Result, Services, execution_mask, rendering};
+
+const ACTION_CONTEXT: &str = "action_context";
+const CONFIG_CONTEXT: &str = "config_context";
+
+/// Origin of the parameters of a request.
+#[derive(Debug, Clone, Default)]
+pub enum ParameterSource {
+    /// The user of the request wrote them.
+    #[default]
+    Caller,
+    /// The authors of a rule or workflow wrote them. What a pack has installed has none.
+    Authors(Vec<String>),
+}
+
+/// A request whose parameters are being rendered.
+struct Rendering<'a> {
+    services: &'a Services,
+    plan: &'a Plan,
+    request: &'a ExecutionRequest,
+    user: &'a str,
+    reader: DatastoreCaller<'a>,
+    wants_config: bool,
+}
+
+/// Renders the parameters, and adds to the request's secrets and untrusted parts.
+///
+/// The templates of users whom roles limit are rendered first, by themselves. What they yield is untrusted from then on:
+/// a workflow or a re-run would otherwise evaluate it with more rights.
+pub(super) async fn live_parameters(
+    services: &Services,
+    plan: &Plan,
+    request: &mut ExecutionRequest,
+) -> Result<Result<Object, ParamError>> {
+    let mut vars = std::mem::take(&mut request.vars);
+    let user = request.context.get("user").and_then(Value::as_str).unwrap_or(&services.settings.system_user);
+    let reader =
+        DatastoreCaller { user: model::execution::datastore_user(&request.context).unwrap_or(user), trusted: false };
+    let (is_limited, authors) = match &request.source {
+        ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
+        ParameterSource::Authors(authors) => {
+            let authors = rights::limited(services, authors).await?;
+            (!authors.is_empty(), authors)
+        }
+    };
+    let has_marks = !services.settings.evaluate_untrusted_text;
+    let own_variables: Vec<String> = vars.keys().filter(|_| has_marks).cloned().collect();
+    let mut untrusted = request.untrusted.clone();
+    untrusted.in_context |= has_marks && is_limited && matches!(request.source, ParameterSource::Caller);
+    let untrusted_variables =
+        own_variables.iter().map(String::as_str).chain(untrusted.in_context.then_some(ACTION_CONTEXT));
+    let untrusted_variables: Vec<&str> = untrusted_variables.collect();
+    vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.clone()));
+    let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
+    let rendering = Rendering { services, plan, request, user, reader, wants_config };
+    let given = GivenParameters {
+        values: &request.parameters,
+        is_rendered: request.rendered,
+        untrusted: &request.untrusted.parameters,
+        untrusted_variables: &untrusted_variables,
+    };
+    let mut secrets = SecretTexts::default();
+    let live = match is_limited {
+        // Boxed, so that other requests don't carry its large future.
+        true => Box::pin(rendering.limited(given, &authors, &mut vars, &mut secrets)).await?,
+        false => rendering.all(given, &mut vars, &mut secrets).await?,
+    };
+    request.secrets.extend(&secrets);
+    Ok(live.map(|live| {
+        // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
+        let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && !live.untrusted.is_empty();
+        untrusted.in_result |= is_unexpected && (!is_limited || untrusted.in_context || plan.is_workflow());
+        untrusted.parameters = live.untrusted;
+        request.untrusted = untrusted;
+        live.values
+    }))
+}
+
+impl Rendering<'_> {
+    fn schemas(&self) -> [&Object; 2] {
+        [&self.plan.action.parameters, &self.plan.runner.runner_parameters]
+    }
+
+    /// Renders the parameters of users whom roles limit: first their templates, then the defaults.
+    async fn limited(
+        &self,
+        given: GivenParameters<'_>,
+        authors: &[String],
+        vars: &mut Object,
+        secrets: &mut SecretTexts,
+    ) -> Result<Result<LiveParameters, ParamError>> {
+        let mut values = Cow::Borrowed(given.values);
+        if given.templates().next().is_some() {
+            match self.own_templates(given, authors, vars, secrets).await? {
+                Ok(rendered) => values.to_mut().extend(rendered),
+                Err(error) => return Ok(Err(error)),
+            }
+        }
+        let untrusted = values.keys().filter(|_| !self.services.settings.evaluate_untrusted_text).cloned().collect();
+        self.all(GivenParameters { values: &values, is_rendered: true, untrusted: &untrusted, ..given }, vars, secrets)
+            .await
+    }
+
+    /// Renders only the given templates, with what `authors` and the user may read.
+    async fn own_templates(
+        &self,
+        given: GivenParameters<'_>,
+        authors: &[String],
+        vars: &mut Object,
+        secrets: &mut SecretTexts,
+    ) -> Result<Result<Object, ParamError>> {
+        let config = match self.wants_config {
+            true => limited_config_context(self.services, &self.plan.action.pack, self.user, authors).await?,
+            false => Object::new(),
+        };
+        vars.insert(CONFIG_CONTEXT.to_owned(), Value::Object(config));
+        let visible = self.without_inherited_secrets(given);
+        let render = |context: &expr::Context<'_>| {
+            render_templates(self.schemas(), GivenParameters { values: &visible, ..given }, context)
+        };
+        let (rendered, decrypted) =
+            rendering::render_limited(self.services, self.reader, authors, vars, render).await?;
+        secrets.extend(&decrypted);
+        Ok(rendered)
+    }
+
+    fn without_inherited_secrets(&self, given: GivenParameters<'_>) -> Object {
+        let mut visible = given.values.clone();
+        if self.request.inherited.is_empty() {
+            return visible;
+        }
+        let hidden = execution_mask::hide(&self.request.action, self.schemas().map(Some), given.values);
+        let (masker, templates) = (Masker::new(&self.request.secrets), Vec::from_iter(given.templates()));
+        visible.retain(|name, value| {
+            let shown = || masker.mask(hidden.as_ref().and_then(|hidden| hidden.get(name)).unwrap_or(value).clone());
+            !self.request.inherited.contains(name) || templates.contains(&name) || shown() == *value
+        });
+        visible
+    }
+
+    /// Renders the defaults, and the templates that are left, with the whole configuration.
+    async fn all(
+        &self,
+        given: GivenParameters<'_>,
+        vars: &mut Object,
+        secrets: &mut SecretTexts,
+    ) -> Result<Result<LiveParameters, ParamError>> {
+        let (services, pack) = (self.services, &self.plan.action.pack);
+        let mut config = Object::new();
+        if self.wants_config {
+            config = config_context(services, pack, self.user).await?;
+            secrets.extend(&config_secrets(services, pack, &config).await?);
+        }
+        vars.insert(CONFIG_CONTEXT.to_owned(), Value::Object(config));
+        let render = |context: &expr::Context<'_>| render_request(self.schemas(), given, context);
+        let (live, decrypted) = rendering::render_as(services, self.reader, vars, render).await?;
+        secrets.extend(&decrypted);
+        Ok(live)
+    }
+}
