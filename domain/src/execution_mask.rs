@@ -8,8 +8,9 @@ use model::{Execution, Object, ResourceSnapshot, has_text};
 use serde_json::{Value, json};
 
 use crate::Services;
+use crate::executions::inquiry;
 use crate::executions::secrets::{self, ExecutionSecrets};
-use crate::masking::Masker;
+use crate::masking::{Masker, SecretTexts};
 
 /// View of an execution, with or without its secrets.
 pub struct ExecutionMask<'a> {
@@ -77,22 +78,9 @@ impl<'a> ExecutionMask<'a> {
             return result;
         }
         let key = self.runner.body.get("output_key").and_then(Value::as_str);
-        let schema =
-            self.action.body.get("output_schema").filter(|schema| schema.as_object().is_some_and(|s| !s.is_empty()));
-        if self.execution.runner_type == "inquirer"
-            && let Some(schema) = result.get("schema").cloned()
-            && let Some(response) = result.get_mut("response")
-        {
-            *response = mask(&schema, response);
-        } else if let (Some(key), Some(schema)) = (key, schema)
-            && let Some(output) = result.get_mut(key)
-        {
-            // The old form is a map from properties to schemas.
-            let legacy = !schema.get("type").is_some_and(Value::is_string);
-            *output = match legacy {
-                true => mask(&json!({"type": "object", "properties": schema}), output),
-                false => mask(schema, output),
-            };
+        let schema = self.action.body.get("output_schema").and_then(Value::as_object);
+        if let Some((name, masked)) = mask_marked(&self.execution.runner_type, key, schema, &result) {
+            result[name] = masked;
         }
         self.masker.mask(result)
     }
@@ -128,6 +116,41 @@ impl<'a> ExecutionMask<'a> {
         }
         context
     }
+}
+
+/// Returns the member of a result in which a schema may mark secrets, with those masked: the response to an inquiry, or
+/// else the action's output.
+fn mask_marked<'k>(
+    runner: &str,
+    output_key: Option<&'k str>,
+    output_schema: Option<&Object>,
+    result: &Value,
+) -> Option<(&'k str, Value)> {
+    if runner == inquiry::RUNNER
+        && let (Some(schema), Some(response)) = (result.get("schema"), result.get("response"))
+    {
+        return Some(("response", mask(schema, response)));
+    }
+    let (key, schema) = (output_key?, output_schema.filter(|schema| !schema.is_empty())?);
+    // The old form is a map from properties to schemas.
+    let is_old = !schema.get("type").is_some_and(Value::is_string);
+    let schema = if is_old { json!({"type": "object", "properties": schema}) } else { Value::Object(schema.clone()) };
+    let output = result.get(key).filter(|_| can_mark(&schema))?;
+    Some((key, mask(&schema, output)))
+}
+
+/// Returns the texts that a schema marks as secret in a result, so that they can be masked wherever they are passed on.
+pub(crate) fn marked_texts(
+    runner: &str,
+    output_key: Option<&str>,
+    output_schema: Option<&Object>,
+    result: &Value,
+) -> SecretTexts {
+    let mut texts = SecretTexts::default();
+    if let Some((name, masked)) = mask_marked(runner, output_key, output_schema, result) {
+        texts.add_hidden(&masked, &result[name]);
+    }
+    texts
 }
 
 /// Returns the parameter schemas of the action and of the runner.

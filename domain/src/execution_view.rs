@@ -135,6 +135,11 @@ pub async fn shown_result(services: &Services, execution: &Execution, show_secre
     Ok(if shown.is_null() { json!({}) } else { shown })
 }
 
+/// Masks the beginning of an execution's large result.
+pub async fn mask_preview(services: &Services, execution: &Execution, preview: &str) -> Result<String> {
+    Ok(mask_of(services, execution, false).await?.preview(preview))
+}
+
 /// Masks the execution's secrets by value in something that is made from its parameters or result.
 pub async fn mask_values(services: &Services, execution: &Execution, value: Value) -> Result<Value> {
     Ok(mask_of(services, execution, false).await?.masker.mask(value))

@@ -215,7 +215,11 @@ async fn masked(services: &Services, invocation: &Invocation) -> Result<Option<V
 }
 
 /// Returns the action's parameters with secrets masked, or `None` if the action doesn't exist.
-async fn without_secrets(services: &Services, reference: &str, parameters: &Object) -> Result<Option<Value>> {
+pub(crate) async fn without_secrets(
+    services: &Services,
+    reference: &str,
+    parameters: &Object,
+) -> Result<Option<Value>> {
     let Some(action) = services.catalog.action(reference).await? else { return Ok(None) };
     let runner = services.catalog.runner_type(&action.runner_type).await?;
     let of_runner = runner.as_ref().map(|runner| &runner.runner_parameters);

@@ -3,12 +3,14 @@
 mod compiled;
 mod pairs;
 pub mod pattern;
+mod secrets;
 
 use model::{ActionAlias, Object};
 use serde_json::Value;
 
 pub use compiled::{CompiledAliases, Match, MatchError};
 pub use pattern::{ChatCommand, Pattern, PatternError};
+pub use secrets::{keep_secrets, masked};
 
 /// Maximum length of a command in bytes: it is matched against every format of every alias.
 pub const MAX_COMMAND_BYTES: usize = 16 * 1024;

@@ -31,12 +31,12 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
         return Ok(None);
     }
     let shown = execution_view::execution(services, execution, ViewOptions::default()).await?;
-    let result = match preview(execution) {
-        Some(preview) => preview,
-        None => execution_view::result(services, execution).await?,
-    };
     // The payload is stored and shown in clear, and rules pass it on.
-    let result = execution_view::mask_values(services, execution, result).await?;
+    let result = match preview(services, execution).await? {
+        Some(preview) => preview,
+        None if execution.result.is_none() => Value::Null,
+        None => execution_view::shown_result(services, execution, false).await?,
+    };
     let payload = json!({
         "execution_id": execution.id,
         "status": execution.status,
@@ -65,13 +65,13 @@ fn instance(services: &Services, execution: &Execution, id: Id, trigger: &str, p
 }
 
 /// Returns the preview that replaces a result that is too large for a payload.
-fn preview(execution: &Execution) -> Option<Value> {
-    match &execution.result {
+async fn preview(services: &Services, execution: &Execution) -> Result<Option<Value>> {
+    Ok(match &execution.result {
         Some(ResultValue::Blob { preview, .. }) if execution.result_size > MAX_RESULT_BYTES => {
-            Some(json!({"preview": preview}))
+            Some(json!({"preview": execution_view::mask_preview(services, execution, preview).await?}))
         }
         _ => None,
-    }
+    })
 }
 
 /// Returns the notifications: one instance for each section of `notify` that applies and each of its routes.
@@ -153,9 +153,8 @@ async fn notification(
         };
         data.insert(name.clone(), value);
     }
-    let shown = match preview(execution) {
+    let shown = match preview(services, execution).await? {
         Some(preview) => preview.to_string(),
-        None if result.is_null() => json!({}).to_string(),
         None => result.to_string(),
     };
     data.insert("result".to_owned(), shown.into());

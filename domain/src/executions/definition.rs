@@ -81,6 +81,12 @@ impl Plan {
         secrets
     }
 
+    /// Returns the values in a result that the action's `output_schema` marks as secret.
+    pub fn secrets_in_result(&self, result: &Value) -> SecretTexts {
+        let (runner, schema) = (&self.runner, &self.action.output_schema);
+        execution_mask::marked_texts(&runner.name, runner.output_key.as_deref(), Some(schema), result)
+    }
+
     /// Returns the outcome unchanged, or a failure if the result doesn't match the output schemas and the node
     /// validates them.
     pub fn validate_output(&self, services: &Services, status: Status, result: Value) -> (Status, Value) {

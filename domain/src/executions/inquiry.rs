@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use super::StoredExecution;
 use super::cancel::root_of;
 use super::post_run::needs_post_run;
+use super::secrets::store_texts;
 use super::update::{advance, require_attempt, set_result, update};
-use crate::{DomainError, Result, Services, execution_view};
+use crate::{DomainError, Result, Services, execution_mask, execution_view};
 
 /// Runner type of inquiries.
 pub const RUNNER: &str = "inquirer";
@@ -123,6 +124,10 @@ pub async fn respond(
     let mut result = execution_view::result(services, inquiry).await?;
     if let Value::Object(result) = &mut result {
         result.insert("response".to_owned(), Value::Object(response.clone()));
+    }
+    // The workflow knows the secrets before it can pass them on.
+    if let Some(parent) = inquiry.parent {
+        store_texts(services, parent, &execution_mask::marked_texts(RUNNER, None, None, &result)).await?;
     }
     let answered = complete(services, inquiry, Status::Succeeded, Some((result, user))).await?;
     let note_author = async {

@@ -179,3 +179,28 @@ async fn changed_aliases_count_at_once() {
     assert_eq!(matched("welcome ana").await, None);
     assert_eq!(matched("ack ana").await.as_deref(), Some("ack"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secret_immutable_parameters_are_masked() {
+    let server = Server::start().await;
+    let schemas = json!({"password": {"type": "string", "secret": true}, "host": {"type": "string"}});
+    server.action("acme", "login", "noop", schemas).await;
+    let fixed = json!({"password": "hunter22", "host": "db"});
+    let alias = json!({"pack": "acme", "name": "login", "action_ref": "acme.login", "formats": ["login"], "immutable_parameters": fixed});
+    let mut made = server.post("/v1/actionalias", alias).await.json();
+    assert_eq!(made["immutable_parameters"], json!({"password": "********", "host": "db"}));
+    let path = format!("/v1/actionalias/{}", made["id"].as_str().unwrap());
+    let replies = [
+        server.call(Method::PUT, &path, Some(made.clone())).await,
+        server.post("/v1/actionalias/match", json!({"command": "login"})).await,
+        server.post("/v1/aliasexecution", command("login", "login", "login")).await,
+    ];
+    for reply in replies {
+        assert!(reply.text.contains("********") && !reply.text.contains("hunter22"), "{}", reply.text);
+    }
+    let stored = server.services.catalog.aliases().await.unwrap();
+    assert_eq!(json!(stored[0].immutable_parameters), fixed);
+    // The secret stays only where it was meant to go.
+    made["immutable_parameters"]["host"] = json!("elsewhere");
+    assert_eq!(server.call(Method::PUT, &path, Some(made)).await.status, 400);
+}

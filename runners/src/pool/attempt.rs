@@ -225,6 +225,7 @@ async fn attempt(
     };
     run.live.finish().await;
     let ending = ended?;
+    secrets.lock().extend(&plan.secrets_in_result(&ending.result));
     let (status, result) = plan.validate_output(&shared.services, ending.status, ending.result);
     Ok(AttemptOutcome { status, result, ..ending })
 }

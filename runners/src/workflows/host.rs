@@ -284,6 +284,7 @@ impl NodeHost {
         let plan = Plan::of_execution(&self.services, &execution).await;
         let mut result = result.clone();
         trim_result(&mut result);
+        let secrets = plan.as_ref().map(|plan| plan.secrets_in_result(&result)).unwrap_or_default();
         let (status, result) = match plan {
             Ok(plan) => plan.validate_output(&self.services, status, result),
             Err(DomainError::Store(error)) if error.is_retryable() => return Err(failed(error)),
@@ -297,7 +298,7 @@ impl NodeHost {
                 execution = Versioned::clone(&*shown);
             }
             let outcome = Outcome { status, result: result.clone(), context: Object::new() };
-            match executions::finish(&self.services, &execution, outcome).await {
+            match executions::finish_masking(&self.services, &execution, outcome, &secrets).await {
                 Ok(_) => break,
                 Err(error @ DomainError::Superseded(_)) => races.on_conflict(error).map_err(failed)?,
                 Err(error) => return Err(failed(error)),

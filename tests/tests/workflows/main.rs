@@ -8,4 +8,5 @@ mod nesting;
 mod recovery;
 mod rerun;
 mod rights;
+mod secrets;
 mod untrusted;

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use domain::aliases::{self, ChatCommand, MAX_COMMAND_BYTES, Match, Pattern};
+use domain::datastore::DatastoreCaller;
 use domain::executions::{self, ExecutionRequest, untrusted};
+use domain::masking::SecretTexts;
 use domain::rendering;
 use expr::params::reads_variable;
 use model::execution::UntrustedText;
@@ -43,7 +45,7 @@ pub async fn find(ctx: RequestContext) -> Result<Reply> {
     let command = take_command(&mut ctx.object()?)?;
     let found = find_match(&ctx, command).await?;
     Reply::json(&json!({
-        "actionalias": found.alias.to_api(), "display": found.format.display,
+        "actionalias": aliases::masked(ctx.services(), &found.alias).await?.to_api(), "display": found.format.display,
         "representation": found.format.representation,
     }))
 }
@@ -144,7 +146,7 @@ async fn run(ctx: &RequestContext, alias: &ActionAlias, given: Object, chat: &Ch
     context.insert("user".to_owned(), user.as_str().into());
     context.insert("source_channel".to_owned(), chat.source_channel.as_str().into());
     let untrusted = UntrustedText { parameters: from_chat(alias, &given), in_context: true, in_result: false };
-    let parameters = with_fixed(ctx, alias, given, &context).await?;
+    let (parameters, secrets) = with_fixed(ctx, alias, given, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
     let parameters = match services.catalog.action(&alias.action_ref).await? {
         Some(action) => aliases::cast_parameters(&action.parameters, parameters),
@@ -157,6 +159,7 @@ async fn run(ctx: &RequestContext, alias: &ActionAlias, given: Object, chat: &Ch
         notify: Some(chat.notify.clone()),
         id,
         untrusted,
+        secrets,
         ..ExecutionRequest::default()
     };
     let execution = executions::request(services, request).await?;
@@ -171,10 +174,16 @@ fn from_chat(alias: &ActionAlias, given: &Object) -> BTreeSet<String> {
     given.keys().chain(fixed.map(|(name, _)| name)).cloned().collect()
 }
 
-/// Adds the parameters that the alias fixes; 400 if the command sets them too.
-async fn with_fixed(ctx: &RequestContext, alias: &ActionAlias, mut given: Object, context: &Object) -> Result<Object> {
+/// Adds the parameters that the alias fixes; 400 if the command sets them too. Also returns the secrets that their
+/// templates decrypted.
+async fn with_fixed(
+    ctx: &RequestContext,
+    alias: &ActionAlias,
+    mut given: Object,
+    context: &Object,
+) -> Result<(Object, SecretTexts)> {
     if alias.immutable_parameters.is_empty() {
-        return Ok(given);
+        return Ok((given, SecretTexts::default()));
     }
     let both: Vec<&str> =
         alias.immutable_parameters.keys().filter(|name| given.contains_key(*name)).map(String::as_str).collect();
@@ -183,18 +192,19 @@ async fn with_fixed(ctx: &RequestContext, alias: &ActionAlias, mut given: Object
         return Err(ApiError::bad_request(fault));
     }
     let template = Value::Object(alias.immutable_parameters.clone());
-    if let Value::Object(fixed) = render(ctx, &template, context).await? {
+    let (fixed, secrets) = render(ctx, &template, context).await?;
+    if let Value::Object(fixed) = fixed {
         given.extend(fixed);
     }
-    Ok(given)
+    Ok((given, secrets))
 }
 
 /// Renders a template that can read the datastore as the caller; 400 if the template fails.
-async fn render(ctx: &RequestContext, template: &Value, vars: &Object) -> Result<Value> {
-    let rendered = rendering::render_with_keys(ctx.services(), &ctx.identity.user, vars, |context| {
-        expr::render(template, context)
-    });
-    rendered.await?.map_err(ApiError::bad_request)
+async fn render(ctx: &RequestContext, template: &Value, vars: &Object) -> Result<(Value, SecretTexts)> {
+    let reader = DatastoreCaller { user: &ctx.identity.user, trusted: false };
+    let (rendered, secrets) =
+        rendering::render_as(ctx.services(), reader, vars, |context| expr::render(template, context)).await?;
+    Ok((rendered.map_err(ApiError::bad_request)?, secrets))
 }
 
 /// Returns `{execution, actionalias, message?, extra?}`. The action runs already, so an acknowledgement that can't be
@@ -202,7 +212,7 @@ async fn render(ctx: &RequestContext, template: &Value, vars: &Object) -> Result
 async fn answer(ctx: &RequestContext, alias: &ActionAlias, execution: &Execution) -> Result<Value> {
     let mut answer = Object::new();
     answer.insert("execution".to_owned(), Value::Object(show(ctx, execution, true).await?));
-    answer.insert("actionalias".to_owned(), Value::Object(alias.to_api()));
+    answer.insert("actionalias".to_owned(), Value::Object(aliases::masked(ctx.services(), alias).await?.to_api()));
     let or_fault = |field: &str, rendered: Result<Value>| {
         rendered.unwrap_or_else(|ApiError { fault: error, .. }| {
             tracing::warn!(alias = alias.reference, field, %error, "an acknowledgement can't be rendered");
@@ -218,7 +228,7 @@ async fn answer(ctx: &RequestContext, alias: &ActionAlias, execution: &Execution
         answer.insert("message".to_owned(), or_fault("format", rendered));
     }
     if let Some(extra) = alias.ack.get("extra").filter(|extra| !extra.is_null()) {
-        let rendered = render(ctx, extra, &answer).await;
+        let rendered = render(ctx, extra, &answer).await.map(|(extra, _)| extra);
         answer.insert("extra".to_owned(), or_fault("extra", rendered));
     }
     Ok(Value::Object(answer))

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use auth::Target;
 use bus::{Change, Event};
 use content::checks;
+use domain::aliases::{keep_secrets, masked};
 use model::{ActionAlias, Id, Versioned};
 
 use crate::http::{ApiError, Reply, RequestContext, Result};
@@ -19,17 +20,18 @@ fn target(alias: &ActionAlias) -> Target {
     Target::in_pack("action_alias", &alias.pack, &alias.name)
 }
 
-/// Publishes a change to chat bots on the event stream.
-fn announce(ctx: &RequestContext, change: Change, alias: &ActionAlias) {
-    ctx.services().bus.publish(Arc::new(Event::Alias(change, Arc::new(alias.clone()))));
+/// Publishes a change to chat bots on the event stream. The alias has its secrets masked.
+fn announce(ctx: &RequestContext, change: Change, shown: &ActionAlias) {
+    ctx.services().bus.publish(Arc::new(Event::Alias(change, Arc::new(shown.clone()))));
 }
 
 pub async fn create(ctx: RequestContext) -> Result<Reply> {
     let alias = parse(&ctx)?;
     ctx.require("action_alias_create", target(&alias))?;
+    let shown = masked(ctx.services(), &alias).await?;
     ctx.insert(&alias).await.map_err(nameless)?;
-    announce(&ctx, Change::Create, &alias);
-    Reply::created(&alias.to_api())
+    announce(&ctx, Change::Create, &shown);
+    Reply::created(&shown.to_api())
 }
 
 /// Sets `conflict-id` to null, as StackStorm does for action aliases.
@@ -48,17 +50,20 @@ pub async fn update(ctx: RequestContext) -> Result<Reply> {
         return Err(ApiError::bad_request(fault));
     }
     let old = ctx.check_preconditions(old)?;
-    let doc = ActionAlias { id: old.id, ..parse(&ctx)? };
+    let mut doc = ActionAlias { id: old.id, ..parse(&ctx)? };
     // The route's permission covers the stored alias; its new name needs the permission as well.
     ctx.require("action_alias_modify", target(&doc))?;
+    keep_secrets(ctx.services(), &old, &mut doc).await?;
+    let shown = masked(ctx.services(), &doc).await?;
     let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;
-    announce(&ctx, Change::Update, &alias);
-    Reply::versioned(&alias.to_api(), &alias)
+    announce(&ctx, Change::Update, &shown);
+    Reply::versioned(&shown.to_api(), &alias)
 }
 
 pub async fn delete(ctx: RequestContext) -> Result<Reply> {
     let alias = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
+    let shown = masked(ctx.services(), &alias).await?;
     ctx.remove(&alias).await?;
-    announce(&ctx, Change::Delete, &alias);
+    announce(&ctx, Change::Delete, &shown);
     Ok(Reply::no_content())
 }
