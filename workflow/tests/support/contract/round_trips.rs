@@ -82,7 +82,10 @@ pub async fn values_read_back_or_fail_their_workflow(factory: &impl Factory) {
         let options = || Options { hold: HOLD, look_every: HOLD, cached: 1 };
         let engine = || Engine::new(state.clone(), host.clone(), Arc::new(model::SystemClock), options());
         let (document, context, inputs) = (Document::load(DEFINITION).unwrap(), Default::default(), Default::default());
-        engine().begin(Begin { id: id(number), execution: id(number), document, context, inputs }).await.unwrap();
+        engine()
+            .begin(Begin { untrusted: [].into(), id: id(number), execution: id(number), document, context, inputs })
+            .await
+            .unwrap();
         let next_launched = || host.launched.lock().pop();
         while let Some(execution) = next_launched() {
             let completion = message::status(execution, 1, Status::Succeeded, None, at(1));
