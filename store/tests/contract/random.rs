@@ -51,7 +51,7 @@ impl Random {
         match self.below(10) {
             0 => json!(u64::MAX - self.below(2)),
             1 => json!(i64::MIN),
-            2 => json!(self.below(1 << 20) as f64 / 64.0),
+            2 => json!(self.below(1 << 20) as f64 / 997.0),
             3 => json!([null, true, {}, []]),
             4 | 5 => json!({"$blob": id(self.below(9)), "preview": self.text()}),
             6 => json!({"preview": self.text(), "$blob": id(1), "more": 1}),
