@@ -132,7 +132,9 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
             let text = format!("Unable to execute. Action \"{}\" is disabled.", request.action);
             return Err(DomainError::Invalid(text));
         }
-        if !request.unchecked && !request.verbatim {
+        if request.unchecked {
+            plan.check_durations(&parameters)?;
+        } else if !request.verbatim {
             check(&plan, &parameters, &request.parameters).map_err(|error| change_text(error, mask))?;
         }
     }

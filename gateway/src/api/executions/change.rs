@@ -118,9 +118,6 @@ pub async fn rerun(ctx: RequestContext) -> Result<Reply> {
     let reset: Vec<String> = body.take("reset").unwrap_or_default();
     let input: Object = body.take("input").unwrap_or_default();
     check_task_input(&input, &tasks)?;
-    if let Some(plan) = ctx.services().catalog.plan(&original.action).await? {
-        plan.check_durations(&parameters)?;
-    }
     if !tasks.is_empty() || !reset.is_empty() {
         if !parameters.is_empty() {
             return Err(ApiError::bad_request(
