@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use http::Method;
-use model::{Action, ActionAlias, AuditEntry, ConfigSchema, Pack, Policy, RuleEnforcement, RunnerType, SensorType};
+use model::{Action, AuditEntry, ConfigSchema, Pack, Policy, RuleEnforcement, RunnerType, SensorType};
 
 use crate::api::aliases::execute::match_and_execute;
 use crate::api::executions::change;
@@ -121,11 +121,11 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Api GET "/runnertypes/{name}" [Permission("runner_type_view")] runner_types::get;
         Api PUT "/runnertypes/{name}" [Permission("runner_type_modify")] runner_types::update;
 
-        Api GET "/actionalias" [Permission("action_alias_list")] list_all(ActionAlias::to_api);
+        Api GET "/actionalias" [Permission("action_alias_list")] aliases::list;
         Api POST "/actionalias" [CheckedByHandler("action_alias_create")] aliases::create;
         Api POST "/actionalias/match" [Permission("action_alias_match")] aliases::execute::find;
         Api GET "/actionalias/help" [Permission("action_alias_help")] aliases::execute::help;
-        Api GET "/actionalias/{ref}" [Permission("action_alias_view")] get_by_ref(ActionAlias::to_api);
+        Api GET "/actionalias/{ref}" [Permission("action_alias_view")] aliases::get;
         Api PUT "/actionalias/{id}" [Permission("action_alias_modify")] aliases::update;
         Api DELETE "/actionalias/{ref}" [Permission("action_alias_delete")] aliases::delete;
         Api GET "/sensortypes" [Permission("sensor_type_list")] sensor_types::list;

@@ -192,6 +192,8 @@ async fn secret_immutable_parameters_are_masked() {
     let path = format!("/v1/actionalias/{}", made["id"].as_str().unwrap());
     let replies = [
         server.call(Method::PUT, &path, Some(made.clone())).await,
+        server.get(&path).await,
+        server.get("/v1/actionalias").await,
         server.post("/v1/actionalias/match", json!({"command": "login"})).await,
         server.post("/v1/aliasexecution", command("login", "login", "login")).await,
     ];

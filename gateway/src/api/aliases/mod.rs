@@ -8,9 +8,9 @@ use auth::Target;
 use bus::{Change, Event};
 use content::checks;
 use domain::aliases::{keep_secrets, masked};
-use model::{ActionAlias, Id, Versioned};
+use model::{ActionAlias, Id, Object, Versioned};
 
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, List, Reply, RequestContext, Result, View};
 
 fn parse(ctx: &RequestContext) -> Result<ActionAlias> {
     Ok(checks::alias(&ctx.object()?, ctx.services().now())?)
@@ -23,6 +23,21 @@ fn target(alias: &ActionAlias) -> Target {
 /// Publishes a change to chat bots on the event stream. The alias has its secrets masked.
 fn announce(ctx: &RequestContext, change: Change, shown: &ActionAlias) {
     ctx.services().bus.publish(Arc::new(Event::Alias(change, Arc::new(shown.clone()))));
+}
+
+/// Converts an alias for the API. Secrets are masked, unless an administrator asks for them.
+async fn show(ctx: &RequestContext, alias: &ActionAlias) -> Result<Object> {
+    Ok(if ctx.show_secrets()? { alias.to_api() } else { masked(ctx.services(), alias).await?.to_api() })
+}
+
+pub async fn list(ctx: RequestContext) -> Result<Reply> {
+    let list = List::parse(&ctx)?;
+    list.answer(ctx, View::each(|ctx, row: Versioned<ActionAlias>| async move { show(&ctx, &row).await })).await
+}
+
+pub async fn get(ctx: RequestContext) -> Result<Reply> {
+    let alias = ctx.by_ref::<ActionAlias>().await?;
+    Reply::versioned(&show(&ctx, &alias).await?, &alias)
 }
 
 pub async fn create(ctx: RequestContext) -> Result<Reply> {
