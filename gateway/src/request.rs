@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use axum::extract::{OriginalUri, Request};
@@ -170,6 +171,7 @@ async fn admit(
         identity,
         derived_id: None,
         audit: audited.clone(),
+        is_permitted: Arc::default(),
     };
     Ok((ctx, cookie, upload))
 }
@@ -221,25 +223,54 @@ async fn call(mut ctx: RequestContext, uri: &Uri) -> Result<Reply> {
 /// Runs the handler. The last of several unconditional changes wins: one that loses a race begins again with what is
 /// stored now. A conditional change gets 412 then, as if the other request had come long before.
 async fn run(ctx: RequestContext) -> Result<Reply> {
-    let Route { method, handler, .. } = ctx.route;
+    let method = &ctx.route.method;
     if *method == Method::GET {
-        return handler(ctx).await;
+        return run_handler(ctx).await;
     }
     if is_conditional_change(method, &ctx.headers) {
-        return handler(ctx).await.map_err(|error| {
+        return run_handler(ctx).await.map_err(|error| {
             let was_late = error.status == StatusCode::CONFLICT && error.conflict.is_none();
             if was_late { etag::precondition_failed() } else { error }
         });
     }
     let mut conflicts = ConflictRetries::default();
     loop {
-        match handler(ctx.clone()).await {
+        match run_handler(ctx.clone()).await {
             Err(error) if error.overtaken => conflicts.on_conflict(error)?,
             outcome => return outcome,
         }
     }
 }
 
+/// Calls the handler once. If it had to check a permission and hasn't, its answer is withheld.
+async fn run_handler(ctx: RequestContext) -> Result<Reply> {
+    let (route, is_permitted) = (ctx.route, ctx.is_permitted.clone());
+    let reply = (route.handler)(ctx).await?;
+    require_check(route.access, is_permitted.load(Ordering::Relaxed)).map(|()| reply)
+}
+
+fn require_check(access: RouteAccess, is_permitted: bool) -> Result<()> {
+    match access {
+        RouteAccess::CheckedByHandler(permission) if !is_permitted => {
+            Err(ApiError::internal(format!("the handler hasn't checked the permission {permission}")))
+        }
+        _ => Ok(()),
+    }
+}
+
 fn is_conditional_change(method: &Method, headers: &HeaderMap) -> bool {
     matches!(*method, Method::PUT | Method::DELETE) && etag::is_conditional(headers)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answer_without_the_handlers_check_is_withheld() {
+        let access = RouteAccess::CheckedByHandler("action_execute");
+        assert_eq!(require_check(access, false).unwrap_err().status, StatusCode::INTERNAL_SERVER_ERROR);
+        assert!(require_check(access, true).is_ok());
+        assert!(require_check(RouteAccess::Login, false).is_ok());
+    }
 }

@@ -49,8 +49,9 @@ fn place_of_key(ctx: &RequestContext, body: &mut Object, permission: &str) -> Re
     let (in_scope, of_user) = (body.take_text("scope"), body.take_text("user"));
     let scope = scope(in_scope.as_deref().or(ctx.query.text("scope")))?;
     let user = user(ctx, of_user.as_deref().or(ctx.query.text("user")), permission)?.to_owned();
-    if scope == Scope::System {
-        ctx.require(permission, Target::plain(KeyValue::uid_of(scope, ctx.params.get("name"))))?;
+    match scope {
+        Scope::System => ctx.require(permission, Target::plain(KeyValue::uid_of(scope, ctx.params.get("name"))))?,
+        Scope::User => ctx.note_permitted(permission),
     }
     Ok((scope, user))
 }
@@ -101,6 +102,8 @@ pub async fn list(ctx: RequestContext) -> Result<Reply> {
         }
     };
     let user = user(&ctx, ctx.query.text("user"), "key_value_pair_view")?;
+    // The list has only keys that the caller may view.
+    ctx.note_permitted("key_value_pair_list");
     let decrypt = ctx.query.flag("decrypt")?;
     // Single keys are less strict: whoever may see one may see its value.
     if decrypt && scopes.contains(&Scope::System) && !ctx.identity.is_admin() {

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use auth::Target;
 use bytes::Bytes;
@@ -18,7 +19,7 @@ use crate::auth::authorization;
 use crate::http::body;
 use crate::http::list::{LISTS, ListSpec};
 use crate::http::query::Params;
-use crate::http::route::Route;
+use crate::http::route::{Route, RouteAccess};
 use crate::http::{ApiError, Query, Reply, Result, TakeField, etag};
 use crate::lookup;
 use crate::shared::Shared;
@@ -49,6 +50,8 @@ pub struct RequestContext {
     pub derived_id: Option<Id>,
     /// Origin of the request, and notes for the audit log.
     pub audit: Arc<AuditedCall>,
+    /// Set once the caller is known to have the permission that the route leaves to its handler.
+    pub is_permitted: Arc<AtomicBool>,
 }
 
 impl RequestContext {
@@ -79,12 +82,24 @@ impl RequestContext {
     /// Returns 403 unless the caller has the permission on this resource.
     pub fn require(&self, permission: &str, target: Target) -> Result<()> {
         self.audit.set_checked(&target.uid);
-        authorization::require_on(&self.identity, permission, &target)
+        authorization::require_on(&self.identity, permission, &target)?;
+        self.note_permitted(permission);
+        Ok(())
+    }
+
+    /// Notes that the caller has a permission, or doesn't need it for what the request is about. A route with
+    /// [`RouteAccess::CheckedByHandler`] answers with success only after this.
+    pub fn note_permitted(&self, permission: &str) {
+        if matches!(self.route.access, RouteAccess::CheckedByHandler(own) if own == permission) {
+            self.is_permitted.store(true, Ordering::Relaxed);
+        }
     }
 
     /// Returns 403 unless the caller has the permission on this execution, and isolation doesn't hide it.
     pub fn require_execution(&self, permission: &str, execution: &Execution) -> Result<()> {
-        authorization::require_on(&self.identity, permission, &authorization::target_of(execution))
+        authorization::require_on(&self.identity, permission, &authorization::target_of(execution))?;
+        self.note_permitted(permission);
+        Ok(())
     }
 
     /// Returns the only user whose data may be shown, if isolation applies.
