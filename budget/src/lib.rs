@@ -14,4 +14,4 @@ mod waiting;
 
 pub use account::{Budget, Mark, charge, check_time, mark, observe, remaining, transient, unit, within};
 pub use limits::{LimitExceeded, Limits, configure, limits, node_usage};
-pub use waiting::{compute, compute_blocking, hold, load};
+pub use waiting::{compute, compute_blocking, hold, load, reserve};

@@ -61,7 +61,8 @@ pub fn compute_blocking<T>(mut work: impl FnMut() -> T) -> T {
 }
 
 /// Reads a value whose size is known only afterwards, and charges it. If the node's memory isn't enough, the value is
-/// dropped and read again later. A value that exceeds the whole budget is returned all the same: it was accepted before.
+/// dropped and read again later. At most half of the budget is charged: the value was accepted before, and the work on it
+/// needs the rest.
 pub async fn load<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
 where
     F: Future<Output = Result<T, E>>,
@@ -69,11 +70,20 @@ where
     let mut since = None;
     loop {
         let value = read().await?;
-        let bytes = size(&value).min(limits().document_memory());
+        let bytes = size(&value).min(limits().work_memory / 2);
         if charge_beyond(0, bytes) != Err(LimitExceeded::Node) {
             return Ok(value);
         }
         drop(value);
+        wait_for_room(bytes, &mut since).await;
+    }
+}
+
+/// Charges memory for work on data that was accepted before, at most all that the budget has left. Waits while the
+/// node's memory isn't enough.
+pub async fn reserve(bytes: usize) {
+    let (bytes, mut since) = (bytes.min(remaining()), None);
+    while charge_beyond(0, bytes) == Err(LimitExceeded::Node) {
         wait_for_room(bytes, &mut since).await;
     }
 }

@@ -15,6 +15,14 @@ pub async fn pack_config(services: &Services, pack: &str, user: &str) -> Result<
     render_config(Place { services, pack, user, authors: None }).await
 }
 
+/// Like [`limited_config_context`] if there are authors whom roles limit, and like [`config_context`] otherwise.
+pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+    match authors {
+        [] => config_context(services, pack, user).await,
+        _ => limited_config_context(services, pack, user, authors).await,
+    }
+}
+
 /// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
 /// and without those from keys that `user` or one of `authors` may not view.
 pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {

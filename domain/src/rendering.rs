@@ -80,6 +80,20 @@ pub async fn render_limited<R: Send>(
     render_in_rounds(services, reader, authors, vars, |context| with_viewed_secrets(context, &render).0).await
 }
 
+/// Like [`render_limited`] if there are such authors, and like [`render_as`] otherwise.
+pub async fn render_for<R: Send>(
+    services: &Services,
+    reader: DatastoreCaller<'_>,
+    authors: &[String],
+    vars: &Object,
+    render: impl Fn(&Context<'_>) -> R + Send + Sync,
+) -> Result<(R, SecretTexts)> {
+    match authors {
+        [] => render_as(services, reader, vars, render).await,
+        _ => render_limited(services, reader, authors, vars, render).await,
+    }
+}
+
 /// Renders without decrypting other texts than those of keys. Also returns `true` if a template tried to.
 fn with_viewed_secrets<R>(context: &Context<'_>, render: &impl Fn(&Context<'_>) -> R) -> (R, bool) {
     let keys = ViewedSecrets::new(context.keys);
@@ -118,12 +132,14 @@ async fn render_in_rounds<R: Send>(
     reader: DatastoreCaller<'_>,
     authors: &[String],
     vars: &Object,
-    render: impl Fn(&Context<'_>) -> R + Send,
+    render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     let mut fetched =
         Fetched { keys: FetchedKeys::default(), crypto: services.crypto.as_ref(), decrypted: Mutex::default() };
+    let before = budget::mark();
     for _ in 0..MAX_LOOKUP_ROUNDS {
-        let rendered = render(&Context { vars, keys: &fetched });
+        before.refund();
+        let rendered = budget::compute(|| render(&Context { vars, keys: &fetched })).await;
         let missing = fetched.keys.take_missing();
         if missing.is_empty() {
             return Ok((rendered, fetched.decrypted.into_inner()));

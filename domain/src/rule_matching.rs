@@ -6,20 +6,31 @@ use model::execution::UntrustedText;
 use model::{Object, Rule, TriggerInstance};
 use serde_json::{Value, json};
 
-use crate::executions::{ExecutionRequest, ParameterSource, PreparedExecution, prepare};
-use crate::rendering::render_with_keys;
+use crate::datastore::DatastoreCaller;
+use crate::executions::{ExecutionRequest, ParameterSource, PreparedExecution, prepare, rights};
+use crate::rendering::render_for;
 use crate::token_permissions::PERMISSIONS;
 use crate::{DomainError, Result, Services};
 
-/// Calls `evaluate` with a payload; if criteria need datastore keys, fetches them and calls it again.
+/// Returns the user who saved a rule through the API. Rules of packs name none, or the system user.
+fn owner(services: &Services, rule: &Rule) -> Option<String> {
+    let user = rule.context.get("user").and_then(Value::as_str);
+    user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
+}
+
+/// Calls `evaluate` with a payload; if the rule's criteria need datastore keys, fetches those that its owner may view and
+/// calls it again.
 pub async fn with_payload<R: Send>(
     services: &Services,
+    rule: &Rule,
     payload: &Value,
     evaluate: impl Fn(&MatchInput<'_>) -> R + Send + Sync,
 ) -> Result<R> {
     let (user, now, variables) = (&services.settings.system_user, services.now(), Object::new());
     let evaluate = move |context: &Context<'_>| evaluate(&MatchInput::new(payload, context.keys, now));
-    render_with_keys(services, user, &variables, evaluate).await
+    let authors = rights::limited(services, owner(services, rule).as_slice()).await?;
+    let reader = DatastoreCaller { user, trusted: false };
+    render_for(services, reader, &authors, &variables, evaluate).await.map(|(evaluated, _)| evaluated)
 }
 
 /// Returns the request for the execution that a rule starts for a trigger instance, without id and cause.
@@ -34,10 +45,8 @@ pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerIns
     if let Some(permissions) = rule.context.get(PERMISSIONS) {
         context.insert(PERMISSIONS.to_owned(), permissions.clone());
     }
-    // The API records the user who saves a rule. Rules of packs name none, or the system user.
-    let owner = rule.context.get("user").and_then(Value::as_str).filter(|user| *user != services.settings.system_user);
     ExecutionRequest {
-        source: ParameterSource::Authors(owner.map(str::to_owned).into_iter().collect()),
+        source: ParameterSource::Authors(owner(services, rule).into_iter().collect()),
         action: rule.action.reference.clone(),
         parameters: rule.action.parameters.clone(),
         context,

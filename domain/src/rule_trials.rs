@@ -67,7 +67,8 @@ pub struct TriedCriterion {
 pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &TriggerInstance) -> Result<Vec<Trial>> {
     let mut outcomes = Vec::with_capacity(rules.len());
     for tried in rules {
-        outcomes.push(with_payload(services, &instance.payload, |input| tried.criteria.matches(input)).await?);
+        outcomes
+            .push(with_payload(services, &tried.rule, &instance.payload, |input| tried.criteria.matches(input)).await?);
         // A trigger can have thousands of rules, and nobody waits for a dry run but its user.
         tokio::task::yield_now().await;
     }
@@ -89,7 +90,7 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
         };
         let explain = |input: &MatchInput<'_>| tried.criteria.explain(input, &shown);
         // Criteria with an unknown operator can't be explained: the reason names it.
-        let criteria = with_payload(services, &instance.payload, explain).await?.unwrap_or_default();
+        let criteria = with_payload(services, &tried.rule, &instance.payload, explain).await?.unwrap_or_default();
         trials.push(Trial {
             result,
             reason,

@@ -15,9 +15,11 @@ use crate::Result;
 use crate::aliases::CompiledAliases;
 use crate::catalog::Catalog;
 use crate::compiled::Compiled;
+use crate::crash_guard::CrashGuard;
 use crate::crypto::Crypto;
 use crate::datastore::KeyAccess;
 use crate::executions::rights::UserRights;
+use crate::jobs::hint;
 use crate::key_rotation::KeyDistribution;
 use crate::permits::PermitReleaser;
 use crate::workflows::WorkflowService;
@@ -182,6 +184,7 @@ pub struct Services {
     pub aliases: Compiled<CompiledAliases>,
     /// Notifies recovery of stored work that is in no queue.
     pub backlog: Backlog,
+    pub crash_guard: CrashGuard,
     pub releases: PermitReleaser,
     /// `None` if no key is configured: then secrets can't be stored.
     pub crypto: Option<Crypto>,
@@ -214,6 +217,7 @@ impl Services {
             catalog: Catalog::new(store.clone()),
             aliases: Compiled::default(),
             backlog: Backlog::default(),
+            crash_guard: CrashGuard::default(),
             releases: PermitReleaser::new(coordinator.clone()),
             store,
             bus,
@@ -249,12 +253,12 @@ impl Services {
 
     /// Enqueues a job for an execution. If the bus rejects it, recovery finds the execution.
     pub async fn enqueue_execution(&self, queue: Queue, execution: Arc<Versioned<Execution>>) {
-        self.enqueue(queue, Job::Execution { id: execution.id, hint: Some(execution) }).await;
+        self.enqueue(queue, Job::Execution { id: execution.id, hint: hint(execution) }).await;
     }
 
     /// Enqueues a trigger instance for the rules engine. If the bus rejects it, recovery finds the instance.
     pub async fn enqueue_instance(&self, instance: Arc<Versioned<TriggerInstance>>) {
-        self.enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: Some(instance) }).await;
+        self.enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: hint(instance) }).await;
     }
 
     async fn enqueue(&self, queue: Queue, job: Job) {

@@ -103,6 +103,7 @@ pub fn pending_instance(
         status: InstanceStatus::Pending,
         trace_context,
         check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
+        failure_reason: None,
     }
 }
 

@@ -10,6 +10,7 @@
 
 pub mod action;
 pub mod audit;
+mod authorship;
 pub mod backoff;
 pub mod bulk_operation;
 pub mod chat;
@@ -28,6 +29,7 @@ pub mod node_state;
 pub mod pack;
 pub mod permit;
 pub mod rbac;
+mod recovery_attempt;
 pub mod resource;
 mod result_value;
 pub mod rule;
@@ -48,6 +50,7 @@ pub mod url_mask;
 
 pub use action::{Action, ActionAlias, RunnerType, Tag};
 pub use audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
+pub use authorship::Authorship;
 pub use backoff::{Backoff, jittered};
 pub use bulk_operation::{BulkChange, BulkFailure, BulkOperation};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
@@ -68,6 +71,7 @@ pub use pack::{
 };
 pub use permit::{GrantedPermit, Permit};
 pub use rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
+pub use recovery_attempt::{GuardOutcome, RecoveryAttempt};
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
 pub use result_value::ResultValue;
 pub use rule::{EnforcedRule, Invocation, Rule, RuleEnforcement};
@@ -103,4 +107,5 @@ collections! {
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
+    RecoveryAttempt, Authorship,
 }

@@ -164,6 +164,9 @@ pub struct TriggerInstance {
     pub trace_context: Option<Object>,
     /// When recovery checks the instance if the rules engine hasn't finished by then; absent once processed.
     pub check_at: Option<Timestamp>,
+    /// Reason for the status `processing_failed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure_reason: Option<String>,
 }
 
 impl TriggerInstance {

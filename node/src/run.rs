@@ -197,6 +197,8 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     let Secrets { crypto, tokens, admin } = secrets;
     let clock = Arc::new(SystemClock);
     let services = Services::new(store.port.clone(), bus.port.clone(), coordinator, clock, settings, Some(crypto));
+    let group = membership.group.clone();
+    services.crash_guard.arm(config.node_name(), services.now(), Box::new(move || group.live_sessions()));
     bootstrap(&services, system_packs, &data, board).await?;
     check_store(config, services.store.as_ref(), board).await?;
     Ok(NodeResources { services, store, bus, workflow, membership, data, tokens, admin, sdk })

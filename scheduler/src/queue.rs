@@ -4,9 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
-use domain::{DomainError, Services};
+use domain::{DomainError, Services, jobs};
 use model::{Execution, Versioned};
-use store::StoreExt;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
@@ -28,8 +27,7 @@ pub(crate) async fn pause(duration: Duration, cancel: &CancellationToken) -> boo
 /// Returns the execution of a job: the copy that the sender attached, else from the store.
 pub(crate) async fn execution_of(services: &Services, job: &Job) -> Result<Option<Arc<Versioned<Execution>>>> {
     match job {
-        Job::Execution { hint: Some(hint), .. } => Ok(Some(hint.clone())),
-        Job::Execution { id, hint: None } => Ok(services.store.read::<Execution>(*id).await?.map(Arc::new)),
+        Job::Execution { id, hint } => Ok(jobs::load(services, *id, hint.as_ref()).await?),
         Job::TriggerInstance { .. } => Ok(None),
     }
 }
@@ -37,7 +35,7 @@ pub(crate) async fn execution_of(services: &Services, job: &Job) -> Result<Optio
 /// Handles a queue's jobs, at most `concurrency` at a time, until `cancel`, or until the bus is closed. Jobs in work then
 /// have [`DRAIN_TIMEOUT`] to finish; recovery repeats the others.
 ///
-/// Repeating a job must be harmless: after an error it is delivered again.
+/// Each job is a unit of work with a budget of its own. Repeating a job must be harmless: after an error it is delivered again.
 pub(crate) async fn serve<F>(
     services: &Services,
     queue: Queue,
@@ -57,7 +55,10 @@ pub(crate) async fn serve<F>(
             },
             delivery = jobs.next() => match delivery {
                 Some(delivery) => {
-                    let work = handle(delivery.job.clone());
+                    if delivery.is_redelivered {
+                        services.crash_guard.note_loss(services.now());
+                    }
+                    let work = budget::unit(handle(delivery.job.clone()));
                     tasks.spawn(async move {
                         match work.await {
                             Ok(()) => delivery.ack(),

@@ -85,6 +85,7 @@ async fn instance(bench: &Bench, status: InstanceStatus, at: Timestamp) -> Id {
         status,
         trace_context: None,
         check_at: (!processed).then_some(at),
+        failure_reason: None,
     };
     bench.services.store.insert(&instance).await.unwrap();
     id

@@ -11,7 +11,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("files", &[]),
     ("budget", &[]),
     ("python", &["budget"]),
-    ("model", &["python"]),
+    ("model", &["budget", "python"]),
     ("expr", &["budget", "model", "python"]),
     ("store", &["model"]),
     ("store-mongodb", &["model", "store"]),

@@ -36,7 +36,6 @@ pub mod postgres;
 pub mod rows;
 mod sql;
 pub mod sqlite;
-pub mod untrusted_result;
 
 pub use changes::{NewWorkflow, WorkflowChanges};
 pub use document::Document;

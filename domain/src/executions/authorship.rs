@@ -1,25 +1,24 @@
 //! Authors of the actions and files that users save through the API while RBAC is enabled.
 //!
 //! A record belongs to a content in a place. So it outlasts registrations, applies again when a former revision returns,
-//! and doesn't apply to another content that an administrator installs. Records are blobs with derived ids, which never
-//! change: another author of the same content gets the next number.
+//! and doesn't apply to another content that an administrator installs.
 
 use std::path::Path;
 
-use model::{Action, Id, Object};
+use expr::params::has_template;
+use model::{Action, Authorship, Id, Object};
 use serde_json::{Value, json};
+use store::{Batch, StoreExt};
 
-use super::rights::is_limited;
-use crate::{DomainError, Result, Services};
-
-/// Maximum number of times that the same content changes its author.
-const MAX_RECORDS: usize = 100;
+use super::rights::{is_limited, limited};
+use crate::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::{Result, Services};
 
 /// A content in its place: a file of a pack, or the fields of an action that decide what it runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Work(Id);
+pub struct SavedContent(Id);
 
-impl Work {
+impl SavedContent {
     fn new(fields: &Value) -> Self {
         Self(Id::of_content(fields.to_string().as_bytes()))
     }
@@ -39,22 +38,8 @@ impl Work {
         Self::from_metadata(&action.pack, &action.name, &action.runner_type, &action.entry_point, &action.parameters)
     }
 
-    fn record_id(self, number: usize) -> Id {
-        Id::of_content(format!("author:{}:{number}", self.0).as_bytes())
-    }
-
-    /// Returns the number of records, and the author that the last one names. An empty record names none.
-    async fn last_record(self, services: &Services) -> Result<(usize, Option<String>)> {
-        let mut author = None;
-        for number in 0..MAX_RECORDS {
-            let Some(record) = services.store.get_blob(self.record_id(number)).await? else {
-                return Ok((number, author));
-            };
-            let unreadable =
-                |error: serde_json::Error| store::chunks::corrupt(self.record_id(number), error.to_string());
-            author = serde_json::from_slice(&record).map_err(unreadable)?;
-        }
-        Ok((MAX_RECORDS, author))
+    async fn author(self, services: &Services) -> Result<Option<String>> {
+        Ok(services.store.read::<Authorship>(self.0).await?.map(|record| record.doc.author))
     }
 
     /// Records a user as the author, before the content is saved. What an administrator saves has no author, like the
@@ -63,28 +48,34 @@ impl Work {
         if services.user_rights.get().is_none() {
             return Ok(());
         }
-        let author = is_limited(services, user).await?.then_some(user);
-        // Another request may take the same number, so the record is read back.
-        for _ in 0..MAX_RECORDS {
-            match self.last_record(services).await? {
-                (_, known) if known.as_deref() == author => return Ok(()),
-                (MAX_RECORDS, _) => break,
-                (number, _) => {
-                    services.store.put_blob(self.record_id(number), json!(author).to_string().into()).await?
-                }
+        if !is_limited(services, user).await? {
+            return Ok(services.store.remove::<Authorship>(self.0).await.map(drop)?);
+        }
+        let (record, mut conflicts) = (Authorship { id: self.0, author: user.to_owned() }, ConflictRetries::default());
+        loop {
+            let mut batch = Batch::new();
+            batch.put(services.store.read::<Authorship>(self.0).await?.as_ref(), &record);
+            if conflicts.commit(&*services.store, batch, is_overtaken).await? {
+                return Ok(());
             }
         }
-        Err(DomainError::Invalid(format!(
-            "Different users have saved the same content {MAX_RECORDS} times: change something in it."
-        )))
     }
 }
 
 /// Returns the authors of a workflow's action and of the file with its definition.
-pub async fn authors(services: &Services, action: &Action, file: Work) -> Result<Vec<String>> {
-    let ((_, of_action), (_, of_file)) =
-        futures::try_join!(Work::from_action(action).last_record(services), file.last_record(services))?;
+pub async fn authors(services: &Services, action: &Action, file: SavedContent) -> Result<Vec<String>> {
+    let (of_action, of_file) =
+        futures::try_join!(SavedContent::from_action(action).author(services), file.author(services))?;
     let mut authors: Vec<String> = of_action.into_iter().chain(of_file).collect();
     authors.dedup();
     Ok(authors)
+}
+
+/// Returns the author of an action's defaults, if they are templates and roles limit that user.
+pub(super) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<String>> {
+    let mut defaults = action.parameters.values().filter_map(|schema| schema.get("default"));
+    if services.user_rights.get().is_none() || !defaults.any(has_template) {
+        return Ok(Vec::new());
+    }
+    limited(services, SavedContent::from_action(action).author(services).await?.as_slice()).await
 }

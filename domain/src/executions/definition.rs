@@ -6,10 +6,12 @@ use expr::params::{FinalParameters, ParamError, render_final};
 use model::{Action, Execution, Object, Status};
 use serde_json::{Value, json};
 
+use super::authorship::limited_authors_of_defaults;
 use super::secrets;
 use crate::catalog::Plan;
+use crate::datastore::DatastoreCaller;
 use crate::masking::SecretTexts;
-use crate::pack_config::config_context;
+use crate::pack_config::config_for;
 use crate::{DomainError, Result, Services, execution_mask, rendering};
 
 impl Plan {
@@ -53,8 +55,9 @@ impl Plan {
             Err(error) => return Ok(Err(ParamError::Invalid(error.to_string()))),
         };
         let user = execution.user().unwrap_or(&services.settings.system_user);
+        let authors = limited_authors_of_defaults(services, &self.action).await?;
         let config = match self.wants_config {
-            true => config_context(services, &self.action.pack, user).await?,
+            true => Box::pin(config_for(services, &self.action.pack, user, &authors)).await?,
             false => Object::new(),
         };
         let mut vars = Object::new();
@@ -62,7 +65,8 @@ impl Plan {
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = execution.datastore_user().unwrap_or(user);
         let render = |context: &expr::Context<'_>| render_final([action, runner], &given, context);
-        rendering::render_with_keys(services, key_user, &vars, render).await
+        let reader = DatastoreCaller { user: key_user, trusted: false };
+        Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await.map(|(rendered, _)| rendered)
     }
 
     /// Returns the values of secret parameters, except defaults, which everybody can read in the action's metadata.

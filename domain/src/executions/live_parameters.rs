@@ -6,12 +6,13 @@ use expr::params::{GivenParameters, LiveParameters, ParamError, render_request, 
 use model::Object;
 use serde_json::Value;
 
+use super::authorship::limited_authors_of_defaults;
 use super::request::ExecutionRequest;
 use super::rights;
 use crate::catalog::{Plan, mentions_config};
 use crate::datastore::DatastoreCaller;
 use crate::masking::{Masker, SecretTexts};
-use crate::pack_config::{config_context, config_secrets, limited_config_context};
+use crate::pack_config::{config_for, config_secrets, limited_config_context};
 use crate::{Result, Services, execution_mask, rendering};
 
 const ACTION_CONTEXT: &str = "action_context";
@@ -152,7 +153,8 @@ impl Rendering<'_> {
         visible
     }
 
-    /// Renders the defaults, and the templates that are left, with the whole configuration.
+    /// Renders the defaults, and the templates that are left. They get the whole configuration, unless roles limit the
+    /// author of the defaults.
     async fn all(
         &self,
         given: GivenParameters<'_>,
@@ -160,14 +162,15 @@ impl Rendering<'_> {
         secrets: &mut SecretTexts,
     ) -> Result<Result<LiveParameters, ParamError>> {
         let (services, pack) = (self.services, &self.plan.action.pack);
+        let authors = limited_authors_of_defaults(services, &self.plan.action).await?;
         let mut config = Object::new();
         if self.wants_config {
-            config = config_context(services, pack, self.user).await?;
+            config = config_for(services, pack, self.user, &authors).await?;
             secrets.extend(&config_secrets(services, pack, &config).await?);
         }
         vars.insert(CONFIG_CONTEXT.to_owned(), Value::Object(config));
         let render = |context: &expr::Context<'_>| render_request(self.schemas(), given, context);
-        let (live, decrypted) = rendering::render_as(services, self.reader, vars, render).await?;
+        let (live, decrypted) = Box::pin(rendering::render_for(services, self.reader, &authors, vars, render)).await?;
         secrets.extend(&decrypted);
         Ok(live)
     }

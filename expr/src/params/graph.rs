@@ -197,7 +197,7 @@ pub(super) fn is_immutable(schema: &Value) -> bool {
 }
 
 /// Returns `true` if a text in the value, or a key, contains `{{` or `{%`.
-pub(super) fn has_template(value: &Value) -> bool {
+pub fn has_template(value: &Value) -> bool {
     let has_tag = |text: &str| text.contains("{{") || text.contains("{%");
     match value {
         Value::String(text) => has_tag(text),

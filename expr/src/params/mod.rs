@@ -14,10 +14,11 @@ use serde_json::Value;
 
 use crate::jinja::Context;
 use crate::jinja::engine::compile;
-use graph::{Graph, has_template, is_immutable};
+use graph::{Graph, is_immutable};
 
 pub use crate::error::ParamError;
 pub use cast::cast;
+pub use graph::has_template;
 
 /// Parameters of an execution, split for the runner as in StackStorm.
 #[derive(Debug, Clone, Default, PartialEq)]

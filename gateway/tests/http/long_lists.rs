@@ -25,6 +25,7 @@ async fn fill(server: &Server, count: usize, size: usize) -> Vec<Id> {
             status: if n % 2 == 0 { InstanceStatus::Processed } else { InstanceStatus::Pending },
             trace_context: None,
             check_at: None,
+            failure_reason: None,
         };
         ids.push(instance.id);
         batch.insert(&instance);

@@ -485,6 +485,7 @@ async fn events_of_others_are_not_shown_to_isolated_users() {
             status: InstanceStatus::Processed,
             trace_context: None,
             check_at: None,
+            failure_reason: None,
         };
         server.insert(&instance).await;
         let enforcement: RuleEnforcement = serde_json::from_value(json!({

@@ -19,6 +19,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         status: InstanceStatus::Processed,
         trace_context: tag.map(|tag| model::resource::to_object(&json!({"trace_tag": tag}))),
         check_at: None,
+        failure_reason: None,
     };
     server.insert(&instance).await;
     let rule = Id::of_content(b"rule");
@@ -155,6 +156,7 @@ async fn pages_go_on_to_the_last_trace() {
             status: InstanceStatus::Processed,
             trace_context: None,
             check_at: None,
+            failure_reason: None,
         };
         server.insert(&instance).await;
     }

@@ -14,7 +14,6 @@ use futures::FutureExt;
 use model::{Backoff, Execution, Object, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
-use store::StoreExt;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::Shared;
@@ -59,10 +58,10 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     // The session may have ended between the check above and the registration.
     let current = shared.session.borrow().as_ref().map(|session| session.epoch);
     shared.running.stop_other_sessions(current);
-    let known = match hint {
-        Some(known) => Ok(Some(known.clone())),
-        None => shared.services.store.read::<Execution>(*id).await.map(|found| found.map(Arc::new)),
-    };
+    if delivery.is_redelivered {
+        shared.services.crash_guard.note_loss(shared.services.now());
+    }
+    let known = domain::jobs::load(&shared.services, *id, hint.as_ref()).await;
     let is_question = matches!(&known, Ok(Some(known)) if executions::is_external(known));
     let question = is_question.then(|| shared.questions.try_acquire());
     if matches!(question, Some(Err(_))) {
@@ -116,6 +115,10 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
 /// attempt would fail before its runner is called.
 async fn fixed_outcome(shared: &Shared, execution: &Execution) -> Option<(Status, Value)> {
     let result = shared.registry.get(&execution.action, &execution.runner_type)?.fixed_result()?;
+    // Without a claim, nothing would keep parameters that crash a node from being rendered again and again.
+    if shared.services.crash_guard.is_suspect(execution.start_timestamp, shared.services.now()) {
+        return None;
+    }
     let started = tokio::time::Instant::now();
     let plan = Plan::of_execution(&shared.services, execution).await.ok()?;
     plan.final_parameters(&shared.services, execution).await.ok()?.ok()?;

@@ -135,7 +135,8 @@ impl RunnerPool {
             let span = tracing::info_span!("execution", id = %delivery.job.id());
             let attempt = async move {
                 // Its claim, if there is one, is released by `release_stale_claims`.
-                if AssertUnwindSafe(attempt::serve(&shared, delivery, slot)).catch_unwind().await.is_err() {
+                if AssertUnwindSafe(budget::unit(attempt::serve(&shared, delivery, slot))).catch_unwind().await.is_err()
+                {
                     tracing::error!("the execution's task panicked");
                 }
             };

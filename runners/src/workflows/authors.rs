@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use domain::executions::authorship::{self, Work};
+use domain::executions::authorship::{self, SavedContent};
 use domain::executions::{self, rights};
 
 use crate::runner::{Attempt, AttemptError};
@@ -19,8 +19,8 @@ pub(super) async fn store_authors(
         return Ok(Vec::new());
     }
     let (pack, file) = tokio::try_join!(tokio::fs::canonicalize(pack), tokio::fs::canonicalize(file))?;
-    let work = Work::from_file(&run.action.pack, file.strip_prefix(pack).unwrap_or(&file), text.as_bytes());
-    let authors = authorship::authors(run.services, run.action, work).await?;
+    let content = SavedContent::from_file(&run.action.pack, file.strip_prefix(pack).unwrap_or(&file), text.as_bytes());
+    let authors = authorship::authors(run.services, run.action, content).await?;
     if authors != run.execution.authors {
         executions::update(run.services, run.execution.id, |execution, _| {
             execution.authors.clone_from(&authors);

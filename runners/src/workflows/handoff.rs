@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use domain::crash_guard::{Work, guard};
 use domain::{DomainError, executions};
 use model::execution::KEY_USER;
-use model::{Id, Object, Status};
+use model::{GuardOutcome, Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::StateError;
 use workflow::engine::{self, EngineError};
@@ -34,26 +35,42 @@ impl Runner for WorkflowRunner {
     /// recovery checks that once the state is back, and starts the workflow if necessary. The runner's slot is free until
     /// then.
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
+        let is_repeated = run.execution.attempt.saturating_sub(run.execution.given_back) > 1;
+        let since = if is_repeated { Timestamp::default() } else { run.services.now() };
+        let work = Work::WorkflowStart(run.execution.id);
+        let delay = match guard(run.services, work, since, Box::pin(self.begin(run))).await {
+            Ok(GuardOutcome::Done(Err(HandoffError::Refused(result)))) => {
+                return Ok(AttemptOutcome::new(Status::Failed, result));
+            }
+            Ok(GuardOutcome::Done(Err(
+                HandoffError::State(error) | HandoffError::Engine(EngineError::State(error)),
+            ))) if error.is_retryable() => Some(error.to_string()),
+            Ok(GuardOutcome::Done(begun)) => begun.map(|()| None)?,
+            Ok(GuardOutcome::GivenUp(reason)) => {
+                return Err(AttemptError(format!("The workflow can't begin: {reason}.")));
+            }
+            Ok(GuardOutcome::Postponed) => Some("it may have crashed another node".to_owned()),
+            Err(error) => Some(error.to_string()),
+        };
+        if let Some(error) = delay {
+            tracing::warn!(error, "the workflow can't begin now; it waits");
+            // Gives the execution back, so that recovery decides about it.
+            let give_back = || executions::invalidate_claim(run.services, run.execution);
+            until_store_answers(&run.stop, give_back).await.transpose()?;
+        }
+        Ok(AttemptOutcome::new(Status::Running, Value::Null))
+    }
+}
+
+impl WorkflowRunner {
+    async fn begin(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
         let (Self::ActionChain(workflows) | Self::Mistral(workflows) | Self::Orquesta(workflows)) = self;
-        let begun = match (self, Rerun::from_execution(run.execution)) {
+        match (self, Rerun::from_execution(run.execution)) {
             (Self::ActionChain(_), _) => workflows.begin_chain(run).await,
             (_, Some(rerun)) => workflows.rerun(run, rerun).await,
             (Self::Mistral(_), None) => workflows.begin_mistral(run).await,
             (Self::Orquesta(_), None) => workflows.begin_orquesta(run).await,
-        };
-        match begun {
-            Err(HandoffError::Refused(result)) => return Ok(AttemptOutcome::new(Status::Failed, result)),
-            Err(HandoffError::State(error) | HandoffError::Engine(EngineError::State(error)))
-                if error.is_retryable() =>
-            {
-                tracing::warn!(%error, "the workflow can't begin now; it waits");
-                // Gives the execution back, so that recovery decides about it.
-                let give_back = || executions::invalidate_claim(run.services, run.execution);
-                until_store_answers(&run.stop, give_back).await.transpose()?;
-            }
-            begun => begun?,
         }
-        Ok(AttemptOutcome::new(Status::Running, Value::Null))
     }
 }
 

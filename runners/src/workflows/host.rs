@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 use async_trait::async_trait;
 use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
+use domain::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, CancelOutcome, ExecutionRequest, Outcome, ParameterSource, inquiry, rights, untrusted};
@@ -13,8 +14,9 @@ use domain::masking::SecretTexts;
 use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services, execution_view, rendering};
 use expr::{KeyLookup, KeyRequest};
+use futures::future::BoxFuture;
 use model::execution::{KEY_USER, UntrustedText};
-use model::{Execution, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
+use model::{Execution, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
@@ -362,6 +364,15 @@ impl WorkflowHost for NodeHost {
             return Ok(LaunchOutcome::Requested);
         }
         Ok(outcome)
+    }
+
+    async fn guard(
+        &self,
+        work: Id,
+        since: Timestamp,
+        future: BoxFuture<'_, ()>,
+    ) -> Result<GuardOutcome<()>, HostError> {
+        guard(&self.services, Work::Workflow(work), since, future).await.map_err(failed)
     }
 
     async fn report(&self, _: Id, report: &StatusReport) -> Result<(), HostError> {

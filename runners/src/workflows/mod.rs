@@ -25,7 +25,7 @@ use store::{StoreError, StoreExt};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use workflow::engine::{Engine, EngineError, Options, load_conductor, message, view};
-use workflow::{Deletion, Message, StateError, WorkflowRow, WorkflowState, untrusted_result};
+use workflow::{Deletion, Message, StateError, WorkflowRow, WorkflowState};
 
 use self::control::control_request;
 pub use self::handoff::WorkflowRunner;
@@ -107,7 +107,7 @@ impl domain::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
         let Some(workflow) = execution.workflow_execution else { return Ok(()) };
         if execution.status.is_completed() && has_untrusted_result(&self.services, execution).await? {
-            self.deliver(workflow, untrusted_result::message(execution.id, execution.attempt, self.services.now()))
+            self.deliver(workflow, message::untrusted_result(execution.id, execution.attempt, self.services.now()))
                 .await?;
         }
         self.deliver(workflow, status_message(execution, self.services.now())).await
@@ -166,7 +166,7 @@ impl domain::workflows::WorkflowService for Workflows {
             });
             Some(answers.collect())
         };
-        let done = tokio::task::spawn_blocking(work).await;
+        let done = tokio::task::spawn_blocking(move || budget::within(work)).await;
         done.map_err(|error| DomainError::Invalid(format!("The expressions can't be evaluated: {error}")))
     }
 

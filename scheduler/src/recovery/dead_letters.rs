@@ -35,7 +35,7 @@ async fn take(services: &Services, letter: Delivery<DeadLetter>) {
     let ended = match job {
         Some(Job::Execution { id, .. }) if *queue == Some(Queue::PostRun) => skip_post_run(services, *id).await,
         Some(Job::Execution { id, .. }) => fail(services, *id, name, reason).await,
-        Some(Job::TriggerInstance { id, .. }) => fail_instance(services, *id).await,
+        Some(Job::TriggerInstance { id, .. }) => fail_instance(services, *id, reason).await,
         // The job is unreadable. Recovery queues whatever still waits.
         None => Ok(()),
     };
@@ -80,7 +80,7 @@ async fn fail(services: &Services, id: Id, queue: &str, reason: &str) -> Result<
 
 /// Gives up everything that should follow a completed execution. Otherwise recovery would queue it forever, and it
 /// would never be garbage-collected. Its workflow is still notified, because it waits for the child.
-async fn skip_post_run(services: &Services, id: Id) -> Result<()> {
+pub(crate) async fn skip_post_run(services: &Services, id: Id) -> Result<()> {
     let Some(execution) = services.store.read::<Execution>(id).await? else { return Ok(()) };
     if !execution.status.is_completed() || !execution.postrun_pending {
         return Ok(());
@@ -95,7 +95,8 @@ async fn skip_post_run(services: &Services, id: Id) -> Result<()> {
     Ok(())
 }
 
-async fn fail_instance(services: &Services, id: Id) -> Result<()> {
+/// Fails a trigger instance that still waits for the rules engine.
+pub(crate) async fn fail_instance(services: &Services, id: Id, reason: &str) -> Result<()> {
     loop {
         let Some(mut instance) = services.store.read::<TriggerInstance>(id).await? else { return Ok(()) };
         if matches!(instance.status, InstanceStatus::Processed | InstanceStatus::ProcessingFailed) {
@@ -103,6 +104,7 @@ async fn fail_instance(services: &Services, id: Id) -> Result<()> {
         }
         instance.doc.status = InstanceStatus::ProcessingFailed;
         instance.doc.check_at = None;
+        instance.doc.failure_reason = Some(format!("The event could not be processed: {reason}."));
         match services.store.update(instance).await {
             Ok(_) => {
                 tracing::warn!(trigger_instance = %id, "failed: its job was given up");

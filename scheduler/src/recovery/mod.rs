@@ -29,7 +29,7 @@
 //! The [dead letter handler](run_dead_letter_handler) beside it ends jobs that were delivered too often.
 
 mod backoff;
-mod dead_letters;
+pub(crate) mod dead_letters;
 mod lost_attempts;
 mod permits;
 mod sweep;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use bus::{Event, Job, Queue};
 use domain::Services;
 use domain::executions::{RunningClaims, can_restart_workflow, is_external};
+use domain::jobs::hint;
 use model::{Execution, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 use tokio::sync::watch;
@@ -288,7 +289,7 @@ impl Sweep {
                     self.read_page(by_check_at(rest), |last: &TriggerInstance| due_after(last.check_at)).await?;
                 let job = |instance: Versioned<TriggerInstance>| Job::TriggerInstance {
                     id: instance.id,
-                    hint: Some(Arc::new(instance)),
+                    hint: hint(Arc::new(instance)),
                 };
                 Ok((page.into_iter().map(|instance| (queue, job(instance))).collect(), rest))
             }
@@ -352,5 +353,5 @@ fn due_after(check_at: Option<Timestamp>) -> Condition {
 }
 
 fn job_of(execution: Versioned<Execution>) -> Job {
-    Job::Execution { id: execution.id, hint: Some(Arc::new(execution)) }
+    Job::Execution { id: execution.id, hint: hint(Arc::new(execution)) }
 }

@@ -13,14 +13,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Job, Queue};
-use domain::Services;
-use model::{Id, TriggerInstance, Versioned};
-use store::{StoreError, StoreExt};
+use domain::crash_guard::{Work, guard};
+use domain::{Services, jobs};
+use model::{GuardOutcome, Id, TriggerInstance};
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use crate::Role;
 use crate::queue::serve;
+use crate::recovery::dead_letters::fail_instance;
 use crate::settings::RulesSettings;
 use compiled::CompiledRules;
 
@@ -46,8 +47,15 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
         let serving = serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
             let engine = engine.clone();
             async move {
-                let Some(instance) = instance_of(&engine.services, &job).await? else { return Ok(()) };
-                process::process(&engine, instance).await?;
+                let (services, Job::TriggerInstance { id, hint }) = (&engine.services, job) else { return Ok(()) };
+                let Some(instance) = jobs::load(services, id, hint.as_ref()).await? else { return Ok(()) };
+                let since = instance.occurrence_time;
+                match guard(services, Work::Rules(id), since, Box::pin(process::process(&engine, instance))).await? {
+                    GuardOutcome::Done(done) => done?,
+                    // Recovery enqueues it again.
+                    GuardOutcome::Postponed => return Ok(()),
+                    GuardOutcome::GivenUp(reason) => fail_instance(services, id, &reason).await?,
+                }
                 engine.processed.notify_one();
                 Ok(())
             }
@@ -65,14 +73,5 @@ async fn publish_processed(engine: &RulesEngine) {
         engine.processed.notified().await;
         engine.services.publish_change::<TriggerInstance>(Id::fresh(engine.services.now()));
         tokio::time::sleep(PUBLISH_INTERVAL).await;
-    }
-}
-
-/// Returns the trigger instance of a job: the copy that the sender attached, else from the store.
-async fn instance_of(services: &Services, job: &Job) -> Result<Option<Arc<Versioned<TriggerInstance>>>, StoreError> {
-    match job {
-        Job::TriggerInstance { hint: Some(hint), .. } => Ok(Some(hint.clone())),
-        Job::TriggerInstance { id, hint: None } => Ok(services.store.read::<TriggerInstance>(*id).await?.map(Arc::new)),
-        Job::Execution { .. } => Ok(None),
     }
 }

@@ -12,6 +12,9 @@ use super::enforce::{Enforced, enforce};
 use super::select::select;
 use crate::Result;
 
+/// Memory of prepared executions from which they are committed before the next rule is enforced.
+const MAX_PREPARED_BYTES: usize = 4 << 20;
+
 /// Matches the rules and enforces those that match. When this returns `Ok`, the instance is processed or has failed.
 pub(super) async fn process(engine: &RulesEngine, instance: Arc<Versioned<TriggerInstance>>) -> Result<()> {
     let mut instance = instance;
@@ -49,20 +52,25 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         }
     };
     metrics::counter!("squall_trigger_instances_matched_total").increment(1);
-    let mut executions = Vec::new();
+    let (mut executions, before) = (Vec::new(), budget::mark());
+    // Each execution has a copy of the payload.
+    let payload_bytes = if matched.len() > 1 { budget::json::footprint(&instance.payload) } else { 0 };
     for rule in matched {
         let enforced = enforce(services, &rules, rule, instance).await?;
         if apart {
             records.extend(store_individually(services, enforced).await?);
+            before.refund();
             continue;
         }
         let (record, execution) = enforced;
         records.push(record);
         executions.extend(execution);
-        if executions.len() >= engine.settings.executions_per_commit.max(1) {
+        let bytes = before.charged() + executions.len() * payload_bytes;
+        if executions.len() >= engine.settings.executions_per_commit.max(1) || bytes > MAX_PREPARED_BYTES {
             // An instance with this many matches takes several commits. All ids are derived, so after a crash between
             // them the first ones are found and not repeated.
             commit(services, Batch::new(), std::mem::take(&mut records), std::mem::take(&mut executions)).await?;
+            before.refund();
         }
     }
     end(services, instance, InstanceStatus::Processed, records, executions).await

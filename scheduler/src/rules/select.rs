@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use budget::LimitExceeded;
 use domain::DomainError;
 use domain::rule_matching::with_payload;
 use expr::FetchedKeys;
@@ -31,7 +32,10 @@ pub(super) async fn select<'a>(
             let rule = &rules.rules[index];
             let decided = match decided {
                 Some(decided) => decided,
-                None => with_payload(&engine.services, &instance.payload, |input| rule.criteria.matches(input)).await?,
+                None => {
+                    with_payload(&engine.services, &rule.rule, &instance.payload, |input| rule.criteria.matches(input))
+                        .await?
+                }
             };
             let verdict = match decided {
                 Ok(verdict) => verdict,
@@ -64,11 +68,11 @@ async fn decide_all(
     }
     let _permit = engine.blocking_matches.acquire().await;
     let (rules, instance) = (rules.clone(), instance.clone());
-    let deciding = tokio::task::spawn_blocking(move || decide(&rules, &instance, backstops, now));
+    let deciding = tokio::task::spawn_blocking(move || budget::within(|| decide(&rules, &instance, backstops, now)));
     deciding.await.map_err(|error| DomainError::Invalid(format!("matching rules: {error}")))
 }
 
-/// Index of a rule, and the outcome of matching it. `None` if the rule reads the datastore.
+/// Index of a rule, and the outcome of matching it. `None` if the rule reads the datastore, or has to wait for memory.
 type Decided = (usize, Option<Result<MatchOutcome, MatchError>>);
 
 /// Matches either the standard rules or the backstop rules. Leaves out those that don't match and have no errors.
@@ -76,9 +80,10 @@ fn decide(rules: &TriggerRules, instance: &TriggerInstance, backstops: bool, now
     let rules = rules.rules.iter().enumerate().filter(|(_, rule)| rule.is_backstop == backstops);
     let keys = FetchedKeys::default();
     let input = MatchInput::new(&instance.payload, &keys, now);
-    let decided = rules.map(|(index, rule)| (index, rule.criteria.matches(&input)));
+    let decided = rules.map(|(index, rule)| (index, budget::observe(|| rule.criteria.matches(&input))));
     let is_plain_no = |verdict: &MatchOutcome| !verdict.matched && verdict.failures.is_empty();
-    let decided = decided.filter(|(_, decided)| !decided.as_ref().is_ok_and(is_plain_no));
+    let decided = decided.filter(|(_, (decided, _))| !decided.as_ref().is_ok_and(is_plain_no));
     // Most criteria read no datastore keys. Those that do have failed, because none is fetched yet.
-    decided.map(|(index, decided)| (index, keys.take_missing().is_empty().then_some(decided))).collect()
+    let is_final = |exceeded| keys.take_missing().is_empty() && exceeded != Some(LimitExceeded::Node);
+    decided.map(|(index, (decided, exceeded))| (index, is_final(exceeded).then_some(decided))).collect()
 }

@@ -53,6 +53,9 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::Permit::COLLECTION.name => json!({"token": u64::MAX}),
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),
+        name if name == model::RecoveryAttempt::COLLECTION.name => {
+            json!({"process": id(1), "crashes": 1, "started_at": time})
+        }
         _ => json!({"status": "pending"}),
     };
     fields.as_object_mut().unwrap().extend(own.as_object().cloned().unwrap());

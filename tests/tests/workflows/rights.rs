@@ -213,6 +213,20 @@ async fn templates_of_authors_reach_only_what_they_may_read() -> Result<()> {
         let ended = run(&bed.api, &format!("default.w{number}")).await?;
         assert_eq!(ended["status"], status, "{definition}: {}", ended["result"]);
     }
+    // Her defaults are hers too, whoever runs the action.
+    for (name, key, status) in [("allowed", "hers", 201), ("denied", "theirs", 400)] {
+        let default = format!("{{{{ st2kv.system.{key} | decrypt_kv | reverse }}}}");
+        let parameters = json!({"s": {"type": "string", "default": default}});
+        ana.post("/v1/actions", &json!({"name": name, "runner_type": "noop", "parameters": parameters})).await?;
+        let request = json!({"action": format!("default.{name}")});
+        let reply = bed.api.call(reqwest::Method::POST, "/v1/executions", Some(&request)).await?;
+        assert_eq!(
+            (reply.status, reply.text.contains("key_value_pair_view")),
+            (status, status == 400),
+            "{}",
+            reply.text
+        );
+    }
     // The system user, for whom rules run, may read the key.
     let parameters = json!({"word": "{{ st2kv.system.theirs | decrypt_kv | upper }}"});
     let rule = json!({
@@ -222,6 +236,17 @@ async fn templates_of_authors_reach_only_what_they_may_read() -> Result<()> {
     ana.post("/v1/rules", &rule).await?;
     let enforcement = e2e::eventually("the rule is enforced", TEST_TIMEOUT, || async {
         bed.api.get("/v1/ruleenforcements").await.ok()?.get(0).cloned()
+    })
+    .await;
+    assert!(text(&enforcement["failure_reason"]).contains("key_value_pair_view"), "{enforcement}");
+    // A criterion would give the value away bit by bit.
+    let mut guess = rule.clone();
+    guess["name"] = json!("guess");
+    guess["action"]["parameters"] = json!({"word": "yes"});
+    guess["criteria"] = json!({"trigger.executed_at": {"type": "neq", "pattern": "{{ st2kv.system.theirs }}"}});
+    ana.post("/v1/rules", &guess).await?;
+    let enforcement = e2e::eventually("the criterion fails", TEST_TIMEOUT, || async {
+        bed.api.get("/v1/ruleenforcements?rule_ref=default.guess").await.ok()?.get(0).cloned()
     })
     .await;
     assert!(text(&enforcement["failure_reason"]).contains("key_value_pair_view"), "{enforcement}");

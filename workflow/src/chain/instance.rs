@@ -16,7 +16,6 @@ use crate::engine::{
     chain_rows,
 };
 use crate::orquesta::{Env, Identity, Status};
-use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Action chain to start. It is stored unchanged with the chain.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -437,7 +436,7 @@ impl WorkflowInstance for Chain {
                 self.effects.note("wish", json!({ "wish": wish }));
                 self.handle_control_request(wish, env);
             }
-            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => {
+            MessageBody::UntrustedResult => {
                 if let Some(current) = self.current.as_ref().filter(|current| current.execution == source) {
                     self.distrust_result(current.node.clone());
                 }

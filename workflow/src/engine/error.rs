@@ -1,5 +1,7 @@
 //! Errors of the engine.
 
+use budget::LimitExceeded;
+
 use super::HostError;
 use crate::StateError;
 
@@ -18,12 +20,22 @@ pub enum EngineError {
         "its expressions read more than {MAX_KEYS} keys of the datastore at once: keep what belongs together in one key"
     )]
     TooManyKeys,
+    #[error(transparent)]
+    Limit(#[from] LimitExceeded),
+    /// The reason why a step that crashes nodes is given up.
+    #[error("{0}")]
+    CrashLoop(String),
 }
 
 impl EngineError {
     /// Returns `true` if the same step would always fail.
     pub(super) const fn is_permanent(&self) -> bool {
-        matches!(self, Self::State(StateError::TooLarge { .. } | StateError::Misuse(_)) | Self::TooManyKeys)
+        match self {
+            Self::State(error) => matches!(error, StateError::TooLarge { .. } | StateError::Misuse(_)),
+            Self::Limit(limit) => !matches!(limit, LimitExceeded::Node),
+            Self::TooManyKeys | Self::CrashLoop(_) => true,
+            Self::Host(_) => false,
+        }
     }
 
     pub(super) const fn is_unreadable(&self) -> bool {

@@ -5,8 +5,9 @@ use std::fmt::Debug;
 
 use async_trait::async_trait;
 use expr::{FetchedKeys, KeyLookup, KeyRequest, KeySource};
-use model::Id;
+use futures::future::BoxFuture;
 use model::resource::Object;
+use model::{GuardOutcome, Id, Timestamp};
 use serde_json::Value;
 
 use super::error::MAX_KEYS;
@@ -40,6 +41,18 @@ pub trait WorkflowHost: Send + Sync + Debug {
 
     /// Decrypts a secret value of the datastore.
     fn decrypt(&self, ciphertext: &str) -> Result<String, String>;
+
+    /// Runs `future`, unless it has crashed nodes before. `work` identifies it in every attempt, and it has been waiting
+    /// `since` that time.
+    async fn guard(
+        &self,
+        _work: Id,
+        _since: Timestamp,
+        future: BoxFuture<'_, ()>,
+    ) -> Result<GuardOutcome<()>, HostError> {
+        future.await;
+        Ok(GuardOutcome::Done(()))
+    }
 }
 
 /// Temporary error of the system around the engine.

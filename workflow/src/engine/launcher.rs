@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use futures::{FutureExt as _, StreamExt as _, stream};
-use model::Id;
+use model::{GuardOutcome, Id, Timestamp};
 
 use super::storage::{Loader, is_order};
-use super::{Effect, Engine, LaunchOutcome, Result, message};
+use super::{ChildExecutionRequest, Effect, Engine, HostError, LaunchOutcome, Result, message};
 use crate::OutboxEntry;
 
 /// Maximum number of launches that are carried out before they are removed from the outbox.
@@ -14,6 +14,15 @@ const OUTBOX_ACK_BATCH: usize = 512;
 const MAX_CONCURRENT_LAUNCHES: usize = 64;
 /// Maximum number of outbox entries that a relay takes at once.
 const RELAY_BATCH: u32 = 100;
+
+/// The origin of launches that are carried out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Launcher {
+    /// The step that has committed them. If another step follows, its commit may remove them from the outbox.
+    Step { has_next: bool },
+    /// A relay, which has found them in the outbox.
+    Relay,
+}
 
 impl Engine {
     /// Carries out launches whose reservation has expired. Returns `false` if there were none.
@@ -28,7 +37,7 @@ impl Engine {
             by_workflow.entry(entry.workflow).or_default().push(entry.launch);
         }
         for (workflow, launches) in by_workflow {
-            self.launch_all(workflow, &launches, false).await?;
+            self.launch_all(workflow, &launches, Launcher::Relay).await?;
         }
         Ok(found)
     }
@@ -46,9 +55,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Carries out launches and removes them from the outbox. Failed ones stay there for a relay. If another step follows,
-    /// its commit may remove them.
-    pub(super) async fn launch_all(&self, workflow: Id, launches: &[OutboxEntry], has_next_step: bool) -> Result<()> {
+    /// Carries out launches and removes them from the outbox. Failed ones stay there for a relay.
+    pub(super) async fn launch_all(&self, workflow: Id, launches: &[OutboxEntry], launcher: Launcher) -> Result<()> {
         // Consecutive orders are launched concurrently; reports and signals are carried out one by one, in order.
         let groups = launches.chunk_by(|one, next| is_order(one) && is_order(next));
         let batches: Vec<&[OutboxEntry]> = groups.flat_map(|group| group.chunks(OUTBOX_ACK_BATCH)).collect();
@@ -58,7 +66,8 @@ impl Engine {
                 self.state.ack_outbox(workflow, &std::mem::take(&mut done)).await?;
             }
             tracing::trace!(%workflow, count = batch.len(), "launching");
-            let attempt = |launch| self.launch(workflow, launch).map(move |done| (launch, done)).boxed();
+            let attempt =
+                |launch| budget::unit(self.launch(workflow, launch, launcher)).map(move |done| (launch, done)).boxed();
             let attempts: Vec<_> = batch.iter().map(attempt).collect();
             let mut attempts = stream::iter(attempts).buffer_unordered(MAX_CONCURRENT_LAUNCHES);
             while let Some((OutboxEntry { id, kind, .. }, outcome)) = attempts.next().await {
@@ -68,16 +77,22 @@ impl Engine {
                 }
             }
         }
-        if !has_next_step || !self.acknowledgements.add(workflow, &done, self.clock.now()) {
+        if launcher != (Launcher::Step { has_next: true })
+            || !self.acknowledgements.add(workflow, &done, self.clock.now())
+        {
             self.state.ack_outbox(workflow, &done).await?;
         }
         Ok(())
     }
 
-    async fn launch(&self, workflow: Id, launch: &OutboxEntry) -> Result<()> {
+    async fn launch(&self, workflow: Id, launch: &OutboxEntry, launcher: Launcher) -> Result<()> {
         match Loader::new(&*self.state, workflow).effect(launch).await? {
             Effect::Launch(order) => {
-                let (reason, is_known) = match self.host.launch(workflow, &order).await? {
+                let outcome = match launcher {
+                    Launcher::Step { .. } => self.host.launch(workflow, &order).await?,
+                    Launcher::Relay => self.launch_again(workflow, &order).await?,
+                };
+                let (reason, is_known) = match outcome {
                     LaunchOutcome::Requested => return Ok(()),
                     LaunchOutcome::Refused(reason) => (reason, true),
                     LaunchOutcome::Unknown(reason) => (reason, false),
@@ -94,5 +109,15 @@ impl Engine {
             Effect::Note(..) => {}
         }
         Ok(())
+    }
+
+    /// Requests an execution that another attempt has left behind, maybe by crashing its node.
+    async fn launch_again(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome> {
+        let mut outcome = Err(HostError("the launch may have crashed another node".to_owned()));
+        let launching = async { outcome = self.host.launch(workflow, order).await };
+        match self.host.guard(order.id, Timestamp::default(), launching.boxed()).await? {
+            GuardOutcome::GivenUp(reason) => Ok(LaunchOutcome::Refused(format!("The task can't begin: {reason}."))),
+            GuardOutcome::Done(()) | GuardOutcome::Postponed => Ok(outcome?),
+        }
     }
 }

@@ -48,6 +48,8 @@ pub enum MessageBody {
         task: u32,
         number: u64,
     },
+    /// The result of an execution may contain text from outside. Engines of earlier releases drop this message.
+    UntrustedResult,
 }
 
 impl MessageBody {
@@ -100,6 +102,11 @@ pub fn status_after(
 pub fn refused(execution: Id, reason: &str, known: bool, at: Timestamp) -> Message {
     let reason = reason.chars().take(MAX_REASON_CHARS).collect();
     message(execution, 1, "refused", &MessageBody::Refused { reason, known }, at)
+}
+
+/// Reports that the result of an execution may contain text from outside. It must be delivered before the result.
+pub fn untrusted_result(execution: Id, attempt: u32, at: Timestamp) -> Message {
+    message(execution, attempt, "untrusted-result", &MessageBody::UntrustedResult, at)
 }
 
 /// Pauses, resumes or cancels a workflow. `request` must differ for each control request.

@@ -35,8 +35,9 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use budget::{Budget, LimitExceeded};
 use model::resource::Object;
-use model::{Backoff, Clock, Id, Timestamp};
+use model::{Backoff, Clock, GuardOutcome, Id, Timestamp};
 use tokio::sync::watch;
 
 pub use effect::{ChainLink, ChildExecutionRequest, ControlOperation, ControlRequest, StatusReport};
@@ -55,6 +56,7 @@ use self::host::StepKeys;
 pub use self::instance::MISTRAL;
 pub(crate) use self::instance::WorkflowInstance;
 use self::instance::{CHAIN, ENGINES, ORQUESTA};
+use self::launcher::Launcher;
 pub(crate) use self::message::MessageBody;
 use self::orquesta_instance::OrquestaInstance;
 use crate::chain::{self, Chain};
@@ -127,12 +129,14 @@ impl Engine {
         &self,
         engine: &str,
         context: &Object,
-        start: impl Fn(Env<'_>) -> Box<dyn WorkflowInstance> + Send,
+        start: impl Fn(Env<'_>) -> Box<dyn WorkflowInstance> + Send + Sync,
     ) -> Result<()> {
         let now = self.clock.now();
         let mut keys = StepKeys::new(&*self.host);
+        let before = budget::mark();
         let mut instance = loop {
-            let started = start(Env { keys: &keys, now });
+            before.refund();
+            let started = budget::compute(|| start(Env { keys: &keys, now })).await;
             if !keys.fetch_missing(|| context.clone()).await? {
                 break started;
             }
@@ -147,7 +151,7 @@ impl Engine {
         if is_new {
             self.cache.insert(instance, size, (1, now));
             // The workflow is stored, so a relay carries out the launches that fail here.
-            if let Err(error) = self.launch_all(id, &launches, false).await {
+            if let Err(error) = self.launch_all(id, &launches, Launcher::Step { has_next: false }).await {
                 tracing::debug!(workflow = %id, %error, "its first launches are left to a relay");
             }
         }
@@ -179,7 +183,7 @@ impl Engine {
             transaction.release().await;
             return Ok(None);
         }
-        match self.process_messages(transaction).await {
+        match self.process_messages(transaction, None).await {
             Ok(has_more) => Ok(Some(has_more)),
             Err(error) => {
                 tracing::debug!(%workflow, %error, "a message is stored and tried again");
@@ -228,36 +232,72 @@ impl Engine {
     /// nothing to do.
     async fn process(&self, workflow: Option<Id>) -> Result<bool> {
         let mut has_worked = false;
-        let mut unknown = HashSet::new();
+        let mut skipped = HashSet::new();
         loop {
             let Some(transaction) = self.state.claim(workflow, MAX_STEP_MESSAGES).await? else {
                 return Ok(has_worked);
             };
-            let head = transaction.state();
-            if !ENGINES.contains(&head.engine.as_str()) {
-                // Left to a node with a newer version. Others may be waiting behind it.
-                let is_repeated = !unknown.insert(head.id);
-                transaction.release().await;
-                if workflow.is_some() || is_repeated {
+            let id = transaction.state().id;
+            let Some(has_more) = self.process_claimed(transaction).await? else {
+                // Others may be waiting behind it.
+                if workflow.is_some() || !skipped.insert(id) {
                     return Ok(has_worked);
                 }
                 continue;
-            }
+            };
             has_worked = true;
-            if !self.process_messages(transaction).await? || workflow.is_none() {
+            if !has_more || workflow.is_none() {
                 return Ok(true);
             }
         }
     }
 
+    /// Like [`Self::process_messages`], for stored messages. Returns `None` if the workflow is left to another node: one
+    /// with a newer version, or one that may be crashing on this step.
+    async fn process_claimed(&self, transaction: Box<dyn WorkflowTransaction>) -> Result<Option<bool>> {
+        let head = transaction.state();
+        if !ENGINES.contains(&head.engine.as_str()) {
+            transaction.release().await;
+            return Ok(None);
+        }
+        let step = Id::derive("workflow-step", head.id.time(), &[&head.id.to_string(), &head.rev.to_string()]);
+        let since = transaction.messages().first().map_or(head.updated, |first| first.message.at);
+        let (mut unused, mut processed) = (Some(transaction), Ok(false));
+        let processing = async {
+            if let Some(transaction) = unused.take() {
+                processed = self.process_messages(transaction, None).await;
+            }
+        };
+        let guarded = self.host.guard(step, since, Box::pin(processing)).await;
+        match (unused, guarded) {
+            (None, _) => processed.map(Some),
+            (Some(transaction), Ok(GuardOutcome::GivenUp(reason))) => {
+                self.process_messages(transaction, Some(EngineError::CrashLoop(reason))).await.map(Some)
+            }
+            (Some(transaction), postponed) => {
+                transaction.release().await;
+                Ok(postponed.map(|_| None)?)
+            }
+        }
+    }
+
     /// Applies messages and commits the new state with its launches in one transaction. Returns `true` if more messages
-    /// are waiting.
-    async fn process_messages(&self, transaction: Box<dyn WorkflowTransaction>) -> Result<bool> {
+    /// are waiting. With a `failure`, the workflow fails instead.
+    async fn process_messages(
+        &self,
+        transaction: Box<dyn WorkflowTransaction>,
+        failure: Option<EngineError>,
+    ) -> Result<bool> {
         let now = self.clock.now();
         let (id, rev) = (transaction.state().id, transaction.state().rev + 1);
         let mut messages = transaction.messages();
+        let mut budget;
         let (instance, mut changes) = loop {
-            match self.step(&*transaction, messages, now).await {
+            budget = Budget::default();
+            if let Some(error) = &failure {
+                break fail(&*transaction, messages, error, now).await?;
+            }
+            match budget.run(self.step(&*transaction, messages, now)).await {
                 // Fewer messages at once may stay within the limits.
                 Err(error) if error.is_permanent() && messages.len() > 1 => messages = &messages[..messages.len() / 2],
                 Err(error) if error.is_permanent() => break fail(&*transaction, messages, &error, now).await?,
@@ -270,7 +310,7 @@ impl Engine {
         changes.acknowledged = self.acknowledgements.take(id);
         let launches = changes.launches.clone();
         changes.delayed.iter().for_each(|(due, _)| self.alarm.set(*due));
-        let has_next_step = instance.as_ref().is_some_and(|(instance, _)| !instance.is_finished());
+        let has_next = instance.as_ref().is_some_and(|(instance, _)| !instance.is_finished());
         // Cached before the lock is released, so that the next claim on this node finds it.
         if let Some((instance, size)) = instance {
             self.cache.insert(instance, size + changes.state_size(), (rev, now));
@@ -280,8 +320,9 @@ impl Engine {
             // The outcome is unknown.
             self.cache.invalidate(id);
         }
+        drop(budget);
         let has_more = committed?;
-        self.launch_all(id, &launches, has_next_step).await?;
+        self.launch_all(id, &launches, Launcher::Step { has_next }).await?;
         Ok(has_more)
     }
 
@@ -301,13 +342,21 @@ impl Engine {
                 Some(cached) => cached,
                 None => instance::load(transaction, head).await?,
             };
-            for (source, body) in &bodies {
-                instance.handle_message(*source, body.clone(), Env { keys: &keys, now });
+            let before = budget::mark();
+            let ((), exceeded) = budget::observe(|| {
+                for (source, body) in &bodies {
+                    instance.handle_message(*source, body.clone(), Env { keys: &keys, now });
+                }
+            });
+            // An expression has failed on the limit. That counts only if no other work or message shares the blame.
+            if let Some(limit) = exceeded.filter(|limit| *limit == LimitExceeded::Node || bodies.len() > 1) {
+                return Err(limit.into());
             }
             // With keys missing, the instance has failed for a wrong reason, so it is loaded again.
             if !keys.fetch_missing(|| instance.context()).await? {
                 break (instance, size);
             }
+            before.refund();
         };
         let mut changes = instance::changes(&mut *instance, head.rev + 1, now)?;
         if changes.head.execution != head.execution {

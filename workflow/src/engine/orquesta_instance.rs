@@ -16,7 +16,6 @@ use crate::WorkflowChanges;
 use crate::orquesta::{
     ActionRequest, Conductor, Document, Env, ErrorEntry, Identity, Program, Status, TaskEvent, TaskRequest,
 };
-use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Maximum number of scheduling rounds in one step. Stops cycles of tasks that run no action.
 const MAX_ROUNDS: usize = 20_000;
@@ -345,7 +344,7 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
             MessageBody::Wish { wish } => self.handle_control_request(wish),
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
-            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => {
+            MessageBody::UntrustedResult => {
                 if let Some(running) = self.running.get(&source) {
                     self.conductor.distrust_task(&running.task);
                 }
@@ -371,7 +370,7 @@ impl WorkflowInstance for OrquestaInstance {
             }
             MessageBody::Status { status, .. } => Some(*status),
             MessageBody::Refused { .. } => Some(Status::Failed),
-            MessageBody::Wish { .. } | MessageBody::Timer { .. } => None,
+            MessageBody::Wish { .. } | MessageBody::Timer { .. } | MessageBody::UntrustedResult => None,
         };
         let heard = status.and_then(|status| self.record_status(source, status));
         if let Some(ActiveExecution { task, route, .. }) = &heard {

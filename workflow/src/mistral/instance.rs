@@ -16,7 +16,6 @@ use crate::engine::{
     ControlOperation, Effect, Effects, EngineError, MessageBody, Timer, WorkflowInstance, mistral_rows,
 };
 use crate::orquesta::{Contexts, Env, Identity, Items, ListId, Status};
-use crate::untrusted_result::UNTRUSTED_RESULT;
 
 /// Maximum number of decisions in one step. Stops cycles of tasks that run no action.
 const MAX_ROUNDS: usize = 100_000;
@@ -323,7 +322,7 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Wish { wish } => self.handle_control_request(wish),
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
-            MessageBody::Timer { number: UNTRUSTED_RESULT, .. } => self.untrusted.is_all = true,
+            MessageBody::UntrustedResult => self.untrusted.is_all = true,
             MessageBody::Timer { task, number } => self.take_timer(task, number, env),
         }
         self.proceed(env);
@@ -336,7 +335,7 @@ impl WorkflowInstance for Instance {
             MessageBody::Rerun { execution, .. } => return self.effects.reject_rerun(*execution, result, now),
             MessageBody::Status { status, .. } => status.is_completed(),
             MessageBody::Refused { .. } => true,
-            MessageBody::Wish { .. } | MessageBody::Timer { .. } => false,
+            MessageBody::Wish { .. } | MessageBody::Timer { .. } | MessageBody::UntrustedResult => false,
         };
         if is_over && self.running.remove(&source).is_some() {
             self.unstored.executions.insert(source);

@@ -148,3 +148,29 @@ async fn a_workflow_whose_state_nobody_can_read_fails_after_a_while() {
     assert_eq!(ends, [id(3)]);
     assert!(state.inbox(id(1), 10).await.unwrap().is_empty());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn step_that_crashes_nodes_fails_the_workflow() {
+    let (_database, state, world, engine) = setup(World { gives_up: true, ..World::default() }, 8).await;
+    engine.begin(begin("tasks:\n  a: {action: x.y, next: [{do: b}]}\n  b: {action: x.y}\n", json!({}))).await.unwrap();
+    state.deliver(id(1), &told(&world, "a", None, Status::Succeeded)).await.unwrap();
+    assert!(engine.process_one().await.unwrap());
+    let end = world.end().unwrap();
+    assert_eq!(end.status, Status::Failed);
+    assert!(end.result.unwrap().to_string().contains("it crashes nodes"));
+    assert_eq!(world.orders.lock().len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn messages_that_exceed_a_budget_only_together_are_applied_one_by_one() {
+    let (_database, state, world, engine) = setup(World::default(), 8).await;
+    // The conditions of each task are charged two thirds of a budget.
+    let large = ["<% 'x' * 20000000 %>"; 9];
+    let task = json!({"action": "x.y", "next": large.iter().map(|when| json!({"when": when})).collect::<Vec<_>>()});
+    engine.begin(begin(&json!({"tasks": {"a": task, "b": task}}).to_string(), json!({}))).await.unwrap();
+    for task in ["a", "b"] {
+        state.deliver(id(1), &told(&world, task, None, Status::Succeeded)).await.unwrap();
+    }
+    while engine.process_one().await.unwrap() {}
+    assert_eq!(world.end().unwrap().status, Status::Succeeded);
+}

@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use expr::{KeyLookup, KeyRequest};
-use model::{Clock, Id, Object, SystemClock, Timestamp};
+use futures::future::BoxFuture;
+use model::{Clock, GuardOutcome, Id, Object, SystemClock, Timestamp};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use workflow::engine::{
@@ -29,6 +30,8 @@ pub struct World {
     pub fail_every: u32,
     /// Makes results that aren't part of messages unavailable.
     pub without_results: bool,
+    /// Gives up all work that is tried again, as if it had crashed nodes.
+    pub gives_up: bool,
 }
 
 impl World {
@@ -87,6 +90,14 @@ impl WorkflowHost for World {
         };
         let answer = KeyLookup::Value { value: "x".to_owned(), secret: false };
         Ok(keys.iter().flat_map(with_others).map(|key| (key, answer.clone())).collect())
+    }
+
+    async fn guard(&self, _: Id, _: Timestamp, future: BoxFuture<'_, ()>) -> Result<GuardOutcome<()>, HostError> {
+        if self.gives_up {
+            return Ok(GuardOutcome::GivenUp("it crashes nodes".to_owned()));
+        }
+        future.await;
+        Ok(GuardOutcome::Done(()))
     }
 
     fn decrypt(&self, _: &str) -> Result<String, String> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use auth::Target;
 use content::checks;
 use domain::DomainError;
-use domain::executions::authorship::Work;
+use domain::executions::authorship::SavedContent;
 use domain::triggers::{self, NewTriggerInstance};
 use model::{Action, Versioned};
 use serde::Deserialize;
@@ -101,7 +101,7 @@ pub async fn create(ctx: RequestContext) -> Result<Reply> {
     ctx.require("action_create", Target::in_pack("action", &action.pack, &action.name))?;
     refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
     require_files(&ctx, &action, &files).await?;
-    Work::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
+    SavedContent::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
     let mut batch = Batch::new();
     batch.insert(&action);
     changes::commit(&ctx, &action.pack, &files, batch).await?;
@@ -121,9 +121,9 @@ pub async fn update(ctx: RequestContext) -> Result<Reply> {
     let action = Action { id: old.id, ..action };
     refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
     require_files(&ctx, &action, &files).await?;
-    let work = Work::from_action(&action);
+    let work = SavedContent::from_action(&action);
     // A user who only enables an action or describes it doesn't become its author.
-    if work != Work::from_action(&old) || !files.is_empty() {
+    if work != SavedContent::from_action(&old) || !files.is_empty() {
         work.record_author(ctx.services(), &ctx.identity.user).await?;
     }
     let mut action = Versioned { rev: old.rev, doc: action };

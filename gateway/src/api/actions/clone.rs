@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use auth::Target;
-use domain::executions::authorship::Work;
+use domain::executions::authorship::SavedContent;
 use model::{Action, Id};
 use serde_json::json;
 use store::{Batch, Query as Find, StoreExt};
@@ -43,7 +43,7 @@ pub async fn clone(ctx: RequestContext) -> Result<Reply> {
     let mut files = copies(&ctx, &source, &clone).await?;
     let ownership = Ownership::read(&ctx, &pack).await?;
     ownership.require_changes(&ctx, &clone, &files).await?;
-    Work::from_action(&clone).record_author(ctx.services(), &ctx.identity.user).await?;
+    SavedContent::from_action(&clone).record_author(ctx.services(), &ctx.identity.user).await?;
     let mut batch = Batch::new();
     if let Some(existing) = existing {
         let mut old = ownership.removals(&existing).await;

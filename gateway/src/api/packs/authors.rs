@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use content::checks::runner_names;
-use domain::executions::authorship::Work;
+use domain::executions::authorship::SavedContent;
 use model::Object;
 use serde::Deserialize;
 
@@ -29,7 +29,7 @@ pub(super) async fn record(ctx: &RequestContext, pack: &str, root: &Path, change
         let Some(content) = change.content.clone() else { continue };
         let (pack, root, path) = (pack.to_owned(), root.to_owned(), PathBuf::from(&change.path));
         let identify = move || {
-            let file = Work::from_file(&pack, &real_path(&root, &path), &content);
+            let file = SavedContent::from_file(&pack, &real_path(&root, &path), &content);
             [Some(file), defined_action(&pack, &content)]
         };
         for work in tokio::task::spawn_blocking(identify).await.map_err(ApiError::internal)?.into_iter().flatten() {
@@ -50,9 +50,9 @@ fn real_path(root: &Path, path: &Path) -> PathBuf {
 }
 
 /// Returns the action that a file defines, if it is the metadata of one.
-fn defined_action(pack: &str, content: &[u8]) -> Option<Work> {
+fn defined_action(pack: &str, content: &[u8]) -> Option<SavedContent> {
     let document = python::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
     let Metadata { name, runner_type, entry_point, parameters } = serde_json::from_value(document).ok()?;
     let runner_type = runner_names::current(&runner_type).ok()?;
-    Some(Work::from_metadata(pack, &name, runner_type, &entry_point, &parameters.unwrap_or_default()))
+    Some(SavedContent::from_metadata(pack, &name, runner_type, &entry_point, &parameters.unwrap_or_default()))
 }
