@@ -64,6 +64,8 @@ pub struct Settings {
     pub redrive_after: std::time::Duration,
     /// Maximum number of workflows and action chains that may be nested in each other (`workflow.max_depth`).
     pub max_workflow_depth: usize,
+    /// Maximum number of calls of one workflow that are in progress below one execution (`workflow.max_recursive_calls`).
+    pub max_recursive_calls: u64,
     /// `workflow.evaluate_untrusted_text`.
     pub evaluate_untrusted_text: bool,
     /// `rbac.filter_executions`.
@@ -93,6 +95,7 @@ impl Default for Settings {
             validate_output_schema: false,
             redrive_after: std::time::Duration::from_secs(5),
             max_workflow_depth: 64,
+            max_recursive_calls: 2_000,
             evaluate_untrusted_text: false,
             filter_executions: false,
             max_user_datastore_size: 64 * 1024 * 1024,

@@ -272,6 +272,7 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
         validate_trigger_parameters: config.system.validate_trigger_parameters,
         validate_output_schema: config.system.validate_output_schema,
         max_workflow_depth: config.workflow.max_depth,
+        max_recursive_calls: config.workflow.max_recursive_calls,
         evaluate_untrusted_text: config.workflow.evaluate_untrusted_text,
         filter_executions: config.rbac.filter_executions,
         max_user_datastore_size: config.keyvalue.max_user_size,

@@ -75,6 +75,8 @@ pub struct Workflow {
     pub tls: Tls,
     /// Maximum number of workflows and action chains that may be nested in each other.
     pub max_depth: usize,
+    /// Maximum number of calls in progress of a workflow that calls itself.
+    pub max_recursive_calls: u64,
     /// Evaluate expressions in text from events, chat messages and responses to inquiries, as StackStorm does.
     pub evaluate_untrusted_text: bool,
 }

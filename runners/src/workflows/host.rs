@@ -28,8 +28,8 @@ use workflow::engine::{
 };
 
 use super::control::control_request;
-use super::domain_error;
 use super::nesting::{trim_context, trim_result};
+use super::{domain_error, recursion};
 
 #[derive(Debug)]
 pub struct NodeHost {
@@ -130,6 +130,12 @@ impl NodeHost {
         {
             return Ok(LaunchOutcome::Refused(reason));
         }
+        let depth = parent.depth.saturating_add(1);
+        if let Some(reason) =
+            recursion::rejection(&self.services, &parent, &order.action, depth).await.map_err(failed)?
+        {
+            return Ok(LaunchOutcome::Refused(reason));
+        }
         let mut parameters = match &order.input {
             Value::Object(input) => input.clone(),
             Value::Null => Object::new(),
@@ -166,7 +172,7 @@ impl NodeHost {
             notifies,
             rendered: order.chain.is_some(),
             parent: Some(order.parent),
-            depth: parent.depth.saturating_add(1),
+            depth,
             workflow_execution: Some(workflow),
             task_execution: Some(order.task_execution),
             task_input: nested.cloned().unwrap_or_default(),

@@ -8,6 +8,7 @@ mod host;
 mod inspect;
 mod nesting;
 mod past_values;
+mod recursion;
 mod rerun;
 #[cfg(test)]
 mod tests;

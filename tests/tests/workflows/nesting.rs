@@ -23,6 +23,21 @@ async fn workflows_that_call_themselves_fail_at_the_limit() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn workflow_that_calls_itself_twice_fails_at_the_limit_on_calls() -> Result<()> {
+    let bed = Bed::with_settings(&[("SQUALL_WORKFLOW__MAX_RECURSIVE_CALLS", "10")]).await?;
+    let definition = "version: 1.0\ntasks: {a: {action: default.twice}, b: {action: default.twice}}";
+    bed.workflow("twice", "orquesta", json!({}), definition).await?;
+    let ended = bed.ends("default.twice", json!({})).await?;
+    assert_eq!(ended["status"], "failed", "{ended}");
+    assert!(ended["result"].to_string().contains("workflow.max_recursive_calls = 10"), "{ended}");
+    eventually("no call is left", TEST_TIMEOUT, || async {
+        bed.api.get("/v1/executions?status=running").await.ok()?.as_array()?.is_empty().then_some(())
+    })
+    .await;
+    Ok(())
+}
+
 /// Calls itself `n` times, then waits until a file is removed.
 const COUNTDOWN: &str = "
 version: 1.0
