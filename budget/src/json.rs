@@ -45,6 +45,7 @@ pub fn measure(text: &[u8]) -> Shape {
         rest = after;
         match byte {
             b'"' => rest = after_string(rest),
+            b'{' if is_reserved_name(rest) => return Shape { bytes: usize::MAX / 2, ..shape },
             b'[' | b'{' => {
                 depth += 1;
                 shape.depth = shape.depth.max(depth);
@@ -57,6 +58,18 @@ pub fn measure(text: &[u8]) -> Shape {
         }
     }
     shape
+}
+
+/// Returns `true` if an object's first name makes `serde_json` parse the string after it as JSON, to any size and depth.
+fn is_reserved_name(inside: &[u8]) -> bool {
+    const RESERVED: &str = "$serde_json::private::RawValue";
+    let inside = inside.trim_ascii_start();
+    // Any character of the name may be written as an escape.
+    if !inside.starts_with(b"\"$") && !inside.starts_with(b"\"\\u0024") {
+        return false;
+    }
+    let name = &inside[..inside.len() - after_string(&inside[1..]).len()];
+    serde_json::from_slice::<String>(name).is_ok_and(|name| name == RESERVED)
 }
 
 /// Returns what follows the quote that ends a string.
@@ -116,6 +129,14 @@ mod tests {
             prop_assert_eq!(shape.depth, depth(&value));
             prop_assert!((footprint(&value)..=3 * footprint(&value)).contains(&shape.bytes));
         }
+    }
+
+    #[test]
+    fn text_that_hides_a_document_in_a_string_is_too_large() {
+        for name in ["$serde_json::private::RawValue", r"\u0024serde_json::private::R\u0061wValue"] {
+            assert!(matches!(parse(&format!(r#"[{{ "{name}": "[1]"}}]"#)), Err(ParseError::Limit(_))), "{name}");
+        }
+        assert!(parse(r##"{"$ref": "#"}"##).is_ok());
     }
 
     #[test]

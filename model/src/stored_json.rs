@@ -47,9 +47,12 @@ pub fn check(text: &str, max_depth: usize) -> Result<(), Excess> {
     }
 }
 
-/// Parses a text from outside; `None` if it isn't JSON, or is deeper than [`MAX_INPUT_DEPTH`].
+/// Parses a text from outside; `None` if it isn't JSON, is deeper than [`MAX_INPUT_DEPTH`], or would take more memory
+/// than a unit of work may.
 pub fn parse_input(text: &str) -> Option<Value> {
-    serde_json::from_str(text).ok().filter(|value| !is_deeper(value, MAX_INPUT_DEPTH))
+    let shape = budget::json::measure(text.as_bytes());
+    let is_within_limits = shape.depth <= MAX_INPUT_DEPTH && shape.bytes <= budget::limits().work_memory;
+    is_within_limits.then(|| serde_json::from_str(text).ok()).flatten()
 }
 
 /// Parses a stored text. If it is too deep for that, its deepest lists and objects become their JSON text.

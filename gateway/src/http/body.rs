@@ -13,6 +13,7 @@ use http::{HeaderMap, StatusCode};
 use http_body_util::BodyExt;
 use model::Object;
 use model::schema::{SchemaError, first_error};
+use model::stored_json::MAX_INPUT_DEPTH;
 use python::to_repr;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -22,8 +23,6 @@ use super::{ApiError, Result};
 /// Multiple of the limit up to which an oversized body is read and discarded, so that the client can read the response.
 const DRAIN_FACTOR: usize = 16;
 
-/// Maximum nesting of arrays and objects. Documents that contain a body add levels of their own.
-const MAX_DEPTH: usize = 64;
 /// Size in bytes up to which a body needs so little memory that it isn't measured before it is parsed.
 const SMALL_BODY_BYTES: usize = 1024;
 /// Number of parsed copies of a body that handlers have at once.
@@ -146,8 +145,8 @@ fn json(body: &[u8]) -> Result<Value> {
         return Ok(Value::Object(Object::new()));
     }
     let shape = measure(body);
-    if shape.depth > MAX_DEPTH {
-        return Err(refused(format!("too many nested structures: the limit is {MAX_DEPTH} levels")));
+    if shape.depth > MAX_INPUT_DEPTH {
+        return Err(refused(format!("too many nested structures: the limit is {MAX_INPUT_DEPTH} levels")));
     }
     check_parsed_size(shape.bytes)?;
     serde_json::from_slice(body).map_err(|error| refused(describe(&error, body)))
@@ -236,8 +235,8 @@ mod tests {
     #[test]
     fn depth_and_parsed_size_are_limited() {
         let nested = |depth| "[".repeat(depth) + &"]".repeat(depth);
-        assert!(parse(&HeaderMap::new(), nested(MAX_DEPTH).as_bytes()).is_ok());
-        assert!(fault(&nested(MAX_DEPTH + 1)).ends_with("too many nested structures: the limit is 64 levels"));
+        assert!(parse(&HeaderMap::new(), nested(MAX_INPUT_DEPTH).as_bytes()).is_ok());
+        assert!(fault(&nested(MAX_INPUT_DEPTH + 1)).ends_with("too many nested structures: the limit is 64 levels"));
         let many = format!("[{}0]", r#"{"a":0},"#.repeat(200_000));
         assert!(fault(&many).contains("64 MiB of memory once parsed (a quarter of limits.work_memory)"));
         assert_eq!(form("a=1&".repeat(200_000).as_bytes()).unwrap_err().status, StatusCode::PAYLOAD_TOO_LARGE);

@@ -104,6 +104,10 @@ async fn read_frame(socket: &mut UnixStream, max_result: usize) -> Result<Option
     }
     let is_short = payload.len() <= SHORT;
     let parse = move || {
+        if budget::json::measure(&payload).bytes > budget::limits().work_memory {
+            let limit = budget::LimitExceeded::Memory;
+            return Err(AttemptError(format!("the result of the action can't be read: {limit}")));
+        }
         let frame = serde_json::from_slice::<Answer>(&payload).map(Some);
         frame.map_err(|error| AttemptError(format!("the result of the action can't be read: {error}")))
     };

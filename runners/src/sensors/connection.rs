@@ -140,8 +140,7 @@ impl SensorConnection {
 
     async fn take(&mut self, state: &mut State, line: &[u8]) -> Result<(), ConnectionEvent> {
         state.last_sign = tokio::time::Instant::now();
-        // An event that is nested too deeply is rejected by itself, later: the sensor keeps running.
-        let said = model::stored_json::parse(line).map_err(|error| {
+        let said = SensorMessage::parse(line).map_err(|error| {
             ConnectionEvent::Failed(format!("the sensor sent a message that can't be read: {error}"))
         })?;
         match said {

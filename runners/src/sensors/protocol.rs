@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use budget::LimitExceeded;
+use budget::json::{ParseError, measure};
 use model::Object;
 use serde::Deserialize;
 use serde_json::Value;
@@ -36,6 +38,17 @@ pub enum SensorMessage {
     /// Message of a later protocol version.
     #[serde(other)]
     Unknown,
+}
+
+impl SensorMessage {
+    /// Parses a line. An event that is nested too deeply is accepted here, so that it can be rejected by itself while
+    /// the sensor keeps running.
+    pub fn parse(line: &[u8]) -> Result<Self, ParseError> {
+        if measure(line).bytes > budget::limits().document_memory() {
+            return Err(LimitExceeded::Document.into());
+        }
+        Ok(model::stored_json::parse(line)?)
+    }
 }
 
 /// An event to store.
