@@ -12,11 +12,11 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 const AT_ONCE: usize = 16;
 const MAX_PEAK_BYTES: u64 = 1_000_000_000;
 
-fn assert_small(node: &Node) -> Result<()> {
+fn assert_peak_below(node: &Node, bytes: u64) -> Result<()> {
     let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().context("the node has ended")?))?;
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no peak")?;
     let peak = peak.trim_end_matches("kB").trim().parse::<u64>()? * 1024;
-    assert!(peak < MAX_PEAK_BYTES, "the node took {peak} bytes");
+    assert!(peak < bytes, "the node took {peak} bytes");
     Ok(())
 }
 
@@ -51,19 +51,20 @@ async fn requests_are_rejected_with_their_limit() -> Result<()> {
     let reply = api.call(Method::POST, "/v1/packs/register", Some(&json!({"packs": ["big"]}))).await?;
     assert_eq!(reply.status, 400);
     assert!(reply.text.contains("limits.work_memory"), "{:.500}", reply.text);
-    assert_small(&node)
+    assert_peak_below(&node, MAX_PEAK_BYTES)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn workflows_fail_with_their_limit() -> Result<()> {
-    let node = Node::start().await?;
+    let env = vec![("SQUALL_LIMITS__WORK_MEMORY".to_owned(), (16 << 20).to_string())];
+    let node = Node::start_with(NodeOptions { env }).await?;
     let api = node.admin().await?;
     let definition = |publish: &str| {
         format!("version: 1.0\ntasks:\n  a:\n    action: core.noop\n    next:\n    - publish:\n      - x: {publish}\n")
     };
     write_workflow(&node, "one", "", &definition(&json!(oversized::TEMPLATE).to_string()))?;
     // Each of these expressions is within the limits of its own.
-    write_workflow(&node, "many", "", &definition(&json!(vec!["<% 'x' * 10000000 %>"; 1_000]).to_string()))?;
+    write_workflow(&node, "many", "", &definition(&json!(vec!["<% 'x' * 1000000 %>"; 1_000]).to_string()))?;
     api.post("/v1/packs/register", &json!({"packs": ["big"]})).await?;
     for action in ["big.one", "big.many"] {
         for id in try_join_all((0..AT_ONCE).map(|_| api.run(action, json!({})))).await? {
@@ -73,14 +74,14 @@ async fn workflows_fail_with_their_limit() -> Result<()> {
         }
     }
     assert_works(&api).await?;
-    assert_small(&node)
+    assert_peak_below(&node, MAX_PEAK_BYTES)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn large_events_share_the_memory_of_the_node() -> Result<()> {
     let env = [("SQUALL_LIMITS__WORK_MEMORY", 16 << 20), ("SQUALL_LIMITS__NODE_MEMORY", 16 << 20)];
     let env = env.map(|(name, bytes): (&str, usize)| (name.to_owned(), bytes.to_string())).to_vec();
-    let node = Node::start_with(NodeOptions { env, ..NodeOptions::default() }).await?;
+    let node = Node::start_with(NodeOptions { env }).await?;
     let api = node.admin().await?;
     let rule = json!({
         "name": "large", "enabled": true, "action": {"ref": "core.noop"},
@@ -108,4 +109,61 @@ async fn large_events_share_the_memory_of_the_node() -> Result<()> {
     })
     .await;
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn event_during_which_the_node_keeps_dying_fails_with_that_reason() -> Result<()> {
+    let env = [("SQUALL_LIMITS__WORK_TIME", "1d"), ("SQUALL_LOG__LEVEL", "warn,domain::crash_guard=debug")];
+    let env = env.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+    let mut node = Node::start_with(NodeOptions { env }).await?;
+    let api = node.admin().await?;
+    // Matching takes hours, so each kill strikes during it.
+    let slow = json!({"item": {"type": "equals", "pattern": "{% for i in range(100000) %}{% endfor %}"}});
+    // This many rules are matched on a thread of their own, so the node keeps answering.
+    for number in 0..130 {
+        let rule = json!({
+            "name": format!("slow{number}"), "enabled": true, "action": {"ref": "core.noop"},
+            "trigger": {"type": "core.st2.webhook", "parameters": {"url": "slow"}},
+            "criteria": {"trigger.body.text": {"type": "search", "condition": "any", "pattern": slow}},
+        });
+        api.post("/v1/rules", &rule).await?;
+    }
+    api.post("/v1/webhooks/slow", &json!({"text": "x".repeat(100_000)})).await?;
+    let instances = api.get("/v1/triggerinstances?include_attributes=id").await?;
+    let id = instances[0]["id"].as_str().context("no event")?;
+    for attempts in 1..=3 {
+        node.kill();
+        node.restart().await?;
+        let has_begun = || async { (node.log().matches("recorded an attempt").count() >= attempts).then_some(()) };
+        eventually("the event is tried again", TEST_TIMEOUT, has_begun).await;
+    }
+    node.kill();
+    node.restart().await?;
+    let api = node.admin().await?;
+    let instance = eventually("the event fails", TEST_TIMEOUT, || async {
+        let instance = api.get(&format!("/v1/triggerinstances/{id}")).await.ok()?;
+        (instance["status"] == "processing_failed").then_some(instance)
+    })
+    .await;
+    assert!(instance["failure_reason"].as_str().is_some_and(|reason| reason.contains("a node stopped during each")));
+    assert_works(&api).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lists_parse_large_executions_one_by_one() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    let action = json!({"name": "take", "runner_type": "noop", "parameters": {"rows": {"type": "array"}}});
+    api.post("/v1/actions", &action).await?;
+    // Each takes 9 MB once parsed.
+    let parameters = json!({"rows": vec![json!({"a": 0}); 20_000]});
+    for _ in 0..8 {
+        api.run("default.take", parameters.clone()).await?;
+    }
+    let paths = (10..14).map(|limit| format!("/v1/executions?include_attributes=id,parameters.x&limit={limit}"));
+    let paths: Vec<String> = paths.collect();
+    for list in try_join_all(paths.iter().map(|path| api.get(path))).await? {
+        assert_eq!(list.as_array().map(Vec::len), Some(8));
+    }
+    assert_peak_below(&node, 450_000_000)
 }

@@ -20,6 +20,10 @@ const MAX_WHOLE_BYTES: usize = 8 << 20;
 /// Maximum length of a list whose entries are cached one by one: a longer one would evict entries that are requested
 /// again and again.
 const MAX_CACHED_ROWS: u64 = 10_000;
+/// Maximum size in bytes of the documents that are parsed together, which can take fifty times as much memory.
+const MAX_GROUP_BYTES: usize = 128 << 10;
+/// Number of parsed copies of a document that showing it takes.
+const COPIES: usize = 3;
 
 type Show<T> = dyn Fn(Arc<RequestContext>, Vec<Versioned<T>>) -> BoxFuture<'static, Result<Vec<Object>>> + Send + Sync;
 
@@ -77,15 +81,31 @@ struct Rendering<T> {
     is_first: bool,
 }
 
+/// Splits a page into groups within [`MAX_GROUP_BYTES`]. A larger document is a group by itself.
+fn groups(page: &[Document]) -> Vec<&[Document]> {
+    let mut bytes = 0;
+    let is_same_group = |last: &Document, next: &Document| {
+        bytes += last.body.len();
+        let fits = bytes + next.body.len() <= MAX_GROUP_BYTES;
+        if !fits {
+            bytes = 0;
+        }
+        fits
+    };
+    page.chunk_by(is_same_group).collect()
+}
+
 impl<T: Resource> Rendering<T> {
     /// Adds the next page to the text, and after the last one the end of the list.
     async fn render_page(&mut self) -> Result<()> {
         let page = self.pages.next().await?.unwrap_or_default();
-        for row in self.render(&page).await? {
-            if !std::mem::take(&mut self.is_first) {
-                self.text.push(b',');
+        for group in groups(&page) {
+            for row in budget::unit(self.render(group)).await? {
+                if !std::mem::take(&mut self.is_first) {
+                    self.text.push(b',');
+                }
+                self.text.extend_from_slice(&row);
             }
-            self.text.extend_from_slice(&row);
         }
         if self.pages.is_finished() {
             self.text.push(b']');
@@ -95,6 +115,11 @@ impl<T: Resource> Rendering<T> {
 
     /// Returns each entry as JSON, except those that can't be read, or that refer to something that can't.
     async fn render(&self, documents: &[Document]) -> Result<Vec<Bytes>> {
+        if let [large] = documents
+            && large.body.len() > MAX_GROUP_BYTES
+        {
+            budget::reserve(budget::json::measure(large.body.as_bytes()).bytes.saturating_mul(COPIES)).await;
+        }
         match self.render_together(documents).await {
             Err(error) if error.is_unreadable => {}
             rendered => return rendered,
