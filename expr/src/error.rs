@@ -5,6 +5,7 @@ use std::fmt::Display;
 use budget::LimitExceeded;
 use budget::json::ParseError;
 use minijinja::{Error, ErrorKind};
+use model::stored_json::MAX_READABLE_DEPTH;
 
 /// Advice in messages about limits.
 pub(crate) const WAY_OUT: &str = "do less in one expression, or compute the value in an action";
@@ -102,6 +103,9 @@ pub(crate) fn parse_json<E: From<RawEvalError>>(
     syntax: impl FnOnce(serde_json::Error) -> E,
 ) -> Result<serde_json::Value, E> {
     budget::json::parse(text).map_err(|error| match error {
+        ParseError::Syntax(error) if error.to_string().starts_with("recursion limit") => {
+            RawEvalError::limit(format_args!("the JSON is nested more than {MAX_READABLE_DEPTH} levels deep")).into()
+        }
         ParseError::Syntax(error) => syntax(error),
         ParseError::Limit(limit) => RawEvalError::from(limit).into(),
     })

@@ -221,3 +221,13 @@ fn deep_nesting_is_refused_not_fatal() {
         let _ = render_text(&format!("{{{{ n{} }}}}", "|string".repeat(depth)), &context);
     }
 }
+
+#[test]
+fn deep_blocks_and_json_name_their_limit() {
+    let context = Context { vars: &vars(), keys: &EmptyKeySource };
+    let blocks = format!("{}x{}", "{% if n %}".repeat(200), "{% endif %}".repeat(200));
+    for template in [blocks.as_str(), "{{ ('[' * 200 ~ ']' * 200)|from_json_string }}"] {
+        let error = render_text(template, &context).unwrap_err();
+        assert!(matches!(&error, expr::RenderError::Limit(text) if text.contains("nested")), "{error}");
+    }
+}

@@ -15,6 +15,10 @@ pub(crate) enum Source<'t> {
 /// Returns Jinja2's exception for a text that can't be compiled.
 pub(super) fn syntax_error(error: &Error, source: Source<'_>) -> RawEvalError {
     let message = error.detail().unwrap_or("syntax error");
+    if message.contains("recursion limit") {
+        // Parameters would keep a text with a syntax error unchanged.
+        return RawEvalError::limit("the template's blocks or brackets are nested too deeply");
+    }
     let translated = to_jinja2_message(message, source);
     RawEvalError::new(SYNTAX_ERROR, translated.unwrap_or_else(|| message.to_owned()))
 }

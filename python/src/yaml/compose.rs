@@ -79,7 +79,11 @@ struct Composer<'t> {
 impl<'t> Composer<'t> {
     fn next(&mut self) -> Result<(Event<'t>, Span), YamlError> {
         let next = self.parser.next_event().unwrap_or(Ok((Event::StreamEnd, Span::default())));
-        next.map_err(|failed| error(failed.marker(), failed.info()))
+        next.map_err(|failed| match failed.info() {
+            // The parser reads ahead, and has a higher limit of its own.
+            "recursion limit exceeded" => too_deep(failed.marker()),
+            message => error(failed.marker(), message),
+        })
     }
 
     fn document(&mut self) -> Result<Value, YamlError> {
@@ -172,7 +176,8 @@ impl<'t> Composer<'t> {
         self.bytes += bytes;
         let fits = self.bytes <= budget::limits().document_memory();
         let charged = if fits { budget::charge(bytes) } else { Err(LimitExceeded::Document) };
-        charged.map_err(|limit| error(mark, limit.to_string()))
+        let hint = if self.anchors.is_empty() { "" } else { ", aliases included" };
+        charged.map_err(|limit| error(mark, format!("{limit}{hint}")))
     }
 
     /// Returns a block scalar as it is in the text. The parser adds a line break if the text ends within the scalar's
@@ -220,10 +225,11 @@ fn merge(own: Map<String, Value>, merged: Vec<Value>, mark: &Marker) -> Result<V
 }
 
 fn check_depth(depth: usize, mark: &Marker) -> Result<(), YamlError> {
-    if depth > MAX_DEPTH {
-        return Err(error(mark, format!("nested deeper than {MAX_DEPTH} levels")));
-    }
-    Ok(())
+    if depth > MAX_DEPTH { Err(too_deep(mark)) } else { Ok(()) }
+}
+
+fn too_deep(mark: &Marker) -> YamlError {
+    error(mark, format!("nested deeper than {MAX_DEPTH} levels"))
 }
 
 /// Returns the local part of a core tag (`!!str`); any other tag is an error.

@@ -81,8 +81,8 @@ fn bombs_are_refused() {
         let items = vec![format!("*a{}", level - 1); 10].join(", ");
         text.push_str(&format!("a{level}: &a{level} [{items}]\n"));
     }
-    assert!(load(&text).unwrap_err().message.contains("nodes"));
-    assert!(load(&"[".repeat(1000)).is_err());
+    assert!(load(&text).unwrap_err().message.contains("limits.work_memory"));
+    assert_eq!(load(&"[".repeat(1000)).unwrap_err().message, "nested deeper than 100 levels");
 }
 
 /// Values are dropped and written recursively, so aliases must not exceed the nesting limit either: the stack may be
@@ -101,7 +101,7 @@ fn aliases_do_not_nest_past_the_bound() {
 fn nested_anchors_do_not_multiply_the_text() {
     let open: String = (0..90).map(|level| format!("&a{level} [")).collect();
     let text = format!("{open}{}{}", "x, ".repeat(20_000), "]".repeat(90));
-    assert!(load(&text).unwrap_err().message.contains("nodes"));
+    assert!(load(&text).unwrap_err().message.contains("limits.work_memory"));
 }
 
 #[test]
