@@ -20,7 +20,11 @@ SERVERS ?=
 # Length of `make soak`.
 HOURS ?= 8
 
-.PHONY: help deps build dist run cluster cluster-down test test-versions differential jepsen-quick jepsen soak bench lint fix
+# Length of `make fuzz` for each target, and the targets, such as `yaml jinja`; all of them by default.
+MINUTES ?= 20
+TARGETS ?=
+
+.PHONY: help deps build dist run cluster cluster-down test test-versions differential fuzz jepsen-quick jepsen soak bench lint fix
 
 help: ## Show this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -58,6 +62,9 @@ test-versions: ## Run the tests of each server with its oldest and newest versio
 
 differential: ## Compare with the Python libraries on random cases (KIND=pattern SEED=7 CASES=100000)
 	$(CARGO) run --locked -p differential -- $(KIND) $(if $(SEED),--seed $(SEED)) --cases $(CASES)
+
+fuzz: deps ## Fuzz the parsers and evaluators with libFuzzer (MINUTES=20 TARGETS="yaml jinja")
+	@scripts/fuzz.sh $$(($(MINUTES) * 60)) $(TARGETS)
 
 jepsen-quick: ## Cause each kind of fault once in a cluster that clients use, as `make test` does (SEED=7)
 	@scripts/deps.sh test

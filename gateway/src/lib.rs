@@ -39,6 +39,7 @@ pub use auth::access::Access;
 pub use auth::trusted_proxies::TrustedProxies;
 pub use auth::{AuthMode, AuthOptions, SameSite};
 pub use gateway::Gateway;
+pub use http::body::parse as parse_body;
 pub use http::route;
 pub use metrics::Metrics;
 pub use options::{Cluster, ClusterError, Dependency, GatewayOptions, Limits, Load, RateLimit, Readiness};

@@ -65,6 +65,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pypi", &[]),
     ("reference", &[]),
     ("differential", &["model", "python", "expr", "pypi"]),
+    ("fuzz", &["budget", "model", "python", "expr", "workflow", "domain", "content", "runners", "gateway"]),
     ("e2e", &["model", "pypi", "reference"]),
     ("jepsen", &["model", "e2e", "servers"]),
     ("benches", &["model", "store", "e2e", "jepsen"]),
