@@ -12,11 +12,11 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 const AT_ONCE: usize = 16;
 const MAX_PEAK_BYTES: u64 = 1_000_000_000;
 
-fn assert_peak_below(node: &Node, bytes: u64) -> Result<()> {
+fn assert_peak_is_bounded(node: &Node) -> Result<()> {
     let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().context("the node has ended")?))?;
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no peak")?;
     let peak = peak.trim_end_matches("kB").trim().parse::<u64>()? * 1024;
-    assert!(peak < bytes, "the node took {peak} bytes");
+    assert!(peak < MAX_PEAK_BYTES, "the node took {peak} bytes");
     Ok(())
 }
 
@@ -51,7 +51,7 @@ async fn requests_are_rejected_with_their_limit() -> Result<()> {
     let reply = api.call(Method::POST, "/v1/packs/register", Some(&json!({"packs": ["big"]}))).await?;
     assert_eq!(reply.status, 400);
     assert!(reply.text.contains("limits.work_memory"), "{:.500}", reply.text);
-    assert_peak_below(&node, MAX_PEAK_BYTES)
+    assert_peak_is_bounded(&node)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -74,7 +74,7 @@ async fn workflows_fail_with_their_limit() -> Result<()> {
         }
     }
     assert_works(&api).await?;
-    assert_peak_below(&node, MAX_PEAK_BYTES)
+    assert_peak_is_bounded(&node)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -155,15 +155,15 @@ async fn lists_parse_large_executions_one_by_one() -> Result<()> {
     let api = node.admin().await?;
     let action = json!({"name": "take", "runner_type": "noop", "parameters": {"rows": {"type": "array"}}});
     api.post("/v1/actions", &action).await?;
-    // Each takes 9 MB once parsed.
+    // Each takes 9 MB once parsed, and three times that while it is shown: 1.7 GB if four lists show all at once.
     let parameters = json!({"rows": vec![json!({"a": 0}); 20_000]});
-    for _ in 0..8 {
+    for _ in 0..AT_ONCE {
         api.run("default.take", parameters.clone()).await?;
     }
-    let paths = (10..14).map(|limit| format!("/v1/executions?include_attributes=id,parameters.x&limit={limit}"));
+    let paths = (20..24).map(|limit| format!("/v1/executions?include_attributes=id,parameters.x&limit={limit}"));
     let paths: Vec<String> = paths.collect();
     for list in try_join_all(paths.iter().map(|path| api.get(path))).await? {
-        assert_eq!(list.as_array().map(Vec::len), Some(8));
+        assert_eq!(list.as_array().map(Vec::len), Some(AT_ONCE));
     }
-    assert_peak_below(&node, 450_000_000)
+    assert_peak_is_bounded(&node)
 }
