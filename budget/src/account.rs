@@ -5,6 +5,7 @@ use std::future::poll_fn;
 use std::time::{Duration, Instant};
 
 use crate::limits::{LimitExceeded, give_back, limits, overdraw, try_draw};
+use crate::workers::offer_worker;
 
 /// Budgets draw on the node's memory in steps of this size, so ordinary work never touches the shared counter.
 const DRAW_STEP_BYTES: usize = 256 << 10;
@@ -184,10 +185,13 @@ pub(crate) fn set_overdue() {
     with_current(|account, _| account.is_overdue = true);
 }
 
-/// Fails if the current budget has no time left.
+/// Fails if the current budget has no time left. Long computations call this often, which also keeps them from stalling
+/// other tasks.
 pub fn check_time() -> Result<(), LimitExceeded> {
     let checked = with_current(|account, entered| {
-        if account.spent + entered.elapsed() <= limits().work_time {
+        let now = Instant::now();
+        offer_worker(entered, now);
+        if account.spent + now.duration_since(entered) <= limits().work_time {
             return Ok(());
         }
         account.exceeded = Some(LimitExceeded::Time);

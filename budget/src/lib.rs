@@ -11,6 +11,7 @@ mod account;
 pub mod json;
 mod limits;
 mod waiting;
+mod workers;
 
 pub use account::{Budget, Mark, charge, check_time, mark, observe, remaining, transient, unit, within};
 pub use limits::{LimitExceeded, Limits, configure, limits, node_usage};

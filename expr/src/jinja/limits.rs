@@ -38,6 +38,7 @@ pub(crate) fn is_past_deadline() -> bool {
 
 /// Fails if the deadline of the rendering has passed. Meant for long work that is a single step to the engine.
 pub(crate) fn check_time() -> Result<(), Error> {
+    budget::check_time().map_err(RawEvalError::from)?;
     if !is_past_deadline() {
         return Ok(());
     }

@@ -86,9 +86,12 @@ impl<'s> Evaluator<'s> {
 
     pub(super) fn consume_steps(&self, count: usize) -> YaqlResult<()> {
         let steps = self.steps.get().saturating_add(count as u64);
-        if (steps ^ self.steps.get()) >> CLOCK_BITS != 0 && Instant::now() > self.deadline {
-            let seconds = EVALUATION_TIMEOUT.as_secs();
-            return Err(RawEvalError::limit(format_args!("the expression takes longer than {seconds} s")));
+        if (steps ^ self.steps.get()) >> CLOCK_BITS != 0 {
+            budget::check_time()?;
+            if Instant::now() > self.deadline {
+                let seconds = EVALUATION_TIMEOUT.as_secs();
+                return Err(RawEvalError::limit(format_args!("the expression takes longer than {seconds} s")));
+            }
         }
         self.steps.set(steps);
         if steps > MAX_STEPS {

@@ -62,7 +62,7 @@ impl PyRegex {
         std::iter::from_fn(move || {
             let (start, must_advance) = next.take()?;
             count += 1;
-            if count % 16 == 0 && Instant::now() > deadline {
+            if count % 16 == 0 && (budget::check_time().is_err() || Instant::now() > deadline) {
                 return Some(Err(RegexError("the pattern takes too long".to_owned())));
             }
             let regex = if must_advance { self.advancing() } else { Ok(&self.0.regex) };
