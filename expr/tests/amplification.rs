@@ -197,3 +197,40 @@ fn memory_that_an_expression_has_freed_is_refunded() {
         assert_eq!(run(&json!(vec![expression; 50])), Ok(json!(vec![110_001; 50])), "{expression}");
     }
 }
+
+/// Each of these would visit 2^60 values in one step of the engine.
+#[test]
+fn comparisons_of_shared_values_end() {
+    let doubled = |name: &str| {
+        format!("{{% set {name} = 'x' * 1000 %}}") + &format!("{{% set {name} = ({name}, {name}) %}}").repeat(60)
+    };
+    let operators = combinations(&["a F b", "[a] + [] F [b] + []"], "== != < <= > >=");
+    let tests = combinations(&["a is F(b)", "[a]|select('F', b)|list"], "eq ne lt le gt ge");
+    let methods = combinations(&["[a].F(b)"], "count index");
+    let others = [
+        "a in [b]",
+        "a not in [b]",
+        "a is in([b])",
+        "[a] + [] in {1: 1, 2: 2}",
+        "{a: 1}",
+        "{1: 1, 2: 2}[a]",
+        "{1: 1, 2: 2}[a or 1]",
+        "{1: 1, 2: 2}.get(a)",
+        "dict([(a, 1)])",
+        "[a, b]|sort",
+    ];
+    let expressions = operators.into_iter().chain(tests).chain(methods).chain(others.map(str::to_owned));
+    let in_loop = "{% for x in [a, b] %}{{ loop.changed(x) }}{% endfor %}".to_owned();
+    for text in expressions.map(|expression| format!("{{% set c = {expression} %}}")).chain([in_loop]) {
+        let message = run(&format!("{}{}{text}", doubled("a"), doubled("b")).into()).unwrap_err();
+        assert!(message.contains("16 MiB"), "{text}: {message}");
+    }
+}
+
+#[test]
+fn sizes_that_the_engine_rejects_name_their_limit() {
+    for (expression, limit) in [("range(10**9)", "100000 items"), ("[1] * 10**9", "more than")] {
+        let message = run(&jinja(expression.to_owned()).into()).unwrap_err();
+        assert!(message.contains(limit), "{message}");
+    }
+}

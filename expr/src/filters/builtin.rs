@@ -8,7 +8,7 @@ use python::{parse_float, parse_int};
 use super::methods::call_method;
 use crate::error::failed;
 use crate::jinja::arguments::{Args, bind, flag, not_none, pairs, required};
-use crate::jinja::guards::check_printable;
+use crate::jinja::guards::{check_compared, check_printable};
 use crate::jinja::values::{defined, input, text};
 
 /// Names that MiniJinja has and Jinja2 doesn't.
@@ -31,16 +31,21 @@ pub(super) fn register(env: &mut Environment<'_>) {
         defined(value).map(|value| value.as_str().is_some_and(|name| tests::is_filter(state, name)))
     });
     for name in ["eq", "equalto", "=="] {
-        env.add_test(name, |value: &Value, other: &Value| Ok::<_, Error>(defined(value)? == defined(other)?));
+        env.add_test(name, is_equal);
     }
     for name in ["ne", "!="] {
-        env.add_test(name, |value: &Value, other: &Value| Ok::<_, Error>(defined(value)? != defined(other)?));
+        env.add_test(name, |value: &Value, other: &Value| is_equal(value, other).map(|is_equal| !is_equal));
     }
     env.add_test("odd", |value: &Value| defined(value).map(|value| tests::is_odd(value.clone())));
     env.add_test("even", |value: &Value| defined(value).map(|value| tests::is_even(value.clone())));
     env.add_test("iterable", |value: &Value| defined(value).map(|value| !value.is_none() && value.try_iter().is_ok()));
     env.add_test("callable", |value: &Value| matches!(value.kind(), ValueKind::Plain | ValueKind::Undefined));
     env.add_filter("wordcount", |value: &Value| input(value).map(|text| words(&text)));
+}
+
+fn is_equal(value: &Value, other: &Value) -> Result<bool, Error> {
+    check_compared(value, other)?;
+    Ok(defined(value)? == defined(other)?)
 }
 
 /// Returns `true` if there are letters with a case, and all have this one.

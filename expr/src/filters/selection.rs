@@ -8,7 +8,7 @@ use minijinja::{Environment, Error, State, UndefinedBehavior, Value, filters, te
 
 use crate::error::failed;
 use crate::jinja::arguments::{Args, name_of};
-use crate::jinja::guards::check_printable;
+use crate::jinja::guards::check_search;
 use crate::jinja::values::defined;
 
 /// Test that the filters apply if they are given none.
@@ -74,9 +74,7 @@ fn is_true(state: &State<'_, '_>, value: &Value, attribute: Option<Value>) -> Re
 
 /// The test `in`. Nothing is compared with the items of an empty list.
 fn is_in(state: &State<'_, '_>, value: &Value, items: &Value) -> Result<bool, Error> {
-    if items.as_str().is_some() {
-        check_printable(value)?;
-    }
+    check_search(value, items)?;
     let is_found = tests::is_in(state, value, items)?;
     let is_empty_list = matches!(items.kind(), ValueKind::Seq | ValueKind::Iterable) && items.len() == Some(0);
     if is_strict(state) && !is_empty_list {

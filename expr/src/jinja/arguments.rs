@@ -108,7 +108,7 @@ pub(crate) fn pairs(mut args: Vec<Value>, function: &str) -> Result<Vec<(Value, 
 fn pair(item: &Value, index: usize) -> Result<(Value, Value), Error> {
     let mut parts = item.try_iter().map_err(|_| not_iterable(item))?;
     match (parts.next(), parts.next(), parts.next()) {
-        (Some(key), Some(value), None) => Ok((key, value)),
+        (Some(key), Some(value), None) => super::guards::check_printable(&key).map(|_| (key, value)),
         _ => Err(raised("ValueError", format!("dictionary update sequence element #{index} isn't a pair"))),
     }
 }

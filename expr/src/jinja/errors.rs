@@ -8,6 +8,13 @@ use super::limits::too_much_work;
 use super::values;
 use crate::error::{RawEvalError, SYNTAX_ERROR};
 
+/// MiniJinja's messages about sizes, and the limits behind them.
+const SIZE_LIMITS: [(&str, &str); 3] = [
+    ("range has too many elements", "the range has more than 100000 items"),
+    ("repeated string is too large", "the repeated text is longer than 100 MB"),
+    ("repeated sequence is too large", "the repeated list has more than 100 million items"),
+];
+
 /// Returns the exception for a failed evaluation. `root` holds its variables.
 pub(crate) fn explain(error: &Error, env: &Environment<'static>, root: &Jinja) -> RawEvalError {
     let mut sources = std::iter::successors(error.source(), |&source| source.source());
@@ -17,6 +24,9 @@ pub(crate) fn explain(error: &Error, env: &Environment<'static>, root: &Jinja) -
     let text = message(error, env, root);
     if let Some(text) = zero_division(&text) {
         return RawEvalError::new("ZeroDivisionError", text);
+    }
+    if let Some((_, limit)) = SIZE_LIMITS.iter().find(|(message, _)| text == *message) {
+        return RawEvalError::limit(limit);
     }
     let class = match error.kind() {
         ErrorKind::OutOfFuel => return too_much_work(),

@@ -16,6 +16,7 @@ pub(crate) mod limits;
 pub(crate) mod lookups;
 pub(crate) mod mutable;
 mod names;
+mod operands;
 mod paths;
 pub(crate) mod syntax_errors;
 mod tokens;
