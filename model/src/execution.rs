@@ -116,6 +116,9 @@ pub struct Execution {
     /// For a workflow: the users who wrote it through the API. Its tasks can do only what each of them may do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub authors: Vec<String>,
+    /// The users who wrote `notify` through the API. Its templates read only what each of them may read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notify_authors: Vec<String>,
     pub log: Vec<StatusChange>,
     pub start_timestamp: Timestamp,
     pub end_timestamp: Option<Timestamp>,

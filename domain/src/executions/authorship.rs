@@ -18,6 +18,13 @@ use crate::{Result, Services};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SavedContent(Id);
 
+/// The fields of an action that may contain templates.
+#[derive(Debug, Clone, Copy)]
+pub struct Templates<'a> {
+    pub parameters: &'a Object,
+    pub notify: &'a Object,
+}
+
 impl SavedContent {
     fn new(fields: &Value) -> Self {
         Self(Id::of_content(fields.to_string().as_bytes()))
@@ -28,14 +35,25 @@ impl SavedContent {
         Self::new(&json!(["file", pack, path.to_string_lossy(), Id::of_content(content)]))
     }
 
-    pub fn from_metadata(pack: &str, name: &str, runner_type: &str, entry_point: &str, parameters: &Object) -> Self {
-        let mut fields = json!(["action", pack, name, runner_type, entry_point, parameters]);
+    pub fn from_metadata(
+        pack: &str,
+        name: &str,
+        runner_type: &str,
+        entry_point: &str,
+        templates: Templates<'_>,
+    ) -> Self {
+        // Registration changes the other fields of a notification.
+        let texts = |section: &Value| json!([section.get("message"), section.get("data")]);
+        let notify = templates.notify.iter().map(|(name, section)| (name.clone(), texts(section)));
+        let notify: Object = notify.filter(|(_, texts)| *texts != json!([null, null])).collect();
+        let mut fields = json!(["action", pack, name, runner_type, entry_point, templates.parameters, notify]);
         fields.sort_all_objects();
         Self::new(&fields)
     }
 
     pub fn from_action(action: &Action) -> Self {
-        Self::from_metadata(&action.pack, &action.name, &action.runner_type, &action.entry_point, &action.parameters)
+        let templates = Templates { parameters: &action.parameters, notify: &action.notify };
+        Self::from_metadata(&action.pack, &action.name, &action.runner_type, &action.entry_point, templates)
     }
 
     async fn author(self, services: &Services) -> Result<Option<String>> {
@@ -78,4 +96,12 @@ pub(super) async fn limited_authors_of_defaults(services: &Services, action: &Ac
         return Ok(Vec::new());
     }
     limited(services, SavedContent::from_action(action).author(services).await?.as_slice()).await
+}
+
+/// Returns the author of an action's notifications, if it has one.
+pub(super) async fn authors_of_notify(services: &Services, action: &Action) -> Result<Vec<String>> {
+    if services.user_rights.get().is_none() {
+        return Ok(Vec::new());
+    }
+    Ok(Vec::from_iter(SavedContent::from_action(action).author(services).await?))
 }

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use model::{Execution, Id, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
 
+use super::rights::limited;
+use crate::datastore::DatastoreCaller;
 use crate::execution_view::{self, ViewOptions};
-use crate::rendering::render_with_keys;
+use crate::rendering::render_for;
 use crate::triggers::pending_instance;
 use crate::{DomainError, Result, Services};
 
@@ -187,9 +189,12 @@ async fn variables(services: &Services, execution: &Execution, result: &Value) -
 /// Renders a template. One that fails is used unrendered: a flawed notification is better than none.
 async fn rendered(services: &Services, execution: &Execution, vars: &Object, template: &str) -> Result<String> {
     let user = execution.user().unwrap_or(&services.settings.system_user);
-    let error = match render_with_keys(services, user, vars, |context| expr::render_text(template, context)).await {
-        Ok(Ok(text)) => return Ok(text),
-        Ok(Err(error)) => error.to_string(),
+    let (reader, authors) =
+        (DatastoreCaller { user, trusted: false }, limited(services, &execution.notify_authors).await?);
+    let error = match render_for(services, reader, &authors, vars, |context| expr::render_text(template, context)).await
+    {
+        Ok((Ok(text), _)) => return Ok(text),
+        Ok((Err(error), _)) => error.to_string(),
         Err(error @ DomainError::Store(_)) => return Err(error),
         Err(error) => error.to_string(),
     };

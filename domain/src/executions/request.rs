@@ -7,11 +7,13 @@ use bus::{Change, Event, Queue};
 use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::schema::validate_parameters;
+use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, StoreExt, WriteOutcome};
 
 use super::StoredExecution;
+use super::authorship::authors_of_notify;
 use super::draft;
 use super::live_parameters::{ParameterSource, live_parameters};
 use super::secrets::{self, ExecutionSecrets};
@@ -34,6 +36,8 @@ pub struct ExecutionRequest {
     /// In milliseconds.
     pub delay: Option<u64>,
     pub notify: Option<Value>,
+    /// Users who wrote `notify`, if the user of the request didn't.
+    pub notify_authors: Vec<String>,
     pub callback: Option<Object>,
     pub parent: Option<Id>,
     /// Number of workflows above the execution.
@@ -104,6 +108,14 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
         request.draft_authors.clear();
     } else if request.draft_authors.is_empty() {
         request.draft_authors.extend(request.context.get("user").and_then(Value::as_str).map(str::to_owned));
+    }
+    if request.delay.is_some_and(|delay| u128::from(delay) > MAX_DURATION.as_millis()) {
+        return Err(DomainError::Invalid("The delay is longer than the limit of 5000 years.".to_owned()));
+    }
+    let takes_own_notify = if request.parent.is_some() { request.notifies } else { request.notify.is_none() };
+    if takes_own_notify && !plan.action.notify.is_empty() {
+        request.notify = Some(Value::Object(plan.action.notify.clone()));
+        request.notify_authors = authors_of_notify(services, &plan.action).await?;
     }
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
@@ -180,12 +192,6 @@ fn build(
 ) -> Result<PreparedExecution> {
     let now = services.now();
     let id = request.id.unwrap_or_else(|| Id::fresh(now));
-    let own = (!plan.action.notify.is_empty()).then(|| Value::Object(plan.action.notify.clone()));
-    let notify = match request.parent {
-        None => request.notify.or(own),
-        Some(_) if request.notifies => own.or(request.notify),
-        Some(_) => request.notify,
-    };
     let action_snapshot = match &request.draft {
         Some(definition) => Arc::new(draft::snapshot(&plan.action_snapshot, definition)),
         None => plan.action_snapshot.clone(),
@@ -213,7 +219,8 @@ fn build(
         start_timestamp: now,
         end_timestamp: None,
         delay: request.delay.filter(|delay| *delay > 0),
-        notify,
+        notify: request.notify,
+        notify_authors: request.notify_authors,
         callback: request.callback,
         workflow_execution: request.workflow_execution,
         task_execution: request.task_execution,

@@ -76,6 +76,7 @@ fn request(services: &Services, policy: &Policy, execution: &Execution, count: u
         context,
         delay: Some((delay * 1_000.0) as u64),
         notify: execution.notify.clone(),
+        notify_authors: execution.notify_authors.clone(),
         callback: execution.callback.clone(),
         cause: execution.cause.clone(),
         task_input: execution.task_input.clone(),

@@ -157,6 +157,8 @@ impl NodeHost {
         }
         let nested = order.again.as_ref().and_then(|link| link.get("input")).and_then(Value::as_object);
         let (notify, notifies) = notification(&parent, order);
+        let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| notify.is_some());
+        let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
         let secrets = match ExecutionSecrets::open(&self.services, &parent) {
             Ok(secrets) => secrets.texts,
             Err(error) => return Ok(LaunchOutcome::Refused(error.to_string())),
@@ -169,6 +171,7 @@ impl NodeHost {
             context: Self::context_of(&parent, workflow, order),
             delay: order.delay,
             notify,
+            notify_authors,
             notifies,
             rendered: order.chain.is_some(),
             parent: Some(order.parent),

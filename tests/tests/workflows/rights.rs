@@ -193,6 +193,36 @@ async fn templates_of_callers_reach_only_what_they_may_read() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn notifications_reach_only_what_their_authors_may_read() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    add_secrets(&bed).await?;
+    let template = |key: &str| format!("{{{{ st2kv.system.{key} | decrypt_kv | upper }}}}");
+    let cases =
+        [(&ana, "hers", "HERS-VALUE"), (&ana, "theirs", &template("theirs")), (&bed.api, "theirs", "THEIRS-VALUE")];
+    for (number, (author, key, expected)) in cases.into_iter().enumerate() {
+        let notify = json!({"on-complete": {"message": template(key), "routes": ["r"]}});
+        let plain =
+            json!({"pack": "default", "name": format!("plain{number}"), "runner_type": "noop", "notify": notify});
+        let node =
+            json!({"chain": [{"name": "a", "ref": "core.echo", "parameters": {"message": "m"}, "notify": notify}]});
+        for action in [plain, workflow_action(&format!("chain{number}"), "action-chain", &json!({}), &node.to_string())]
+        {
+            let reference = text(&author.post("/v1/actions", &action).await?["ref"]);
+            let execution = run(&bed.api, &reference).await?;
+            let notifying = execution["children"].get(0).unwrap_or(&execution["id"]);
+            let message = e2e::eventually("it is notified", TEST_TIMEOUT, || async {
+                let all = bed.api.get("/v1/triggerinstances?trigger=core.st2.generic.notifytrigger").await.ok()?;
+                let found =
+                    all.as_array()?.iter().find(|instance| instance["payload"]["execution_id"] == *notifying)?;
+                Some(text(&found["payload"]["message"]))
+            });
+            assert_eq!(message.await, expected, "{reference}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn templates_of_authors_reach_only_what_they_may_read() -> Result<()> {
     let (bed, ana) = with_ana().await?;
     let ciphertext = add_secrets(&bed).await?;

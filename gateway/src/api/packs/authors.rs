@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use content::checks::runner_names;
-use domain::executions::authorship::SavedContent;
+use domain::executions::authorship::{SavedContent, Templates};
 use model::Object;
 use serde::Deserialize;
 
@@ -15,8 +15,10 @@ use crate::http::{ApiError, RequestContext, Result};
 struct Metadata {
     name: String,
     runner_type: String,
+    #[serde(default)]
     entry_point: String,
     parameters: Option<Object>,
+    notify: Option<Object>,
 }
 
 /// Records the author of the files, and of the actions that they define once they are registered. `root` is the
@@ -52,7 +54,8 @@ fn real_path(root: &Path, path: &Path) -> PathBuf {
 /// Returns the action that a file defines, if it is the metadata of one.
 fn defined_action(pack: &str, content: &[u8]) -> Option<SavedContent> {
     let document = python::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
-    let Metadata { name, runner_type, entry_point, parameters } = serde_json::from_value(document).ok()?;
+    let Metadata { name, runner_type, entry_point, parameters, notify } = serde_json::from_value(document).ok()?;
     let runner_type = runner_names::current(&runner_type).ok()?;
-    Some(SavedContent::from_metadata(pack, &name, runner_type, &entry_point, &parameters.unwrap_or_default()))
+    let templates = Templates { parameters: &parameters.unwrap_or_default(), notify: &notify.unwrap_or_default() };
+    Some(SavedContent::from_metadata(pack, &name, runner_type, &entry_point, templates))
 }
