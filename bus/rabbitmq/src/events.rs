@@ -16,7 +16,7 @@ use lapin::options::{BasicAckOptions, BasicConsumeOptions, BasicPublishOptions, 
 use lapin::types::FieldTable;
 use model::Backoff;
 use serde_json::value::RawValue;
-use tokio::time::{timeout, timeout_at};
+use tokio::time::{sleep, timeout, timeout_at};
 
 use crate::Adapter;
 use crate::connection::{OpenConnection, in_time};
@@ -109,17 +109,23 @@ impl Adapter {
         Ok(())
     }
 
-    /// Reports lost events again and again while there is no connection for them, so that subscribers look in the store for
-    /// what other nodes have changed or canceled. Ends with the bus.
+    /// Reports lost events again and again while none can arrive, so that subscribers look in the store for what other
+    /// nodes have changed or canceled. Never returns.
     pub async fn report_outages(&self) {
-        let mut consuming = self.consuming.clone();
-        // The first connection reports a loss by itself.
-        while consuming.wait_for(Result::is_ok).await.is_ok() && consuming.wait_for(Result::is_err).await.is_ok() {
+        loop {
             let mut intervals = Backoff::new(FIRST_LOSS_INTERVAL, MAX_LOSS_INTERVAL);
-            while timeout(intervals.next_delay(), consuming.wait_for(Result::is_ok)).await.is_err() {
+            sleep(intervals.next_delay()).await;
+            while self.has_outage() {
                 self.report_lost_events(1);
+                sleep(intervals.next_delay()).await;
             }
         }
+    }
+
+    /// Returns `true` if this process has no connection for events, or the broker takes none. An alarm blocks the
+    /// publishers of all processes, and each notices that when it sends its current number.
+    fn has_outage(&self) -> bool {
+        self.consuming.borrow().is_err() || self.publishing.borrow().as_ref().is_ok_and(|live| live.is_blocked())
     }
 
     fn report_lost_events(&self, lost: u64) {

@@ -105,7 +105,7 @@ impl RabbitBus {
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the consumer from RabbitMQ", async move {
             let receiving = task.keep_connected("consume", consume_state, |live| task.receive(live).boxed());
-            tokio::join!(receiving, task.report_outages());
+            tokio::join!(receiving, task.cancel.run_until_cancelled(task.report_outages()));
         }));
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the sender of jobs to RabbitMQ", async move {

@@ -164,6 +164,25 @@ async fn jobs_continue_while_broker_blocks_publishers() {
     assert_recovery([&one, &two], work).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn subscribers_miss_events_during_an_alarm() {
+    let Some(broker) = broker() else { return };
+    let bus = open(through_the_broker(&broker, "n1")).await;
+    for (setting, too_low, enough) in
+        [("set_vm_memory_high_watermark", "0.00001", "0.8"), ("set_disk_free_limit", "1000000GB", "1MB")]
+    {
+        broker.ctl(&[setting, too_low]).unwrap();
+        wait_until_unavailable(&bus).await;
+        let mut subscription = bus.subscribe(&[Topic::Cancel]);
+        for _ in 0..2 {
+            wait_for_lost_events(&mut subscription).await;
+        }
+        broker.ctl(&[setting, enough]).unwrap();
+        bus.ready(TEST_TIMEOUT).await.unwrap();
+    }
+    bus.close().await;
+}
+
 /// A channel may hang although the connection's heartbeats continue.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn jobs_continue_after_broker_ignores_a_call() {
