@@ -60,8 +60,7 @@ pub struct RoleContext<'a> {
     pub sdk: PathBuf,
 }
 
-/// Roles that stop together. Stages stop one after the other: first the roles that accept work, last those that finish
-/// it.
+/// Roles that stop together. Stages stop one after the other: first the roles that start work, last those that finish it.
 #[derive(Debug, Default)]
 struct ShutdownStage {
     cancel: CancellationToken,
@@ -128,12 +127,13 @@ fn report(joined: Result<(&'static str, Result<()>), JoinError>) -> Result<&'sta
 pub struct Roles {
     /// Duties, which one node at a time carries out for all, and sensors.
     turns: ShutdownStage,
-    /// The API, which brings in work.
-    intake: ShutdownStage,
     /// Rules and scheduling.
     deciders: ShutdownStage,
     /// The runner pool, which runs actions.
     runners: ShutdownStage,
+    /// The API, health checks and metrics, which actions and monitoring need until the last action has ended. Work that
+    /// arrives meanwhile is stored, for another node or the next start.
+    api: ShutdownStage,
     /// Everything that must outlast the others: post-run processing, workflows, caches, telemetry.
     after: ShutdownStage,
 }
@@ -218,11 +218,10 @@ impl Roles {
         roles.after.run("orphans", runners::process::orphans::reap);
         let gateway = Gateway::build(gateway_options(wiring)?);
         if let Some(local) = local {
-            // Actions that end while the node stops can still reach the API.
             let gateway = gateway.clone();
-            roles.after.run("local API", |cancel| async move { gateway.serve_local(local, cancel).await });
+            roles.api.run("local API", |cancel| async move { gateway.serve_local(local, cancel).await });
         }
-        roles.intake.run("gateway", |cancel| async move { gateway.serve(listeners, cancel).await });
+        roles.api.run("gateway", |cancel| async move { gateway.serve(listeners, cancel).await });
         Ok(roles)
     }
 
@@ -232,7 +231,7 @@ impl Roles {
         let ended = tokio::select! {
             () = stop.cancelled() => return Ok(()),
             Some(ended) = self.turns.tasks.join_next() => ended,
-            Some(ended) = self.intake.tasks.join_next() => ended,
+            Some(ended) = self.api.tasks.join_next() => ended,
             Some(ended) = self.deciders.tasks.join_next() => ended,
             Some(ended) = self.runners.tasks.join_next() => ended,
             Some(ended) = self.after.tasks.join_next() => ended,
@@ -248,9 +247,9 @@ impl Roles {
     /// Stops all stages in order. Running actions get `drain` to finish.
     pub async fn stop(mut self, drain: Duration) {
         self.turns.stop(ROLE_SHUTDOWN_TIMEOUT).await;
-        self.intake.stop(ROLE_SHUTDOWN_TIMEOUT).await;
         self.deciders.stop(ROLE_SHUTDOWN_TIMEOUT).await;
         self.runners.stop(drain + ROLE_SHUTDOWN_TIMEOUT).await;
+        self.api.stop(ROLE_SHUTDOWN_TIMEOUT).await;
         self.after.stop(ROLE_SHUTDOWN_TIMEOUT).await;
     }
 }

@@ -121,7 +121,6 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
     let outcome = roles.until(stop).await;
     tracing::info!("stopping");
     let explained = extras.greet.then(|| console::explain_slow_stop(config.node.stop_timeout));
-    addresses.remove(&data.root);
     readiness.stop();
     // Other nodes take the duties over while this node still answers clients that don't know yet that it is stopping.
     let delay = tokio::time::sleep(config.node.stop_delay.0);
@@ -131,6 +130,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
     };
     tokio::join!(delay, hand_over);
     roles.stop(config.node.stop_timeout.0).await;
+    addresses.remove(&data.root);
     shown.iter().chain(&explained).for_each(JoinHandle::abort);
     membership.group.shutdown().await;
     bus.close.await;

@@ -252,7 +252,10 @@ async fn a_stop_waits_and_then_abandons() {
         let requested = bed.request("core.local", json!({"cmd": cmd})).await;
         bed.wait(requested.id, "runs", |execution| execution.status != Status::Requested).await;
         bed.stop_pool().await;
-        assert_eq!(bed.read(requested.id).await.status, end);
+        let ended = bed.read(requested.id).await;
+        assert_eq!(ended.status, end);
+        let says_why = format!("{:?}", ended.result).contains("stopped before the action ended");
+        assert_eq!(says_why, end == Status::Abandoned, "{:?}", ended.result);
     }
 }
 

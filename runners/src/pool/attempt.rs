@@ -137,7 +137,7 @@ async fn run_and_finish(shared: &Shared, claimed: &Arc<Versioned<Execution>>, st
     let services = &shared.services;
     let secrets = Arc::<Mutex<SecretTexts>>::default();
     let attempt = AssertUnwindSafe(attempt(shared, claimed, stop.clone(), &secrets)).catch_unwind().await;
-    let ending = match attempt {
+    let mut ending = match attempt {
         Ok(Ok(ending)) => ending,
         // The next question is planned already.
         Ok(Err(AttemptError(error))) if claimed.external.is_some() => {
@@ -151,6 +151,9 @@ async fn run_and_finish(shared: &Shared, claimed: &Arc<Versioned<Execution>>, st
     };
     if ending.status == Status::Running && claimed.external.is_some() {
         return;
+    }
+    if ending.status == Status::Abandoned && stop.reason() == Some(StopReason::Shutdown) {
+        explain_shutdown(&mut ending.result, &shared.host.options.hostname);
     }
     let (secrets, external) = (secrets.lock().clone(), ending.external);
     let outcome = Outcome { status: ending.status, result: ending.result, context: ending.context };
@@ -179,6 +182,18 @@ async fn run_and_finish(shared: &Shared, claimed: &Arc<Versioned<Execution>>, st
                 }
             }
         }
+    }
+}
+
+/// Adds the reason to the result of an action that its node has stopped.
+fn explain_shutdown(result: &mut Value, node: &str) {
+    let why = format!("node {node} stopped before the action ended");
+    match result {
+        Value::Object(result) => {
+            result.entry("error").or_insert(why.into());
+        }
+        Value::Null => *result = failure(why),
+        _ => {}
     }
 }
 

@@ -146,6 +146,9 @@ impl RunnerPool {
 
     async fn drain(&self, tasks: &mut JoinSet<()>) {
         let options = &self.shared.host.options;
+        if let running @ 1.. = self.shared.running.count() {
+            tracing::info!(running, timeout = ?options.drain_limit, "waiting for running actions");
+        }
         let all_ended = async |tasks: &mut JoinSet<()>| while tasks.join_next().await.is_some() {};
         if tokio::time::timeout(options.drain_limit, all_ended(tasks)).await.is_ok() {
             return;

@@ -17,6 +17,8 @@ use crate::orquesta::{ErrorEntry, NodeId, RetryState, Status, TaskState};
 type Outcome = (u32, Vec<(TaskRoute, Command)>);
 
 const FAILED: &str = "Execution failed. See result for details.";
+/// Orquesta records no error for an abandoned execution, so its workflows fail without a reason.
+const ABANDONED: &str = "Execution was abandoned: its node stopped or was lost before the action ended.";
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum TaskEvent {
@@ -92,13 +94,15 @@ impl Conductor {
         };
         let others = self.note_staged(place, &event);
         let failure = match &event {
-            TaskEvent::Action { status: Status::Failed, result }
-            | TaskEvent::Item { status: Status::Failed, result, .. } => Some(result.clone()),
-            TaskEvent::Command(Command::Fail) => Some(None),
-            _ => None,
+            TaskEvent::Action { status, result } | TaskEvent::Item { status, result, .. } => match status {
+                Status::Failed => Some((FAILED, result.clone())),
+                Status::Abandoned => Some((ABANDONED, result.clone())),
+                _ => None,
+            },
+            TaskEvent::Command(command) => (*command == Command::Fail).then_some((FAILED, None)),
         };
-        if let Some(result) = failure {
-            let mut entry = ErrorEntry::new(FAILED).of_task(&self.state.tasks[seq as usize].id, None);
+        if let Some((message, result)) = failure {
+            let mut entry = ErrorEntry::new(message).of_task(&self.state.tasks[seq as usize].id, None);
             entry.result = result.filter(|result| !result.is_null());
             self.log(entry);
         }
