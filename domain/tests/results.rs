@@ -38,6 +38,14 @@ impl Notes {
 
 #[async_trait]
 impl Store for Watched {
+    async fn fences(&self) -> Result<Vec<store::Fence>, StoreError> {
+        self.inner.fences().await
+    }
+
+    async fn lower_fence(&self, seen: &store::Fence, epoch: u64) -> Result<(), StoreError> {
+        self.inner.lower_fence(seen, epoch).await
+    }
+
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>, StoreError> {
         let applied = self.inner.commit(batch).await?;
         if self.notes.silent.load(Ordering::SeqCst) {

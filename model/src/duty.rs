@@ -17,6 +17,11 @@ named_enum! {
     }
 }
 
+/// Returns the name of a sensor's fence in the store. That of a duty has the duty's name.
+pub fn sensor_fence(reference: &str) -> String {
+    format!("sensor:{reference}")
+}
+
 /// Time-limited right to a duty. `valid_until` is measured on this process's monotonic clock, from the moment when the
 /// last accepted renewal was *sent*. Writes made under the lease carry `epoch` as a fencing token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -14,6 +14,7 @@ mod authorship;
 pub mod backoff;
 pub mod bulk_operation;
 pub mod chat;
+mod cluster;
 pub mod config_duration;
 pub mod credentials;
 pub mod critical_task;
@@ -54,10 +55,11 @@ pub use authorship::Authorship;
 pub use backoff::{Backoff, jittered};
 pub use bulk_operation::{BulkChange, BulkFailure, BulkOperation};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
+pub use cluster::{Revocation, StoreOwner};
 pub use config_duration::ConfigDuration;
 pub use credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use critical_task::{abort_on_panic, call_or_abort};
-pub use duty::{Duty, Lease, Session};
+pub use duty::{Duty, Lease, Session, sensor_fence};
 pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
@@ -107,5 +109,5 @@ collections! {
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
-    RecoveryAttempt, Authorship,
+    RecoveryAttempt, Authorship, StoreOwner, Revocation,
 }

@@ -9,7 +9,7 @@ use model::ConfigDuration;
 
 use crate::api_client::ApiClient;
 use crate::config::{LogFormat, parse_address};
-use crate::host::HostCommand;
+use crate::host::{HostCommand, LocalNode};
 
 /// Event-driven automation in one binary, compatible with StackStorm.
 #[derive(Debug, Parser)]
@@ -224,6 +224,23 @@ pub enum ClusterCommand {
         name: String,
         #[command(flatten)]
         target: Target,
+    },
+    /// Make the stopped node on this host forget its Raft group. At its next start, it joins as an empty node.
+    ///
+    /// Its former Raft state is moved aside. Executions, packs and secrets stay as they are.
+    Reset {
+        /// Bootstrap a new group of only this node instead, to replace a group whose majority is lost.
+        #[arg(long)]
+        bootstrap: bool,
+        #[command(flatten)]
+        node: LocalNode,
+    },
+    /// Let the stopped node on this host take over a store that belonged to another Raft group.
+    ///
+    /// The node is still refused while a node of that group is running.
+    TakeOver {
+        #[command(flatten)]
+        node: LocalNode,
     },
     /// Transfer the leadership to another voter.
     Transfer {

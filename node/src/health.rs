@@ -15,6 +15,7 @@ use scheduler::TimerStats;
 use tokio::time::{Instant, timeout};
 use workflow::WorkflowState;
 
+use crate::cluster::fences::FencedOff;
 use crate::membership::Membership;
 
 /// A server that doesn't answer within this time isn't ready.
@@ -42,6 +43,7 @@ pub struct NodeReadiness {
     /// Tells whether actions are kept from the node's secrets and from each other.
     pub actions: OnceLock<String>,
     pub runners: OnceLock<RunnerLoad>,
+    pub fenced_off: Arc<FencedOff>,
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
     is_store_away: AtomicBool,
@@ -67,6 +69,7 @@ impl NodeReadiness {
             base_packages: OnceLock::new(),
             actions: OnceLock::new(),
             runners: OnceLock::new(),
+            fenced_off: Arc::default(),
             stopping: AtomicBool::new(false),
             is_store_away: AtomicBool::new(false),
             is_cut_off: AtomicBool::new(false),
@@ -123,6 +126,10 @@ impl NodeReadiness {
             probe(coordinator.health_check()),
         );
         let raft = self.membership.group.health_check().map_or_else(|e| State::Failed(e.to_string()), |()| State::Ok);
+        let store = match (store, self.fenced_off.describe()) {
+            (State::Ok, Some(reason)) => State::Failed(reason),
+            (store, _) => store,
+        };
         let states =
             [("store", store), ("bus", bus), ("workflow", workflow), ("coordinator", coordinator), ("raft", raft)];
         let mut lines: Vec<Dependency> = states.map(|(name, state)| line(name, state)).into();

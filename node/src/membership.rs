@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use model::{Duty, Secret};
-use raft::state::SENSOR_ROLE;
+use raft::state::{RefusedCertificates, SENSOR_ROLE};
 use raft::{ClusterOptions, Options, RaftGroup, TlsFiles};
 
+use crate::cluster::reset::bootstraps_alone;
 use crate::config::{Config, Role, read_secret};
 use crate::data_dir::DataDir;
 use crate::startup;
@@ -37,8 +38,15 @@ pub struct Membership {
 impl Membership {
     /// Opens the group. A node on its own has its session when this returns. A node of a cluster gets it by
     /// [`begin`](Self::begin), because duties and sensors come with it.
-    pub async fn open(data: &DataDir, name: &str, config: &Config) -> Result<Self> {
-        let group = RaftGroup::open(options(data, name, config)?).await.context("can't open the consensus group")?;
+    pub async fn open(data: &DataDir, name: &str, config: &Config, revoked: RefusedCertificates) -> Result<Self> {
+        let mut options = options(data, name, config)?;
+        if let Some(cluster) = &mut options.cluster {
+            cluster.refused_certificates = revoked;
+            if bootstraps_alone(&data.raft()) {
+                cluster.bootstrap_expect = 1;
+            }
+        }
+        let group = RaftGroup::open(options).await.context("can't open the consensus group")?;
         if !config.cluster.is_on() {
             group.wait_ready(SINGLE_NODE_READY_TIMEOUT).await.context("the consensus group isn't ready")?;
         }
@@ -65,7 +73,8 @@ impl Membership {
             match self.group.agree(name, proposal.clone()).await {
                 Ok(value) => return Ok(value),
                 Err(error) if error.is_retryable() => {
-                    tracing::info!(name, %error, "the cluster hasn't agreed yet");
+                    let why = self.group.health_check().err().unwrap_or(error);
+                    tracing::info!(name, error = %why, "the cluster hasn't agreed yet");
                     tokio::time::sleep(backoff.next_delay()).await;
                 }
                 Err(error) => return Err(error).with_context(|| format!("the cluster can't agree on '{name}'")),

@@ -32,6 +32,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::action_users::ActionUsers;
+use crate::cluster::revocations;
+use crate::cluster::store_owner::Ownership;
 use crate::command::ExitError;
 use crate::config::{Backend, Config, Mode, Role, chat_options, sso_options};
 use crate::data_dir::DataDir;
@@ -141,6 +143,7 @@ pub struct Roles {
 impl Roles {
     pub fn start(
         wiring: &RoleContext<'_>,
+        ownership: Option<Ownership>,
         exporter: Option<Exporter>,
         listeners: Vec<(Socket, Mount)>,
         local: Option<UnixListener>,
@@ -208,7 +211,15 @@ impl Roles {
             start_sensors(wiring, python, &mut roles);
         }
         start_chat(wiring, &mut roles)?;
+        if let Some(ownership) = ownership {
+            let cancel = roles.after.cancel.clone();
+            let keeping = async move { cancel.run_until_cancelled(ownership.keep()).await.map_or(Ok(()), Err) };
+            roles.after.spawn("store owner", keeping);
+        }
+        let (store, group) = (&services.store, &membership.group);
+        roles.turns.run_until_stopped("fences", readiness.fenced_off.clone().watch(store.clone(), group.clone()));
         if config.cluster.is_on() {
+            roles.after.run_until_stopped("revocations", revocations::run(store.clone(), group.clone()));
             let (services, node, readiness) = ((*services).clone(), config.node_name(), readiness.clone());
             roles.after.run_until_stopped("node state", report_node_state(services, node, readiness));
         }

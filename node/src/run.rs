@@ -10,14 +10,19 @@ use domain::action_token::ActionTokens;
 use domain::{DomainError, Services, Settings};
 use gateway::StartupServer;
 use model::{CHAT_ROUTE, RoleAssignment, SensorType, SystemClock};
+use raft::identity::Identity;
+use raft::state::RefusedCertificates;
 use runners::workflows::Workflows;
 use store::{Query, Store, StoreError, StoreExt};
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use workflow::WorkflowState;
 
 use crate::action_users::ActionUsers;
 use crate::cluster::peer_client::PeerClient;
+use crate::cluster::revocations;
+use crate::cluster::store_owner::Ownership;
 use crate::config::{Config, hostname};
 use crate::data_dir::{ADMIN, AdminPassword, DataDir};
 use crate::health::NodeReadiness;
@@ -63,7 +68,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
             return Ok(());
         }
     };
-    let NodeResources { services, store, bus, workflow, membership, data, tokens, admin, sdk } = prepared;
+    let NodeResources { services, store, bus, workflow, membership, ownership, data, tokens, admin, sdk } = prepared;
 
     let readiness = Arc::new(NodeReadiness::new(services.clone(), workflow.clone(), membership.clone()));
     let workflows = Workflows::new(&services, workflow.clone());
@@ -102,7 +107,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
         tokens,
         sdk,
     };
-    let mut roles = Roles::start(&wiring, exporter, listeners, local)?;
+    let mut roles = Roles::start(&wiring, ownership, exporter, listeners, local)?;
     let begin = async { tokio::join!(membership.begin(), publish_node_report(&services, &config, &name, &addresses)) };
     stop.run_until_cancelled(begin).await;
     addresses.write(&data.root)?;
@@ -147,6 +152,8 @@ struct NodeResources {
     bus: Opened<dyn Bus>,
     workflow: Arc<dyn WorkflowState>,
     membership: Arc<Membership>,
+    /// `None` for an embedded store, which no other node can use.
+    ownership: Option<Ownership>,
     data: DataDir,
     tokens: ActionTokens,
     admin: AdminPassword,
@@ -169,11 +176,26 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
         let sdk = runners::sdk::unpack(&root).context("can't unpack the Python SDK")?;
         Ok((packs, sdk))
     });
+    let (opened_store, store_port) = oneshot::channel::<Arc<dyn Store>>();
+    let store = async {
+        let store = servers::store(config, &data, board).await?;
+        // Only a new node waits for it.
+        let _ = opened_store.send(store.port.clone());
+        Ok(store)
+    };
     let joined = async {
+        let mut revoked = RefusedCertificates::default();
         if config.cluster.is_on() {
             PeerClient::of_config(config)?.write(&data.root)?;
+            // A new node may bootstrap a group, which must not admit nodes that a former one has removed.
+            if !Identity::exists(&data.raft()) {
+                board.set("raft", Err("a new node waits for the store".to_owned()));
+                let store = store_port.await?;
+                let read = || revocations::stored(&*store);
+                revoked = retry_until_ready(board, "store", StoreError::is_retryable, read).await?;
+            }
         }
-        let membership = Arc::new(Membership::open(&data, &name, config).await?);
+        let membership = Arc::new(Membership::open(&data, &name, config, revoked).await?);
         let secrets = match own {
             Some(own) => own.await??,
             None => {
@@ -185,12 +207,8 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
         let coordinator = servers::coordinator(config, &membership.group, board).await?;
         Ok::<_, anyhow::Error>((membership, secrets, coordinator))
     };
-    let (store, bus, workflow, (membership, secrets, coordinator)) = tokio::try_join!(
-        servers::store(config, &data, board),
-        servers::bus(config, &name, board),
-        servers::workflow(config, &data, board),
-        joined
-    )?;
+    let (store, bus, workflow, (membership, secrets, coordinator)) =
+        tokio::try_join!(store, servers::bus(config, &name, board), servers::workflow(config, &data, board), joined)?;
     let (system_packs, sdk) = unpacked.await??;
 
     let settings = Settings { webui_base_url: web_url, ..settings(config, &data, &system_packs) };
@@ -199,9 +217,13 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     let services = Services::new(store.port.clone(), bus.port.clone(), coordinator, clock, settings, Some(crypto));
     let group = membership.group.clone();
     services.crash_guard.arm(config.node_name(), services.now(), Box::new(move || group.live_sessions()));
+    let ownership = match config.store.is_embedded() {
+        true => None,
+        false => Some(Ownership::acquire(&services, &membership, &data.raft(), board).await?),
+    };
     bootstrap(&services, system_packs, &data, board).await?;
     check_store(config, services.store.as_ref(), board).await?;
-    Ok(NodeResources { services, store, bus, workflow, membership, data, tokens, admin, sdk })
+    Ok(NodeResources { services, store, bus, workflow, membership, ownership, data, tokens, admin, sdk })
 }
 
 /// Registers the system packs. If the store becomes unavailable meanwhile, waits for it.

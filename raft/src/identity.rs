@@ -117,6 +117,11 @@ pub fn log_path(dir: &Path) -> PathBuf {
     dir.join("raft.redb")
 }
 
+/// Returns `true` if a process has the log in this directory open. Blocks.
+pub fn is_in_use(dir: &Path) -> bool {
+    matches!(redb::ReadOnlyDatabase::open(log_path(dir)), Err(redb::DatabaseError::DatabaseAlreadyOpen))
+}
+
 /// Returns an id as 16 hex digits.
 pub(crate) fn hex(number: u64) -> String {
     format!("{number:016x}")

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::RaftError;
 use crate::group::LeaseLimits;
+use crate::state::RefusedCertificates;
 
 /// Options of a node's membership in the group.
 ///
@@ -73,6 +74,8 @@ pub struct ClusterOptions {
     pub join_token: Option<Secret>,
     /// The authority's key, on nodes that issue certificates for join tokens.
     pub ca_key: Option<PathBuf>,
+    /// Certificates that are refused in addition to those that the group knows: a former group has removed their nodes.
+    pub refused_certificates: RefusedCertificates,
 }
 
 /// PEM files, reloaded when they change.
@@ -98,6 +101,7 @@ impl ClusterOptions {
             max_voters: 5,
             join_token: None,
             ca_key: None,
+            refused_certificates: RefusedCertificates::default(),
         }
     }
 }

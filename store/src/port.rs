@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use async_trait::async_trait;
 use model::{Collection, Id, Key, Resource, Versioned, stored_json};
 
-use crate::batch::{Batch, WriteOutcome};
+use crate::batch::{Batch, Fence, WriteOutcome};
 use crate::error::Result;
 use crate::histogram::{Histogram, StepCount};
 use crate::query::{Condition, Query};
@@ -114,6 +114,12 @@ pub trait Store: Send + Sync + Debug {
     async fn get_blob(&self, id: Id) -> Result<Option<Vec<u8>>>;
 
     async fn delete_blob(&self, id: Id) -> Result<()>;
+
+    /// Returns the highest epoch that each fence has seen.
+    async fn fences(&self) -> Result<Vec<Fence>>;
+
+    /// Sets a fence back to `epoch`, if it still has the epoch of `seen`. For fences that another Raft group has raised.
+    async fn lower_fence(&self, seen: &Fence, epoch: u64) -> Result<()>;
 
     /// Checks that the store responds and accepts writes, for readiness probes.
     async fn health_check(&self) -> Result<()>;

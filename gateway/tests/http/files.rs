@@ -234,6 +234,14 @@ fn changes_action(write: &Write) -> bool {
 
 #[async_trait]
 impl Store for Silent {
+    async fn fences(&self) -> Result<Vec<store::Fence>, StoreError> {
+        self.inner.fences().await
+    }
+
+    async fn lower_fence(&self, seen: &store::Fence, epoch: u64) -> Result<(), StoreError> {
+        self.inner.lower_fence(seen, epoch).await
+    }
+
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>, StoreError> {
         let hides = self.is_silent.load(Ordering::SeqCst) && batch.writes.iter().any(changes_action);
         let applied = self.inner.commit(batch).await?;

@@ -3,11 +3,16 @@
 //! * [`port`]: the same requests for the gateway.
 //! * [`peer_client`]: access to a node on this host through its port for other nodes.
 //! * [`status_json`], [`status_text`]: the status as JSON and as text.
+//! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 
+pub mod fences;
 pub mod peer_client;
 pub mod port;
+pub mod reset;
+pub mod revocations;
 mod status_json;
 mod status_text;
+pub mod store_owner;
 
 use anyhow::{Context, Result};
 use http::Method;
@@ -49,6 +54,8 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
             }
             print(&format!("{name} is no longer a member"))
         }
+        ClusterCommand::Reset { bootstrap, node } => reset::reset(&node, bootstrap),
+        ClusterCommand::TakeOver { node } => reset::take_over(&node),
         ClusterCommand::Transfer { name, target } => {
             let leader = match connect(&target)? {
                 AdminClient::Api(api) => {

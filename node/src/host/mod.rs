@@ -14,7 +14,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use model::ConfigDuration;
 
-pub use access::LocalAccess;
+pub use access::{LocalAccess, data_dir};
 
 #[derive(Debug, Subcommand)]
 pub enum HostCommand {

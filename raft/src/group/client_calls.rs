@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 use super::{RaftGroup, unexpected};
 use crate::error::RaftError;
-use crate::state::{Command, DutyState, Response, Secret, SessionState, State};
+use crate::state::{Command, DutyState, RefusedCertificates, Response, Secret, SessionState, State};
 
 /// Longest time that [`RaftGroup::drain`] waits for other nodes to take over its duties.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -78,6 +78,16 @@ impl RaftGroup {
     /// Returns an agreed value, as far as this node knows it.
     pub fn agreed(&self, name: &str) -> Option<Vec<u8>> {
         self.inner.read_state(|state| state.agreed.get(name).cloned())?.map(Secret::into_bytes)
+    }
+
+    /// Returns the certificates of removed nodes, as far as this node knows them.
+    pub fn refused_certificates(&self) -> RefusedCertificates {
+        self.inner.read_state(|state| state.refused_certificates.clone()).unwrap_or_default()
+    }
+
+    /// Refuses the certificates of a name that were issued before a time, in seconds since 1970.
+    pub async fn refuse_certificates(&self, name: &str, issued_before: u64) -> Result<(), RaftError> {
+        self.inner.propose(Command::RefuseCertificates { name: name.to_owned(), issued_before }).await.map(drop)
     }
 
     /// Returns the version of commands that all members have agreed on; 0 before this node has joined a group.

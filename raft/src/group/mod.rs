@@ -54,7 +54,7 @@ use crate::network::peers::PeerPool;
 use crate::network::tls::Tls;
 use crate::network::wire::AdminRequest;
 use crate::options::{ClusterOptions, Options, millis};
-use crate::state::{Command, Response, State};
+use crate::state::{Command, RefusedCertificates, Response, State};
 use crate::storage::ApplyNotifier;
 
 /// A node's membership in the consensus group. Clones share it. When the last one is dropped, the group stops as with
@@ -149,6 +149,21 @@ impl RaftGroup {
     pub fn has_lease(&self) -> bool {
         let lease = self.inner.renewed.borrow().and_then(|renewed| renewed.lease);
         lease.is_some_and(|(_, until)| until > Instant::now())
+    }
+
+    /// Returns `true` if the group has extended a lease by a renewal that was sent after that time. Its duty or sensor had
+    /// no other holder then, whatever this node's clock says.
+    pub fn is_renewed_since(&self, lease: Lease, since: Instant) -> bool {
+        lease.valid_until > since + self.inner.options.limits().lease
+    }
+
+    /// Returns the leases of the duties and sensors that this node may use now, by the names of their fences.
+    pub fn fences(&self) -> BTreeMap<String, Lease> {
+        let duties =
+            Duty::ALL.into_iter().map(|duty| (duty.as_str().to_owned(), *self.inner.duties[slot(duty)].borrow()));
+        let sensors = self.inner.sensors.borrow().clone();
+        let sensors = sensors.iter().map(|(sensor, lease)| (model::sensor_fence(sensor), Some(*lease)));
+        duties.chain(sensors).filter_map(|(name, lease)| Some((name, lease.filter(Lease::is_valid)?))).collect()
     }
 
     /// This node's lease of a duty; `None` while it doesn't hold the duty.
@@ -264,6 +279,7 @@ async fn open_cluster(options: &Options, cluster: ClusterOptions) -> Result<Open
         let reason = format!("is the certificate of node '{}', this one is '{}'", tls.name(), options.node_name);
         return Err(RaftError::Certificate { path: cluster.tls.cert, reason });
     }
+    tls.refuse(cluster.refused_certificates.clone());
     let mut cluster_id = None;
     if !Identity::exists(&options.data_dir) {
         cluster_id = join::cluster_to_join(&cluster, &options.node_name, tls.clone()).await.or(tls.authority());
@@ -350,6 +366,16 @@ impl Inner {
 
     pub(crate) fn peers(&self) -> Option<&Arc<PeerPool>> {
         self.cluster.as_ref().map(|cluster| &cluster.peers)
+    }
+
+    /// Returns the certificates that the group or this node's options refuse; `None` while the log isn't open.
+    pub(crate) fn refused_certificates(&self) -> Option<RefusedCertificates> {
+        let mut refused = self.read_state(|state| state.refused_certificates.clone())?;
+        for (name, issued_before) in self.cluster.iter().flat_map(|cluster| cluster.options.refused_certificates.iter())
+        {
+            refused.refuse(name, issued_before);
+        }
+        Some(refused)
     }
 
     /// Reads this node's copy of the state; `None` while the log isn't open.

@@ -85,7 +85,7 @@ async fn reload_certificates(tls: &Arc<Tls>, inner: &Inner) {
             tracing::warn!("{warning}: see 'renew certificates' in docs/operations.md");
             next_warning = Instant::now() + WARNING_INTERVAL;
         }
-        if let Some(refused) = inner.read_state(|state| state.refused_certificates.clone()) {
+        if let Some(refused) = inner.refused_certificates() {
             tls.refuse(refused);
         }
         tokio::time::sleep(RELOAD_INTERVAL).await;

@@ -14,7 +14,12 @@ impl RefusedCertificates {
         self.0.is_empty()
     }
 
-    pub(super) fn refuse(&mut self, name: &str, issued_before: u64) {
+    /// Returns the names, each with the time of its removal.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.0.iter().map(|(name, issued_before)| (name.as_str(), *issued_before))
+    }
+
+    pub fn refuse(&mut self, name: &str, issued_before: u64) {
         let time = self.0.entry(name.to_owned()).or_default();
         *time = issued_before.max(*time);
     }

@@ -33,6 +33,7 @@ use domain::Services;
 
 /// Delay before the fence is raised again after the store was unavailable.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
+const DEPOSED_RETRY_DELAY: Duration = Duration::from_secs(30);
 /// Maximum time for storing the events that a process sent before it ended, while the lease is valid.
 const EVENT_DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time that output is awaited after the process has ended, if another process holds the pipes open.
@@ -69,8 +70,9 @@ pub struct SensorSupervisor {
     respawn: Respawn,
     /// Stamp of a spec that is not started again before this time, or not at all.
     held: Option<(Id, Option<Instant>)>,
-    /// The store has seen a newer owner, so that nothing is started under this epoch.
-    is_deposed: bool,
+    /// Set if the store has seen a newer owner: the time of the next attempt under this epoch. If another Raft group has
+    /// raised the fence, the node lowers it again.
+    deposed_until: Option<Instant>,
 }
 
 /// End of a process, or of its start.
@@ -97,7 +99,7 @@ impl SensorSupervisor {
             until: watch::channel(lease.valid_until).0,
             respawn: Respawn::new(shared.launcher.options.respawn),
             held: None,
-            is_deposed: false,
+            deposed_until: None,
             shared,
         };
         supervisor.note(lease);
@@ -137,7 +139,7 @@ impl SensorSupervisor {
             let mut wake = None;
             match (spec, self.held) {
                 (None, _) => self.shared.states.set(&self.reference, SensorState::Idle, None),
-                (Some(_), _) if self.is_deposed => {}
+                (Some(_), _) if self.deposed_until.is_some_and(|at| Instant::now() < at) => wake = self.deposed_until,
                 (Some(_), Some((_, None))) => {}
                 (Some(_), Some((_, Some(at)))) if Instant::now() < at => wake = Some(at),
                 (Some(spec), _) if Instant::now() < *self.until.borrow() => return Some(spec),
@@ -199,7 +201,7 @@ impl SensorSupervisor {
             }
             ProcessEnd::Deposed => {
                 tracing::warn!(sensor = name, epoch = self.epoch, "the store has seen a newer owner of the sensor");
-                self.is_deposed = true;
+                self.deposed_until = Some(Instant::now() + DEPOSED_RETRY_DELAY);
                 states.failed(name, "the store has seen a newer owner");
                 return states.set(name, SensorState::Deposed, None);
             }
@@ -259,7 +261,7 @@ impl SensorSupervisor {
     }
 
     fn fence(&self) -> Fence {
-        Fence { name: format!("sensor:{}", self.reference), epoch: self.epoch }
+        Fence { name: model::sensor_fence(&self.reference), epoch: self.epoch }
     }
 
     async fn watch_process(&mut self, spec: &Arc<Spec>, launched: Launched, lease_end: Instant) -> (ProcessEnd, bool) {

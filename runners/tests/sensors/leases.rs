@@ -147,7 +147,7 @@ async fn an_owner_of_the_past_is_refused_and_ends() {
     let status = bed.status("p.Stubborn", "deposed", |status| status.state == SensorState::Deposed).await;
     assert_eq!(status.pid, None);
     assert_eq!(bed.payloads("p.event").await.len(), stored, "no event of the old owner was taken");
-    // It doesn't start again under that epoch, not even if it is changed, but does under a newer one.
+    // A change doesn't start it again under that epoch, but a newer epoch does.
     bed.change_row("p.Stubborn", |row| row.poll_interval = Some(5)).await;
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(bed.states.get("p.Stubborn"), Some(status));

@@ -5,14 +5,15 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::TryStreamExt;
 use model::{Backoff, Collection, Id, Key};
 use mongodb::bson::{Document as Fields, doc};
 use mongodb::{Client, Database};
-use store::{Batch, Document, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
+use store::{Batch, Document, Fence, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::commit::{Committer, LastCheck};
+use crate::commit::{Committer, FENCES, LastCheck};
 use crate::documents::{document, object_id, revision_of, stored_id};
 use crate::error::{OpenError, OperationError, classify, unavailable};
 use crate::options::{MongoOptions, invalid_uri, majority};
@@ -227,6 +228,28 @@ impl Store for MongoStore {
 
     async fn delete_blob(&self, id: Id) -> Result<()> {
         blobs::delete(&self.inner, id).await
+    }
+
+    async fn fences(&self) -> Result<Vec<Fence>> {
+        let fences = self.inner.internal_collection(FENCES);
+        let found: Vec<Fields> = retry_read!(self.inner, fences.find(doc! {}).await?.try_collect().await?)?;
+        let read = |fields: &Fields| {
+            let (name, epoch) = (fields.get_str("_id").ok()?, fields.get_i64("epoch").ok()?);
+            Some(Fence { name: name.to_owned(), epoch: epoch.try_into().ok()? })
+        };
+        Ok(found.iter().filter_map(read).collect())
+    }
+
+    async fn lower_fence(&self, seen: &Fence, epoch: u64) -> Result<()> {
+        let [from, to] = [seen.epoch, epoch].map(|epoch| i64::try_from(epoch).unwrap_or(i64::MAX));
+        let fences = self.inner.internal_collection(FENCES);
+        let lower = fences
+            .update_one(doc! {"_id": &seen.name, "epoch": from}, doc! {"$set": {"epoch": to}})
+            .write_concern(majority(self.inner.deadline));
+        match timeout(self.inner.deadline, async { lower.await }).await {
+            Ok(lowered) => lowered.map(drop).map_err(|error| unavailable(&error)),
+            Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
+        }
     }
 
     /// Makes a write that a majority must confirm.

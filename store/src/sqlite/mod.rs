@@ -35,7 +35,7 @@ use model::{Collection, Id, Key, KeyKind};
 use rusqlite::Row;
 use tokio::time::timeout;
 
-use crate::batch::{Batch, WriteOutcome};
+use crate::batch::{Batch, Fence, WriteOutcome};
 use crate::error::{Result, StoreError};
 use crate::histogram::{Histogram, StepCount};
 use crate::keys::{check_query, kind_of};
@@ -294,6 +294,14 @@ impl Store for SqliteStore {
 
     async fn delete_blob(&self, id: Id) -> Result<()> {
         blobs::delete(self, id).await
+    }
+
+    async fn fences(&self) -> Result<Vec<Fence>> {
+        self.rows(Statement::new(fences::SELECT, []), fences::read).await
+    }
+
+    async fn lower_fence(&self, seen: &Fence, epoch: u64) -> Result<()> {
+        self.write(Work::LowerFence { seen: seen.clone(), epoch }, 0).await.map(drop)
     }
 
     async fn health_check(&self) -> Result<()> {

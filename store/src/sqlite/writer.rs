@@ -19,7 +19,7 @@ use super::statement::Statement;
 use super::vacuum::Vacuum;
 use super::write_connection::WriteConnection;
 use super::writer_thread::Queued;
-use crate::batch::WriteOutcome;
+use crate::batch::{Fence, WriteOutcome};
 use crate::error::{Result, StoreError};
 
 const MAX_GROUP_REQUESTS: usize = 256;
@@ -35,6 +35,10 @@ pub(super) enum Work {
     Commit(PreparedBatch),
     /// Statements on internal tables, which are run in order, and their outcome.
     Run(Vec<Statement>, WriteOutcome),
+    LowerFence {
+        seen: Fence,
+        epoch: u64,
+    },
 }
 
 #[derive(Debug)]
@@ -48,7 +52,7 @@ impl WriteRequest {
     fn writes(&self) -> &[PreparedWrite] {
         match &self.work {
             Work::Commit(batch) => &batch.writes,
-            Work::Run(..) => &[],
+            Work::Run(..) | Work::LowerFence { .. } => &[],
         }
     }
 
@@ -66,6 +70,7 @@ impl WriteRequest {
                 }
                 Ok(Ok(vec![*outcome]))
             }
+            Work::LowerFence { seen, epoch } => fences.lower(connection, seen, *epoch).map(|()| Ok(Vec::new())),
         }
     }
 }

@@ -311,6 +311,19 @@ pub async fn misuse(factory: &impl Factory) {
     assert!(all(&*store).await.is_empty());
 }
 
+pub async fn fences_are_listed_and_lowered(factory: &impl Factory) {
+    let store = factory.open("lowered").await;
+    store.commit(fenced("duty", 9, [insert(id(1), "1", vec![])])).await.unwrap();
+    let listed = store.fences().await.unwrap();
+    assert_eq!(listed, fenced("duty", 9, []).fence.as_slice());
+    store.lower_fence(&listed[0], 3).await.unwrap();
+    store.commit(fenced("duty", 4, [insert(id(2), "2", vec![])])).await.unwrap();
+    // It has changed since it was listed.
+    store.lower_fence(&listed[0], 3).await.unwrap();
+    let stale = store.commit(fenced("duty", 3, [insert(id(3), "3", vec![])])).await;
+    assert_eq!(stale, Err(StoreError::StaleFence { name: "duty".into(), given: 3, current: 4 }));
+}
+
 pub async fn fences(factory: &impl Factory) {
     let store = factory.open("fences").await;
     store.commit(fenced("duty", 3, [insert(id(1), "1", vec![])])).await.unwrap();

@@ -127,7 +127,8 @@ macro_rules! store_contract {
             ids_are_unique, or_ignore_leaves_what_is_there,
             stale_revisions_are_refused, unique_keys_are_refused, absent_keys_do_not_collide,
             unique_keys_are_freed, a_refused_batch_leaves_nothing, writes_of_a_batch_happen_in_order,
-            duplicates_within_a_batch, long_batches, large_batches, limits, misuse, fences, bodies_come_back_as_they_were,
+            duplicates_within_a_batch, long_batches, large_batches, limits, misuse, fences, fences_are_listed_and_lowered,
+            bodies_come_back_as_they_were,
             survives_reopening,
         ]);
         $crate::store_contract!(@module $factory, queries: [

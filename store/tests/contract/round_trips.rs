@@ -40,7 +40,10 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
          enforced_at occurrence_time start_timestamp expire_timestamp",
         &mut || json!(time),
     );
-    set("count total changed failed last_step pid running slots size slot epoch restarts seq", &mut || json!(number));
+    set(
+        "count total changed failed last_step pid running slots size slot epoch restarts seq issued_before ttl_ms",
+        &mut || json!(number),
+    );
     set(
         "parameters runner_parameters output_schema extra context payload nicknames metadata system attributes values \
          criteria payload_schema trace_context notify body",

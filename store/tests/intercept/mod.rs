@@ -35,6 +35,14 @@ pub struct Intercepted<T>(pub T);
 
 #[async_trait]
 impl<T: Intercept> Store for Intercepted<T> {
+    async fn fences(&self) -> Result<Vec<store::Fence>> {
+        self.0.inner().fences().await
+    }
+
+    async fn lower_fence(&self, seen: &store::Fence, epoch: u64) -> Result<()> {
+        self.0.inner().lower_fence(seen, epoch).await
+    }
+
     async fn commit(&self, batch: Batch) -> Result<Vec<WriteOutcome>> {
         self.0.commit(batch).await
     }

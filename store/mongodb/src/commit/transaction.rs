@@ -198,6 +198,7 @@ async fn stale_fence(inner: &Inner, fence: Option<&Fence>) -> Result<StoreError>
         // Two first batches under one name created the fence at the same time.
         return Ok(StoreError::Unavailable("the fence was made by another at the same moment".to_owned()));
     }
+    metrics::counter!("squall_fences_rejected_total").increment(1);
     Ok(StoreError::StaleFence { name: fence.name.clone(), given: fence.epoch, current })
 }
 

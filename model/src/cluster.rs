@@ -1,0 +1,46 @@
+//! Records by which the store and the Raft group keep track of each other.
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::Id;
+use crate::resource::resource;
+use crate::time::Timestamp;
+
+/// The Raft group to which the store belongs. Its nodes write the record again every few seconds, so a revision that
+/// stays the same shows that they are gone.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreOwner {
+    pub id: Id,
+    /// Random id on which the members of the group have agreed.
+    pub group: String,
+    /// The node that wrote the record last, and when.
+    pub node: String,
+    pub at: Timestamp,
+}
+
+impl StoreOwner {
+    pub fn singleton_id() -> Id {
+        Id::of_content(b"store owner")
+    }
+}
+
+resource!(StoreOwner: "store_owners", |_owner| {}, []);
+
+/// Copy of the group's record of a removed node, for the group that may replace it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revocation {
+    /// Derived from the other fields.
+    pub id: Id,
+    pub node: String,
+    /// Certificates of the node that were issued before this time, in seconds since 1970, are rejected.
+    pub issued_before: u64,
+}
+
+impl Revocation {
+    pub fn new(node: &str, issued_before: u64) -> Self {
+        let id = Id::of_content(format!("revocation {node} {issued_before}").as_bytes());
+        Self { id, node: node.to_owned(), issued_before }
+    }
+}
+
+resource!(Revocation: "revocations", |_revocation| {}, []);
