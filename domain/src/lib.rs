@@ -31,6 +31,7 @@ pub mod results;
 pub mod rule_matching;
 pub mod rule_trials;
 pub mod rules;
+pub mod runner_leases;
 pub mod services;
 pub mod token_permissions;
 pub mod triggers;

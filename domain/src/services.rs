@@ -135,6 +135,21 @@ pub trait ClusterNodes: Send + Sync + std::fmt::Debug {
     fn all_run_mistral(&self) -> bool {
         true
     }
+
+    /// Returns `true` once every node respects cordons and the leases of runners.
+    fn all_know_cordons(&self) -> bool {
+        true
+    }
+
+    /// Returns `false` if it is known that no node takes executions.
+    fn has_runner(&self) -> bool {
+        true
+    }
+
+    /// Returns `true` if a node that is up has the role `runner` and a Python.
+    fn has_python_runner(&self) -> bool {
+        false
+    }
 }
 
 /// Receives the messages that a chat service sends as HTTP requests. Set once, before roles start

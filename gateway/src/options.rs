@@ -120,6 +120,8 @@ pub struct Load {
     pub running: usize,
     /// 0 if the node runs no actions.
     pub slots: usize,
+    /// Time of the cordon because of which the node takes no further ones.
+    pub cordoned_at: Option<Timestamp>,
 }
 
 #[async_trait]
@@ -150,13 +152,14 @@ pub trait Readiness: Debug + Send + Sync {
 
     /// Returns the state of the node with this name, as other nodes see it.
     async fn state(&self, node: &str, now: Timestamp) -> NodeState {
-        let Load { running, slots } = self.load();
+        let Load { running, slots, cordoned_at } = self.load();
         NodeState {
             id: NodeState::derive_id(node),
             node: node.to_owned(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             running: running as u64,
             slots: slots as u64,
+            cordoned_at,
             dependencies: self.check().await,
             reported_at: now,
         }

@@ -80,6 +80,8 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Api GET "/cluster/nodes" [Login] cluster::nodes;
         Api GET "/cluster/work" [Permission("execution_list")] cluster::work;
         Api DELETE "/cluster/members/{name}" [Admin] {People} cluster::remove;
+        Api PUT "/cluster/members/{name}/cordon" [Admin] {People} cluster::cordon;
+        Api DELETE "/cluster/members/{name}/cordon" [Admin] {People} cluster::uncordon;
         Api POST "/cluster/transfer" [Admin] {People} cluster::transfer;
 
         Api GET "/audit" [Permission("audit_view")] audit::list;
@@ -319,7 +321,7 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.callers == Callers::People).count(), 9);
+        assert_eq!(ROUTES.iter().filter(|route| route.callers == Callers::People).count(), 11);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
-use crate::resource::resource;
+use crate::resource::{index, resource};
 use crate::time::Timestamp;
 
 /// The Raft group to which the store belongs. Its nodes write the record again every few seconds, so a revision that
@@ -44,3 +44,45 @@ impl Revocation {
 }
 
 resource!(Revocation: "revocations", |_revocation| {}, []);
+
+/// Shows that a node takes no new work. The id is derived from the node's name.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cordon {
+    pub id: Id,
+    pub node: String,
+    /// The user who asked for it, and when.
+    pub user: String,
+    pub at: Timestamp,
+}
+
+impl Cordon {
+    pub fn derive_id(node: &str) -> Id {
+        Id::of_content(format!("cordon {node}").as_bytes())
+    }
+}
+
+resource!(Cordon: "cordons", |_cordon| {}, []);
+
+/// Keeps the claims of a session valid while the Raft group doesn't renew it. Its node writes the record again within each
+/// `ttl_ms`, and recovery ends it before it decides about the claims.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunnerLease {
+    /// Derived from the session.
+    pub id: Id,
+    pub node: String,
+    pub epoch: u64,
+    pub ttl_ms: u64,
+    /// Set by recovery. The lease is never renewed again.
+    #[serde(default)]
+    pub has_ended: bool,
+    /// Time of the last write.
+    pub at: Timestamp,
+}
+
+impl RunnerLease {
+    pub fn derive_id(node: &str, epoch: u64) -> Id {
+        Id::of_content(format!("runner lease {node} {epoch}").as_bytes())
+    }
+}
+
+resource!(RunnerLease: "runner_leases", |lease| { at: Int }, [index(&["at"])]);

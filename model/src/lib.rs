@@ -55,7 +55,7 @@ pub use authorship::Authorship;
 pub use backoff::{Backoff, jittered};
 pub use bulk_operation::{BulkChange, BulkFailure, BulkOperation};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
-pub use cluster::{Revocation, StoreOwner};
+pub use cluster::{Cordon, Revocation, RunnerLease, StoreOwner};
 pub use config_duration::ConfigDuration;
 pub use credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use critical_task::{abort_on_panic, call_or_abort};
@@ -109,5 +109,5 @@ collections! {
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
-    RecoveryAttempt, Authorship, StoreOwner, Revocation,
+    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease,
 }

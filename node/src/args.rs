@@ -225,6 +225,32 @@ pub enum ClusterCommand {
         #[command(flatten)]
         target: Target,
     },
+    /// Keep a node from taking new executions, duties and sensors, even after a restart. Its running actions continue.
+    Cordon {
+        /// Name of the node.
+        name: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Let a cordoned or drained node take work again.
+    Uncordon {
+        /// Name of the node.
+        name: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Cordon a node, and wait until its actions have ended and other nodes have its duties and sensors.
+    ///
+    /// The node stays cordoned, also if the command is interrupted.
+    Drain {
+        /// Name of the node.
+        name: String,
+        /// Fail after this time: 30m, 1h [default: wait as long as actions run].
+        #[arg(long, value_name = "TIME")]
+        timeout: Option<ConfigDuration>,
+        #[command(flatten)]
+        target: Target,
+    },
     /// Make the stopped node on this host forget its Raft group. At its next start, it joins as an empty node.
     ///
     /// Its former Raft state is moved aside. Executions, packs and secrets stay as they are.
@@ -260,7 +286,7 @@ pub struct Target {
     /// Data directory of a node on this host.
     #[arg(long, value_name = "DIR", group = "recipient")]
     pub data_dir: Option<PathBuf>,
-    /// URL of an API [default: $ST2_API_URL].
+    /// URL of an API, such as `https://HOST/api` [default: $ST2_API_URL].
     #[arg(long, value_name = "URL", group = "recipient")]
     pub url: Option<String>,
     /// Access token for the API [default: $ST2_AUTH_TOKEN].
@@ -269,6 +295,10 @@ pub struct Target {
 }
 
 impl Target {
+    pub fn local_node(&self) -> LocalNode {
+        LocalNode { config: self.config.clone(), data_dir: self.data_dir.clone() }
+    }
+
     /// Creates a client of the API that the arguments or the environment name; `None` if a node on this host is meant.
     pub fn api_client(&self) -> Result<Option<ApiClient>> {
         let variable = |name| std::env::var(name).ok().filter(|text: &String| !text.is_empty());

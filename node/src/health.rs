@@ -10,8 +10,10 @@ use async_trait::async_trait;
 use content::install::BasePackages;
 use domain::Services;
 use gateway::{Dependency, Load, Readiness};
+use model::Timestamp;
 use runners::RunnerLoad;
 use scheduler::TimerStats;
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use workflow::WorkflowState;
 
@@ -43,6 +45,8 @@ pub struct NodeReadiness {
     /// Tells whether actions are kept from the node's secrets and from each other.
     pub actions: OnceLock<String>,
     pub runners: OnceLock<RunnerLoad>,
+    /// Time of this node's cordon.
+    pub cordon: watch::Sender<Option<Timestamp>>,
     pub fenced_off: Arc<FencedOff>,
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
@@ -69,6 +73,7 @@ impl NodeReadiness {
             base_packages: OnceLock::new(),
             actions: OnceLock::new(),
             runners: OnceLock::new(),
+            cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
             stopping: AtomicBool::new(false),
             is_store_away: AtomicBool::new(false),
@@ -147,6 +152,9 @@ impl NodeReadiness {
         if let Some(detail) = self.base_packages.get().and_then(BasePackages::describe) {
             note("base packages", detail);
         }
+        if let Some(since) = *self.cordon.borrow() {
+            note("cordon", format!("the node has taken no new work since {since}"));
+        }
         if let Some(summary) = self.actions.get() {
             note("actions", summary.clone());
         }
@@ -204,7 +212,11 @@ impl Readiness for NodeReadiness {
     }
 
     fn load(&self) -> Load {
-        let load = self.runners.get();
-        load.map_or_else(Load::default, |load| Load { running: load.running(), slots: load.slots() })
+        let Some(load) = self.runners.get() else {
+            return Load { cordoned_at: *self.cordon.borrow(), ..Load::default() };
+        };
+        // Read first: the number of actions doesn't grow after it.
+        let cordoned_at = load.cordoned_at();
+        Load { running: load.running(), slots: load.slots(), cordoned_at }
     }
 }

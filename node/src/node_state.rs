@@ -11,19 +11,24 @@ use crate::health::NodeReadiness;
 use crate::node_report::replace;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
+/// The same while somebody may be waiting: for the node to become ready, or for the last actions of a cordoned one.
+const WATCHED_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Stores the state of this node when it changes.
 pub async fn report_node_state(services: Arc<Services>, node: String, readiness: Arc<NodeReadiness>) {
     let mut stored: Option<NodeState> = None;
+    let mut cordon = readiness.cordon.subscribe();
     loop {
         let state = readiness.state(&node, services.now()).await;
+        let is_ready = state.dependencies.iter().all(|dependency| dependency.ready);
         if needs_storing(stored.as_ref(), &state) {
             match replace(&services, state.clone()).await {
                 Ok(()) => stored = Some(state),
                 Err(error) => tracing::debug!(%error, "other nodes don't learn of this node's state yet"),
             }
         }
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        let interval = if is_ready && cordon.borrow().is_none() { CHECK_INTERVAL } else { WATCHED_CHECK_INTERVAL };
+        let _ = tokio::time::timeout(interval, cordon.changed()).await;
     }
 }
 
@@ -48,6 +53,7 @@ mod tests {
             version: "1.0.0".to_owned(),
             running,
             slots: 60,
+            cordoned_at: None,
             dependencies: Vec::new(),
             reported_at: Timestamp::from_micros(seconds * 1_000_000),
         };

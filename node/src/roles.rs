@@ -20,7 +20,10 @@ use runners::process::GroupLimits;
 use runners::remote::options::SshOptions;
 use runners::sensors::watch_enabled_sensors;
 use runners::workflows::{WorkflowRunner, Workflows};
-use runners::{ApiAccess, PythonOptions, Registry, RunnerOptions, RunnerPool, SensorContainer, SensorOptions};
+use runners::{
+    ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, RunnerPool, SensorContainer, SensorOptions,
+    SessionSource,
+};
 use scheduler::{
     RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings, TimerStats, run_backup_scheduler,
     run_dead_letter_handler, run_garbage_collector, run_notifier, run_rules_engine, run_scheduler, run_timers,
@@ -32,8 +35,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::action_users::ActionUsers;
-use crate::cluster::revocations;
 use crate::cluster::store_owner::Ownership;
+use crate::cluster::{cordon, revocations};
 use crate::command::ExitError;
 use crate::config::{Backend, Config, Mode, Role, chat_options, sso_options};
 use crate::data_dir::DataDir;
@@ -196,7 +199,7 @@ impl Roles {
                 (*services).clone(),
                 runner_options(wiring, python.clone()),
                 wiring.tokens.clone(),
-                membership.group.session(),
+                session_source(wiring),
                 Registry::default()
                     .with(runners::workflows::ORQUESTA, Arc::new(WorkflowRunner::Orquesta((*workflows).clone())))
                     .with(runners::workflows::ACTION_CHAIN, Arc::new(WorkflowRunner::ActionChain((*workflows).clone())))
@@ -218,6 +221,9 @@ impl Roles {
         }
         let (store, group) = (&services.store, &membership.group);
         roles.turns.run_until_stopped("fences", readiness.fenced_off.clone().watch(store.clone(), group.clone()));
+        roles
+            .turns
+            .run_until_stopped("cordon", cordon::follow(services.clone(), membership.clone(), readiness.clone()));
         if config.cluster.is_on() {
             roles.after.run_until_stopped("revocations", revocations::run(store.clone(), group.clone()));
             let (services, node, readiness) = ((*services).clone(), config.node_name(), readiness.clone());
@@ -361,6 +367,16 @@ fn start_chat(wiring: &RoleContext<'_>, roles: &mut Roles) -> Result<()> {
     let _ = services.chat.set(chat.receiver());
     roles.turns.run("chatops", |cancel| chat.run(cancel));
     Ok(())
+}
+
+fn session_source(wiring: &RoleContext<'_>) -> SessionSource {
+    let membership = wiring.membership.clone();
+    let (group, cordon) = (membership.group.session(), wiring.readiness.cordon.subscribe());
+    let lease = LeaseOptions {
+        ttl: wiring.config.raft.session_ttl.0,
+        is_needed: Box::new(move || membership.needs_runner_lease()),
+    };
+    SessionSource { group, cordon, lease: wiring.config.cluster.is_on().then_some(lease) }
 }
 
 fn api_access(wiring: &RoleContext<'_>) -> ApiAccess {

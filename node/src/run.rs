@@ -9,7 +9,7 @@ use bus::Bus;
 use domain::action_token::ActionTokens;
 use domain::{DomainError, Services, Settings};
 use gateway::StartupServer;
-use model::{CHAT_ROUTE, RoleAssignment, SensorType, SystemClock};
+use model::{CHAT_ROUTE, RoleAssignment, SensorType, SystemClock, Timestamp};
 use raft::identity::Identity;
 use raft::state::RefusedCertificates;
 use runners::workflows::Workflows;
@@ -21,8 +21,8 @@ use workflow::WorkflowState;
 
 use crate::action_users::ActionUsers;
 use crate::cluster::peer_client::PeerClient;
-use crate::cluster::revocations;
 use crate::cluster::store_owner::Ownership;
+use crate::cluster::{cordon, revocations};
 use crate::config::{Config, hostname};
 use crate::data_dir::{ADMIN, AdminPassword, DataDir};
 use crate::health::NodeReadiness;
@@ -68,9 +68,11 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
             return Ok(());
         }
     };
-    let NodeResources { services, store, bus, workflow, membership, ownership, data, tokens, admin, sdk } = prepared;
+    let NodeResources { services, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk } =
+        prepared;
 
     let readiness = Arc::new(NodeReadiness::new(services.clone(), workflow.clone(), membership.clone()));
+    cordon::publish(&readiness.cordon, cordoned_at);
     let workflows = Workflows::new(&services, workflow.clone());
     let _ = services.workflows.set(workflows.clone());
     let name = config.node_name();
@@ -154,6 +156,7 @@ struct NodeResources {
     membership: Arc<Membership>,
     /// `None` for an embedded store, which no other node can use.
     ownership: Option<Ownership>,
+    cordoned_at: Option<Timestamp>,
     data: DataDir,
     tokens: ActionTokens,
     admin: AdminPassword,
@@ -223,7 +226,9 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     };
     bootstrap(&services, system_packs, &data, board).await?;
     check_store(config, services.store.as_ref(), board).await?;
-    Ok(NodeResources { services, store, bus, workflow, membership, ownership, data, tokens, admin, sdk })
+    let read_cordon = || cordon::read(&*services.store, &name);
+    let cordoned_at = retry_until_ready(board, "store", StoreError::is_retryable, read_cordon).await?;
+    Ok(NodeResources { services, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk })
 }
 
 /// Registers the system packs. If the store becomes unavailable meanwhile, waits for it.

@@ -33,6 +33,6 @@ pub mod winrm;
 pub mod workflows;
 
 pub use host::{ApiAccess, PythonOptions, RunnerOptions};
-pub use pool::{RunnerLoad, RunnerPool};
+pub use pool::{LeaseOptions, RunnerLoad, RunnerPool, SessionSource};
 pub use registry::Registry;
 pub use sensors::{SensorContainer, SensorOptions, SensorStates};

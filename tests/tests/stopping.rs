@@ -2,17 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use e2e::{Node, NodeOptions, eventually};
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use serde_json::json;
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
-
-fn terminate(node: &Node) -> Result<()> {
-    Ok(kill(Pid::from_raw(node.pid().context("the node has ended")?.try_into()?), Signal::SIGTERM)?)
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ports_stay_open_until_the_last_action_has_ended() -> Result<()> {
@@ -24,7 +19,7 @@ async fn ports_stay_open_until_the_last_action_has_ended() -> Result<()> {
     let path = format!("/v1/executions/{id}");
     eventually("it runs", TEST_TIMEOUT, || async { (api.get(&path).await.ok()?["status"] == "running").then_some(()) })
         .await;
-    terminate(&node)?;
+    node.signal(Signal::SIGTERM);
     let is_waiting = || async { node.log().contains("waiting for running actions").then_some(()) };
     eventually("the node waits for its action", TEST_TIMEOUT, is_waiting).await;
     assert_eq!(api.health("serving").await?.status, 503);
@@ -51,7 +46,7 @@ async fn workflow_names_the_task_that_was_cut_off() -> Result<()> {
         api.get("/v1/executions?action=core.local&status=running").await.ok()?.get(0).map(drop)
     })
     .await;
-    node.stop().await?;
+    node.stop(TEST_TIMEOUT).await?;
     node.restart().await?;
     let execution = node.admin().await?.finished(&id, TEST_TIMEOUT).await;
     let error = &execution["result"]["errors"][0];

@@ -1,7 +1,7 @@
 //! `/v1/cluster`: the group of nodes, and the work that it has to do. These paths are Squall's own.
 
 use model::resource::to_object;
-use model::{Execution, Id, NodeState, Object, Resource, Status, Versioned};
+use model::{Cordon, Execution, Id, NodeState, Object, Resource, Status, Versioned};
 use serde_json::json;
 use store::{Condition, Order, Query, StoreExt};
 
@@ -32,11 +32,13 @@ pub async fn nodes(ctx: RequestContext) -> Result<Reply> {
         states.retain(|other| other.id != state.id);
         states.push(Versioned { rev: 0, doc: state });
     }
+    let cordons = services.store.find_all::<Cordon>(&Query::all()).await?;
     let shown = items("members").iter().map(|member| {
         let name = &member["name"];
         let session = items("sessions").iter().find(|session| session["node"] == *name);
         let flag = |field: &str| session.is_some_and(|session| session[field] == true);
         let state = states.iter().find(|state| *name == *state.node);
+        let cordon = cordons.iter().find(|cordon| *name == *cordon.node);
         json!({
             "name": name,
             "address": member["address"],
@@ -46,6 +48,7 @@ pub async fn nodes(ctx: RequestContext) -> Result<Reply> {
             // A node without a session counts as down: others have taken over its work.
             "is_up": session.is_some() && !flag("suspended"),
             "is_draining": flag("draining"),
+            "cordon": cordon.map(|cordon| json!({"user": cordon.user, "at": cordon.at})),
             "roles": session.map(|session| &session["roles"]),
             "state": state.map(show_state),
         })
@@ -64,8 +67,43 @@ fn show_state(state: &Versioned<NodeState>) -> Object {
 pub async fn remove(ctx: RequestContext) -> Result<Reply> {
     let member = ctx.params.get("name").to_owned();
     group(&ctx)?.remove(&member).await?;
+    if let Err(error) = ctx.services().store.remove::<Cordon>(Cordon::derive_id(&member)).await {
+        tracing::warn!(member, %error, "a node that joins under this name stays cordoned if this one was");
+    }
     tracing::info!(member, user = ctx.identity.user, "a member was removed from the cluster");
     Ok(Reply::no_content())
+}
+
+/// `PUT /cluster/members/{name}/cordon`: the member takes no new work, even after a restart.
+pub async fn cordon(ctx: RequestContext) -> Result<Reply> {
+    let (services, node) = (ctx.services(), member(&ctx).await?);
+    if !services.nodes.get().is_none_or(|nodes| nodes.all_know_cordons()) {
+        return Err(ClusterError::Refused("Nodes can be cordoned once all of them are upgraded.".to_owned()).into());
+    }
+    let cordon = Cordon { id: Cordon::derive_id(&node), node, user: ctx.identity.user.clone(), at: services.now() };
+    services.store.insert_or_ignore(&cordon).await?;
+    services.publish_change::<Cordon>(cordon.id);
+    Ok(Reply::no_content())
+}
+
+/// `DELETE /cluster/members/{name}/cordon`.
+pub async fn uncordon(ctx: RequestContext) -> Result<Reply> {
+    let id = Cordon::derive_id(&member(&ctx).await?);
+    ctx.services().store.remove::<Cordon>(id).await?;
+    ctx.services().publish_change::<Cordon>(id);
+    Ok(Reply::no_content())
+}
+
+/// Returns the name in the path, if it is that of a member.
+async fn member(ctx: &RequestContext) -> Result<String> {
+    let (status, name) = (group(ctx)?.status().await?, ctx.params.get("name"));
+    let members = status["members"].as_array().into_iter().flatten();
+    let names: Vec<&str> = members.filter_map(|member| member["name"].as_str()).collect();
+    if !names.contains(&name) {
+        let text = format!("\"{name}\" is not a member of the cluster. Its members are: {}", names.join(", "));
+        return Err(ApiError::not_found(text));
+    }
+    Ok(name.to_owned())
 }
 
 /// `POST /cluster/transfer`: transfers the leadership to the member that the body `{"to": NAME}` names. Without a body

@@ -99,6 +99,7 @@ async fn nodes_tell_how_they_are() {
         version: "0.9.0".to_owned(),
         running: 3,
         slots: 60,
+        cordoned_at: None,
         dependencies: vec![Dependency { name: "bus".to_owned(), ready: false, detail: "gone".to_owned() }],
         reported_at: server.now(),
     };

@@ -4,7 +4,10 @@
 //! * [`peer_client`]: access to a node on this host through its port for other nodes.
 //! * [`status_json`], [`status_text`]: the status as JSON and as text.
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
+//! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
 
+pub mod cordon;
+mod drain;
 pub mod fences;
 pub mod peer_client;
 pub mod port;
@@ -53,6 +56,11 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
                 AdminClient::Node(node) => node.remove(&name).await?,
             }
             print(&format!("{name} is no longer a member"))
+        }
+        ClusterCommand::Cordon { name, target } => drain::cordon(&target, &name).await,
+        ClusterCommand::Uncordon { name, target } => drain::uncordon(&target, &name).await,
+        ClusterCommand::Drain { name, timeout, target } => {
+            drain::drain(&target, &name, timeout.map(|time| time.0)).await
         }
         ClusterCommand::Reset { bootstrap, node } => reset::reset(&node, bootstrap),
         ClusterCommand::TakeOver { node } => reset::take_over(&node),

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use gateway::{Cluster, ClusterError};
-use raft::RaftError;
+use raft::{RaftError, SessionStatus};
 use serde_json::Value;
 
 use super::status_json::shown;
@@ -13,8 +13,23 @@ use crate::membership::Membership;
 const PROTECTED_SINCE: u16 = 4;
 /// Version of the group's commands since which nodes have the runners of Mistral workflows.
 const MISTRAL_SINCE: u16 = 5;
+/// Version of the group's commands since which nodes respect cordons and the leases of runners.
+const CORDONS_SINCE: u16 = 6;
 
 impl Membership {
+    /// Returns `true` if the group doesn't renew this node's session, although nothing is wrong with the node itself.
+    pub fn needs_runner_lease(&self) -> bool {
+        !self.group.has_lease()
+            && matches!(self.group.health_check(), Ok(()) | Err(RaftError::NoSession))
+            && self.group.agreed_version() >= CORDONS_SINCE
+    }
+
+    /// Returns the sessions of the nodes with the role `runner`.
+    fn runners(&self) -> impl Iterator<Item = SessionStatus> {
+        let is_runner = |session: &SessionStatus| session.roles.iter().any(|role| role == Role::Runner.name());
+        self.group.status().sessions.into_iter().filter(is_runner)
+    }
+
     fn is_member(&self, name: &str) -> Result<(), ClusterError> {
         let known = self.group.status().members.iter().any(|member| member.name == name);
         if known { Ok(()) } else { Err(ClusterError::NotFound(format!("\"{name}\" is not a member of the cluster"))) }
@@ -40,6 +55,14 @@ impl domain::ClusterNodes for Membership {
 
     fn all_run_mistral(&self) -> bool {
         self.group.agreed_version() >= MISTRAL_SINCE
+    }
+
+    fn all_know_cordons(&self) -> bool {
+        self.group.agreed_version() >= CORDONS_SINCE
+    }
+
+    fn has_runner(&self) -> bool {
+        self.runners().any(|session| !session.draining)
     }
 }
 

@@ -81,10 +81,10 @@ pub enum SecretsCommand {
 pub struct LocalNode {
     /// The node's configuration.
     #[arg(long, value_name = "FILE", conflicts_with = "data_dir")]
-    config: Option<PathBuf>,
+    pub config: Option<PathBuf>,
     /// The node's data directory.
     #[arg(long, value_name = "DIR")]
-    data_dir: Option<PathBuf>,
+    pub data_dir: Option<PathBuf>,
 }
 
 pub async fn run(command: HostCommand) -> Result<()> {

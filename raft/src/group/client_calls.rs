@@ -114,6 +114,18 @@ impl RaftGroup {
         Ok(())
     }
 
+    /// Makes this node's session hand over its duties and sensors, or take some again. Does nothing if it is so already.
+    pub async fn set_draining(&self, is_draining: bool) -> Result<(), RaftError> {
+        let epoch = self.inner.session.borrow().as_ref().map(|session| session.epoch).ok_or(RaftError::NoSession)?;
+        let node = self.inner.identity.node_id;
+        let command = match self.inner.read_state(|state| Some(state.sessions.get(&node)?.draining)).flatten() {
+            Some(false) if is_draining => Command::DrainSession { node, epoch },
+            Some(true) if !is_draining => Command::UndrainSession { node, epoch },
+            _ => return Ok(()),
+        };
+        self.inner.propose(command).await.map(drop)
+    }
+
     /// The cluster's id, which was generated when it was created.
     pub fn cluster_id(&self) -> &str {
         &self.inner.identity.cluster_id

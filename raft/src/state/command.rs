@@ -19,7 +19,8 @@ use super::{NodeId, Secret};
 /// * 4: replaced agreed values, certificates of removed nodes. From here on, all nodes also read hashed tokens and
 ///   encrypted parameters in the store.
 /// * 5: the duty `chatops`, and duties that a session accepts later.
-pub const COMMAND_VERSION: u16 = 5;
+/// * 6: sessions that stop draining. From here on, all nodes also respect cordons and the leases of runners in the store.
+pub const COMMAND_VERSION: u16 = 6;
 
 /// A change of the [`State`](super::State). Every command can be repeated safely.
 ///
@@ -117,6 +118,10 @@ pub enum Command {
     // Since version 5:
     /// Adds duties that a session accepts, because some member didn't know them when the session was registered.
     AcceptDuties { node: NodeId, epoch: u64, duties: BTreeSet<Duty> },
+
+    // Since version 6:
+    /// Lets a draining session get duties and sensors again.
+    UndrainSession { node: NodeId, epoch: u64 },
 }
 
 /// Makes a registration repeatable, and a late copy of an old one harmless. Otherwise such a copy would end a session
@@ -139,6 +144,7 @@ impl Command {
     /// The version that a node must support to read the command.
     pub fn version(&self) -> u16 {
         match self {
+            Self::UndrainSession { .. } => 6,
             Self::AcceptDuties { .. } => 5,
             Self::RegisterSession { duties, .. } if duties.contains(&Duty::Chatops) => 5,
             Self::ReplaceAgreed { .. } | Self::RefuseCertificates { .. } => 4,

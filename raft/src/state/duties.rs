@@ -1,8 +1,10 @@
 //! Assignment of duties to sessions. Free duties are assigned at once; when a node joins, duties are handed over to it.
 //!
-//! Only *eligible* sessions (neither suspended nor draining) get duties. The timers duty is kept away from the leader:
-//! when a leader dies, its successor doesn't know when it accepted the last renewals, so the leader's own duties are
-//! without a holder for longer than those of other nodes.
+//! *Eligible* sessions (neither suspended nor draining) get duties. A draining one gets only those that would otherwise
+//! have no holder.
+//!
+//! The timers duty is kept away from the leader: when a leader dies, its successor doesn't know when it accepted the last
+//! renewals, so the leader's own duties are without a holder for longer than those of other nodes.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +31,9 @@ pub struct DutyState {
     pub wanted_by: Option<NodeId>,
 }
 
+/// Version of the commands since which draining sessions get the duties that no other session takes.
+const LAST_RESORT_SINCE: u16 = 6;
+
 /// Version of the commands since which all members know a duty.
 pub const fn known_since(duty: Duty) -> u16 {
     match duty {
@@ -44,7 +49,7 @@ impl State {
             if self.duties.get(&duty).is_some_and(|state| state.holder.is_some()) {
                 continue;
             }
-            if let Some(node) = self.least_loaded(duty) {
+            if let Some(node) = self.least_loaded(duty).or_else(|| self.last_resort(duty)) {
                 self.give_duty(duty, node);
             }
         }
@@ -146,6 +151,12 @@ impl State {
         let willing =
             self.sessions.iter().filter(|(_, session)| session.is_eligible() && session.duties.contains(&duty));
         willing.map(|(&node, _)| node).min_by_key(|&node| (self.is_unsuitable(duty, node), self.load(node), node))
+    }
+
+    fn last_resort(&self, duty: Duty) -> Option<NodeId> {
+        let willing = self.sessions.iter().filter(|(_, session)| !session.suspended && session.duties.contains(&duty));
+        let node = willing.map(|(&node, _)| node).min_by_key(|&node| (self.load(node), node));
+        node.filter(|_| self.agreed_version() >= LAST_RESORT_SINCE)
     }
 
     fn is_unsuitable(&self, duty: Duty, node: NodeId) -> bool {

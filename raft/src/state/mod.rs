@@ -69,7 +69,7 @@ pub struct SessionState {
     /// The session wasn't renewed in time: it has neither duties nor sensors, and gets none.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
-    /// The node will stop: it hands over its duties and sensors, and gets no new ones.
+    /// The node will stop or is cordoned: it hands its duties and sensors to eligible sessions.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draining: bool,
 }
@@ -194,10 +194,16 @@ impl State {
             }
             Command::ResumeSession { node, epoch, lease_generation } => self.resume(*node, *epoch, *lease_generation),
             Command::DrainSession { node, epoch } => self.drain(*node, *epoch),
+            Command::UndrainSession { node, epoch } => {
+                self.live_mut(*node, *epoch)?.draining = false;
+                self.reassign();
+                Ok(Response::Done)
+            }
             Command::SetVersion { version } => {
                 if *version > self.agreed_version() {
                     self.format = *version;
                     tracing::info!(version, "all members read commands of this version");
+                    self.assign_duties();
                 }
                 Ok(Response::Done)
             }

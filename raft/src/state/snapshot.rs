@@ -97,12 +97,19 @@ mod tests {
     }
 
     #[test]
+    fn version_6_samples_decode() {
+        let commands = include_str!("../../testdata/commands-v6.jsonl");
+        let (state, count) = assert_samples_decode(commands, include_str!("../../testdata/snapshot-v6.json"));
+        assert_eq!((count, state.agreed_version()), (4, 6));
+    }
+
+    #[test]
     fn newer_and_damaged_formats_are_rejected() {
-        let newer = br#"{"format":6,"state":{"whatever":1}}"#;
-        assert!(matches!(State::from_snapshot(newer), Err(SnapshotError::Format(6))));
+        let newer = br#"{"format":7,"state":{"whatever":1}}"#;
+        assert!(matches!(State::from_snapshot(newer), Err(SnapshotError::Format(7))));
         assert!(matches!(State::from_snapshot(b"{"), Err(SnapshotError::Damaged(_))));
-        let newer = r#"{"v":6,"command":{"new_thing":{}}}"#;
-        assert!(serde_json::from_str::<Proposal>(newer).unwrap_err().to_string().contains("version 6"));
+        let newer = r#"{"v":7,"command":{"new_thing":{}}}"#;
+        assert!(serde_json::from_str::<Proposal>(newer).unwrap_err().to_string().contains("version 7"));
     }
 
     #[test]

@@ -42,6 +42,7 @@ fn command_since_v2() -> impl Strategy<Value = Command> {
         3 => (node.clone(), epoch.clone(), 1u64..3)
             .prop_map(|(node, epoch, lease_generation)| Command::ResumeSession { node, epoch, lease_generation }),
         1 => (node.clone(), epoch.clone()).prop_map(|(node, epoch)| Command::DrainSession { node, epoch }),
+        1 => (node.clone(), epoch.clone()).prop_map(|(node, epoch)| Command::UndrainSession { node, epoch }),
         3 => (duty, node.clone(), epoch.clone()).prop_map(|(duty, node, epoch)| Command::YieldDuty { duty, node, epoch }),
         4 => (0u64..6, prop::collection::btree_set(sensor.clone(), 0..5), pins)
             .prop_map(|(revision, refs, pins)| Command::WantSensors { revision, refs, pins }),
@@ -140,7 +141,8 @@ fn check_invariants(state: &State) {
     state.sensors.values().filter_map(|sensor| sensor.holder).for_each(check_holder);
     check_sensors(state);
     for duty in Duty::ALL {
-        let wanted = state.sessions.values().any(|session| session.is_eligible() && session.duties.contains(&duty));
+        let may = |session: &SessionState| session.is_eligible() || !session.suspended && state.agreed_version() >= 6;
+        let wanted = state.sessions.values().any(|session| may(session) && session.duties.contains(&duty));
         let held = state.duties.get(&duty).is_some_and(|state| state.holder.is_some());
         assert!(held || !wanted, "{duty:?} is free though a session would take it");
     }

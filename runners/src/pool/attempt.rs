@@ -41,23 +41,24 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         tracing::error!("the run queue holds work that is no execution");
         return delivery.ack();
     };
-    let Some(session) = shared.session.borrow().clone() else {
+    let Some(session) = shared.sessions.current() else {
         // A node without a session may not claim.
         return delivery.requeue();
     };
     let (registration, stop) = match shared.running.register(*id, session.epoch) {
         Ok(registered) => registered,
         // A repeated delivery of an execution that runs here.
-        Err(running) if running == session.epoch => return delivery.ack(),
+        Err(running) if shared.sessions.epochs().contains(&running) => return delivery.ack(),
         // An attempt of a lost session is still being stopped here, while recovery has already enqueued a new one.
         Err(_) => {
             tokio::time::sleep(REQUEUE_DELAY).await;
             return delivery.requeue();
         }
     };
-    // The session may have ended between the check above and the registration.
-    let current = shared.session.borrow().as_ref().map(|session| session.epoch);
-    shared.running.stop_other_sessions(current);
+    // The session may have ended, or a cordon begun, between the check above and the registration.
+    if shared.sessions.current().as_ref() != Some(&session) {
+        return delivery.requeue();
+    }
     if delivery.is_redelivered {
         shared.services.crash_guard.note_loss(shared.services.now());
     }

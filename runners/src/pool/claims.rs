@@ -69,18 +69,20 @@ pub async fn claim_and_finish(
 }
 
 fn can_claim_again(shared: &Shared, session: &Session, stop: &StopReceiver) -> bool {
-    stop.reason() < Some(StopReason::Shutdown) && shared.session.borrow().as_ref() == Some(session)
+    stop.reason() < Some(StopReason::Shutdown) && shared.sessions.epochs().contains(&session.epoch)
 }
 
 /// Releases this node's claims on executions that no longer run here: their outcome could not be stored, or the claim
 /// was applied after this node had stopped waiting for it. Recovery handles them like those of a lost runner.
 pub async fn release_stale_claims(shared: &Shared, claims: &mut RunningClaims) -> Result<(), DomainError> {
-    let Some(session) = shared.session.borrow().clone() else { return Ok(()) };
-    let (holder, store) = (claim_for(&session), &*shared.services.store);
+    let Some(oldest) = shared.sessions.epochs().first().copied() else { return Ok(()) };
+    let (node, store) = (shared.sessions.node(), &*shared.services.store);
+    // Recovery takes a later session than the node's own for one that it doesn't know yet. Another group has made it.
+    let is_own = |claim: &Claim| Some(&claim.node) == node.as_ref() && claim.session >= oldest;
     claims.refresh(store).await?;
-    for id in claims.select(|id, claim| *claim == holder && !shared.running.contains(id)) {
+    for id in claims.select(|id, claim| is_own(claim) && !shared.running.contains(id)) {
         if let Some(execution) = store.read::<Execution>(id).await? {
-            release_if_stale(shared, &holder, &execution).await?;
+            release_if_stale(shared, is_own, &execution).await?;
         }
     }
     for status in [Status::Canceling, Status::Pausing, Status::Resuming] {
@@ -88,7 +90,7 @@ pub async fn release_stale_claims(shared: &Shared, claims: &mut RunningClaims) -
         let mut after = None;
         while let Some(page) = store.next_page::<Execution>(query.clone(), &mut after).await? {
             for execution in &page {
-                release_if_stale(shared, &holder, execution).await?;
+                release_if_stale(shared, is_own, execution).await?;
             }
         }
     }
@@ -97,11 +99,11 @@ pub async fn release_stale_claims(shared: &Shared, claims: &mut RunningClaims) -
 
 async fn release_if_stale(
     shared: &Shared,
-    holder: &Claim,
+    is_own: impl Fn(&Claim) -> bool,
     execution: &Versioned<Execution>,
 ) -> Result<(), DomainError> {
     // An execution is registered from before its claim is written until after its outcome is stored.
-    if execution.claim.as_ref() != Some(holder) || shared.running.contains(execution.id) {
+    if !execution.claim.as_ref().is_some_and(is_own) || shared.running.contains(execution.id) {
         return Ok(());
     }
     executions::invalidate_claim(&shared.services, execution).await

@@ -3,6 +3,7 @@
 mod attempt;
 mod claims;
 mod running;
+mod sessions;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use domain::action_token::ActionTokens;
 use domain::executions::RunningClaims;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use model::{Execution, Session, Status};
+use model::{Execution, Status, Timestamp};
 use store::StoreExt;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -23,6 +24,8 @@ use tracing::Instrument;
 
 pub(crate) use self::attempt::until_store_answers;
 use self::running::ActiveAttempts;
+pub use self::sessions::{LeaseOptions, SessionSource};
+use self::sessions::{Sessions, UsableSessions};
 use crate::host::{Host, RunnerOptions};
 use crate::registry::Registry;
 use crate::stop::StopReason;
@@ -43,9 +46,15 @@ pub struct RunnerPool {
 pub struct RunnerLoad {
     running: Arc<ActiveAttempts>,
     slots: usize,
+    sessions: watch::Receiver<UsableSessions>,
 }
 
 impl RunnerLoad {
+    /// Returns the time of the cordon that the pool obeys. Once there is one, no further action starts.
+    pub fn cordoned_at(&self) -> Option<Timestamp> {
+        self.sessions.borrow().cordoned_at
+    }
+
     pub fn running(&self) -> usize {
         self.running.count()
     }
@@ -60,28 +69,33 @@ pub(crate) struct Shared {
     pub host: Host,
     pub registry: Registry,
     pub running: Arc<ActiveAttempts>,
-    pub session: watch::Receiver<Option<Session>>,
+    pub sessions: Sessions,
     /// Permits for questions to outside systems, which take no slots.
     pub questions: Semaphore,
 }
 
 impl RunnerPool {
-    /// `session` is this node's session. Without one nothing is claimed, and when it ends, its attempts are killed.
+    /// Without a session nothing is claimed, and when one ends, its attempts are killed.
     pub fn new(
         services: Arc<Services>,
         options: RunnerOptions,
         tokens: ActionTokens,
-        session: watch::Receiver<Option<Session>>,
+        sessions: SessionSource,
         registry: Registry,
     ) -> Self {
         let host = Host::new(options, tokens, &services.settings);
         let questions = Semaphore::new(MAX_QUESTIONS);
-        let shared = Shared { services, host, registry, running: Arc::default(), session, questions };
+        let shared =
+            Shared { services, host, registry, running: Arc::default(), sessions: Sessions::new(sessions), questions };
         Self { shared: Arc::new(shared) }
     }
 
     pub fn load(&self) -> RunnerLoad {
-        RunnerLoad { running: self.shared.running.clone(), slots: self.shared.host.options.slots }
+        RunnerLoad {
+            running: self.shared.running.clone(),
+            slots: self.shared.host.options.slots,
+            sessions: self.shared.sessions.subscribe(),
+        }
     }
 
     /// Runs actions until `cancel`. Then it waits up to `drain_limit` for running attempts, and abandons the rest.
@@ -102,7 +116,8 @@ impl RunnerPool {
         tokio::select! {
             done = work => done,
             () = self.follow_cancellations() => Err(BusError::Closed),
-            () = self.follow_session() => Err(BusError::Closed),
+            () = self.shared.sessions.follow(&self.shared.running) => Err(BusError::Closed),
+            () = self.shared.sessions.keep_leases(&self.shared.services, &self.shared.running) => Err(BusError::Closed),
             () = self.run_housekeeping() => Err(BusError::Closed),
         }
     }
@@ -111,16 +126,16 @@ impl RunnerPool {
     async fn accept(&self, tasks: &mut JoinSet<()>) -> BusError {
         let count = self.shared.host.options.slots;
         let slots = Arc::new(Semaphore::new(count));
-        let mut session = self.shared.session.clone();
+        let mut sessions = self.shared.sessions.subscribe();
         loop {
-            wait_until(&mut session, Option::is_some).await;
+            wait_until(&mut sessions, true).await;
             // Without a session there is no consumer, so the bus sends no jobs for its slots, and other nodes get them.
             let Ok(consumer) = self.shared.services.bus.consume(Queue::Run, count).await else {
                 return BusError::Closed;
             };
             tokio::select! {
                 () = self.start_attempts(consumer, &slots, tasks) => return BusError::Closed,
-                () = wait_until(&mut session, Option::is_none) => {}
+                () = wait_until(&mut sessions, false) => {}
             }
         }
     }
@@ -189,18 +204,6 @@ impl RunnerPool {
         }
     }
 
-    /// Kills the attempts of sessions that have ended.
-    async fn follow_session(&self) {
-        let mut session = self.shared.session.clone();
-        loop {
-            let current = session.borrow_and_update().as_ref().map(|session| session.epoch);
-            self.shared.running.stop_other_sessions(current);
-            if session.changed().await.is_err() {
-                std::future::pending::<()>().await;
-            }
-        }
-    }
-
     async fn run_housekeeping(&self) {
         let mut claims = RunningClaims::default();
         loop {
@@ -214,9 +217,7 @@ impl RunnerPool {
 }
 
 /// Waits until there is a session to claim under, or none.
-async fn wait_until(session: &mut watch::Receiver<Option<Session>>, condition: fn(&Option<Session>) -> bool) {
-    // The sender lives as long as the node. Without it the session never changes.
-    if session.wait_for(condition).await.is_err() {
-        std::future::pending::<()>().await;
-    }
+async fn wait_until(sessions: &mut watch::Receiver<UsableSessions>, has_session: bool) {
+    // This can't fail: the sender lives as long as the pool.
+    let _ = sessions.wait_for(|sessions| sessions.current.is_some() == has_session).await;
 }

@@ -1,6 +1,6 @@
 //! Registry of the executions that run on this node, used to stop them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use model::Id;
 use parking_lot::Mutex;
@@ -51,11 +51,15 @@ impl ActiveAttempts {
         }
     }
 
-    /// Stops the executions that were claimed under another session than `current`.
-    pub fn stop_other_sessions(&self, current: Option<u64>) {
-        for entry in self.entries.lock().values().filter(|entry| Some(entry.session) != current) {
+    /// Stops the executions that were claimed under other sessions than those with these epochs.
+    pub fn stop_other_sessions(&self, epochs: &BTreeSet<u64>) {
+        for entry in self.entries.lock().values().filter(|entry| !epochs.contains(&entry.session)) {
             entry.stopper.stop(StopReason::SessionLost);
         }
+    }
+
+    pub fn has_session(&self, epoch: u64) -> bool {
+        self.entries.lock().values().any(|entry| entry.session == epoch)
     }
 
     pub fn contains(&self, id: Id) -> bool {
@@ -91,7 +95,7 @@ mod tests {
         let (kept, stop_old) = running.register(old, 1).unwrap();
         let (_new, stop_new) = running.register(new, 2).unwrap();
         assert!(running.register(old, 2).is_err_and(|session| session == 1));
-        running.stop_other_sessions(Some(2));
+        running.stop_other_sessions(&BTreeSet::from([2]));
         assert_eq!((stop_old.reason(), stop_new.reason()), (Some(StopReason::SessionLost), None));
         running.stop(new, StopReason::Cancel);
         assert_eq!(stop_new.reason(), Some(StopReason::Cancel));

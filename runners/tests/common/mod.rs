@@ -90,7 +90,7 @@ impl Bed {
         adjust(&mut options);
         let (session, on_session) = watch::channel(Some(session(1)));
         let tokens = ActionTokens::new([1; 32]);
-        let pool = RunnerPool::new(services.clone(), options, tokens.clone(), on_session, registry);
+        let pool = RunnerPool::new(services.clone(), options, tokens.clone(), on_session.into(), registry);
         let cancel = CancellationToken::new();
         let pool = tokio::spawn({
             let cancel = cancel.clone();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use model::idempotency::IdempotencyRecord;
 use model::{
     AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, Execution, Id, KeyValue, OutputChunk,
-    RecoveryAttempt, Resource, RuleEnforcement, Timestamp, Token, TriggerInstance,
+    RecoveryAttempt, Resource, RuleEnforcement, RunnerLease, Timestamp, Token, TriggerInstance,
 };
 use store::{Batch, Condition, Order, Query, StoreError, Write, WriteOutcome};
 
@@ -19,8 +19,8 @@ use crate::settings::GarbageSettings;
 
 /// Time for which messages to the chat are kept. The outbox gives up those that it can't send for half of it.
 pub(super) const CHAT_MESSAGE_RETENTION: ConfigDuration = ConfigDuration::days(2);
-/// Time for which the record of an attempt that never ended is kept. Its work is tried again within minutes.
-pub(super) const RECOVERY_ATTEMPT_RETENTION: ConfigDuration = ConfigDuration::days(1);
+/// Time for which records of attempts that never ended, and leases of runners, are kept. Recovery needs them for minutes.
+pub(super) const RECOVERY_RETENTION: ConfigDuration = ConfigDuration::days(1);
 
 /// A collection, and the field with the time that decides when its documents are deleted.
 pub(super) type Kind = (&'static Collection, &'static str);
@@ -35,6 +35,7 @@ pub(super) const AUDIT_ENTRIES: Kind = (AuditEntry::COLLECTION, "timestamp");
 pub(super) const CHAT_MESSAGES: Kind = (ChatMessage::COLLECTION, "created_at");
 pub(super) const BULK_OPERATIONS: Kind = (BulkOperation::COLLECTION, "created_at");
 pub(super) const RECOVERY_ATTEMPTS: Kind = (RecoveryAttempt::COLLECTION, "started_at");
+pub(super) const RUNNER_LEASES: Kind = (RunnerLease::COLLECTION, "at");
 
 impl GarbageSettings {
     /// Returns the settings for history: name, value, and the collection with the field whose time decides.

@@ -28,8 +28,8 @@ use crate::duty::{fence, run_while_leased};
 use crate::queue::pause;
 use crate::settings::GarbageSettings;
 use collections::{
-    AUDIT_ENTRIES, BULK_OPERATIONS, CHAT_MESSAGE_RETENTION, CHAT_MESSAGES, EXECUTIONS, OUTPUTS,
-    RECOVERY_ATTEMPT_RETENTION, RECOVERY_ATTEMPTS, RULE_ENFORCEMENTS, TOKENS, TRIGGER_INSTANCES,
+    AUDIT_ENTRIES, BULK_OPERATIONS, CHAT_MESSAGE_RETENTION, CHAT_MESSAGES, EXECUTIONS, OUTPUTS, RECOVERY_ATTEMPTS,
+    RECOVERY_RETENTION, RULE_ENFORCEMENTS, RUNNER_LEASES, TOKENS, TRIGGER_INSTANCES,
 };
 use executions::StuckWorkflows;
 
@@ -126,7 +126,8 @@ impl Collector {
             ("audit", settings.audit_ttl, AUDIT_ENTRIES),
             ("chat_messages", Some(CHAT_MESSAGE_RETENTION), CHAT_MESSAGES),
             ("bulk_operations", settings.audit_ttl, BULK_OPERATIONS),
-            ("recovery_attempts", Some(RECOVERY_ATTEMPT_RETENTION), RECOVERY_ATTEMPTS),
+            ("recovery_attempts", Some(RECOVERY_RETENTION), RECOVERY_ATTEMPTS),
+            ("runner_leases", Some(RECOVERY_RETENTION), RUNNER_LEASES),
         ] {
             let Some(ttl) = ttl else { continue };
             let deleted = self.delete_older(kind, now.saturating_sub(ttl.0), stuck).await;

@@ -8,7 +8,7 @@
 //! | stuck | when | action |
 //! |---|---|---|
 //! | requested, scheduled, delayed | `check_at` has passed | queued for the scheduler again |
-//! | running, pausing, resuming | the claim's session is dead | `abandoned`, by compare-and-set on that very claim |
+//! | running, pausing, resuming | the claim's session is dead, and its [lease](domain::runner_leases) has ended | `abandoned`, by compare-and-set on that very claim |
 //! | the same, of a workflow that has begun | the same | its claim is removed: the workflow engine ends it |
 //! | the same, of a workflow that hasn't | the same | its claim is removed, and it is queued for a runner again |
 //! | canceling | the claim's session is dead, or it has no claim | `canceled` |

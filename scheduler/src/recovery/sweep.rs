@@ -7,7 +7,8 @@ use bus::{Event, Job, Queue};
 use domain::Services;
 use domain::executions::{RunningClaims, can_restart_workflow, is_external};
 use domain::jobs::hint;
-use model::{Execution, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
+use domain::runner_leases::LeaseObserver;
+use model::{Claim, Execution, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 use tokio::sync::watch;
 
@@ -36,6 +37,7 @@ pub(super) struct Sweep {
     backoff: Backoff,
     workflow_checks: WorkflowChecks,
     claims: RunningClaims,
+    leases: LeaseObserver,
     /// The live sessions against which running executions were last checked, and when.
     checked: Option<(Vec<Session>, Instant)>,
     /// By queue. The walk over a backlog stops while enough jobs wait in the queue, and a later sweep continues it.
@@ -77,6 +79,7 @@ impl Sweep {
             live,
             workflow_checks: WorkflowChecks::default(),
             claims: RunningClaims::default(),
+            leases: LeaseObserver::default(),
             checked: None,
             backlogs: Default::default(),
             has_more_due: false,
@@ -128,7 +131,7 @@ impl Sweep {
     async fn check_running(&mut self, now: Instant) -> Result<()> {
         let live = self.live_sessions();
         if let (Some(live), Some((checked, at))) = (&live, &self.checked) {
-            if live == checked && now.duration_since(*at) < RUNNING_INTERVAL {
+            if live == checked && now.duration_since(*at) < RUNNING_INTERVAL && !self.leases.is_waiting() {
                 return Ok(());
             }
             if checked.iter().any(|session| !live.contains(session)) {
@@ -136,6 +139,7 @@ impl Sweep {
                 Queue::ALL.into_iter().for_each(|queue| self.services.backlog.report(queue));
             }
         }
+        self.leases.begin_round();
         self.recover_running_executions(now).await?;
         for status in [Status::Canceling, Status::Pausing, Status::Resuming] {
             self.recover_stopping_executions(status, now).await?;
@@ -174,6 +178,12 @@ impl Sweep {
         let live = self.live_sessions();
         for execution in page {
             let decision = decide(&execution, live.as_deref(), self.services.now());
+            // A runner that has given up its claim sets its session to 0.
+            if let (Decision::Complete(_), Some(claim @ Claim { session: 1.., .. })) = (decision, &execution.claim)
+                && !self.leases.try_end(&self.services, claim).await?
+            {
+                continue;
+            }
             self.carry_out(decision, &execution, now).await?;
         }
         Ok(())
