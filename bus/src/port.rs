@@ -25,6 +25,11 @@ pub trait Bus: Send + Sync + Debug {
 
     async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError>;
 
+    /// Like [`enqueue`](Self::enqueue), for a job that this process can't do: it doesn't prefer its own consumers.
+    async fn pass_on(&self, queue: Queue, job: Job) -> Result<(), BusError> {
+        self.enqueue(queue, job).await
+    }
+
     /// Adds a consumer to a queue, with at most `prefetch` unacknowledged deliveries at a time. Fails only if the bus is
     /// closed.
     async fn consume(&self, queue: Queue, prefetch: usize) -> Result<Consumer, BusError>;

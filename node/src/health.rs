@@ -152,6 +152,9 @@ impl NodeReadiness {
         if let Some(detail) = self.base_packages.get().and_then(BasePackages::describe) {
             note("base packages", detail);
         }
+        if let Some(reason) = &self.membership.missing_python {
+            note("python", format!("left to other nodes until the next start. {reason}"));
+        }
         if let Some(since) = *self.cordon.borrow() {
             note("cordon", format!("the node has taken no new work since {since}"));
         }

@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use model::{Duty, Secret};
 use raft::state::{RefusedCertificates, SENSOR_ROLE};
 use raft::{ClusterOptions, Options, RaftGroup, TlsFiles};
+use runners::python_script::interpreter;
 
 use crate::cluster::reset::bootstraps_alone;
 use crate::config::{Config, Role, read_secret};
@@ -28,11 +29,16 @@ const SINGLE_LEASE: Duration = Duration::from_secs(3);
 /// Time that a stopping node waits for others to take over.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Marks the session of a runner that has no Python, among its roles.
+pub const WITHOUT_PYTHON: &str = "without-python";
+
 #[derive(Debug)]
 pub struct Membership {
     /// Name of this node.
     pub name: String,
     pub group: RaftGroup,
+    /// For a runner of a cluster that had no Python at its start: the reason.
+    pub missing_python: Option<String>,
 }
 
 impl Membership {
@@ -40,6 +46,14 @@ impl Membership {
     /// [`begin`](Self::begin), because duties and sensors come with it.
     pub async fn open(data: &DataDir, name: &str, config: &Config, revoked: RefusedCertificates) -> Result<Self> {
         let mut options = options(data, name, config)?;
+        let mut missing_python = None;
+        if config.cluster.is_on() && config.node.has(Role::Runner) {
+            missing_python = interpreter::resolve(config.runners.python.as_deref()).await.err().map(|error| error.0);
+        }
+        if let Some(reason) = &missing_python {
+            tracing::warn!(reason, "this node leaves Python actions to other nodes");
+            options.roles.insert(WITHOUT_PYTHON.to_owned());
+        }
         if let Some(cluster) = &mut options.cluster {
             cluster.refused_certificates = revoked;
             if bootstraps_alone(&data.raft()) {
@@ -50,7 +64,7 @@ impl Membership {
         if !config.cluster.is_on() {
             group.wait_ready(SINGLE_NODE_READY_TIMEOUT).await.context("the consensus group isn't ready")?;
         }
-        Ok(Self { name: name.to_owned(), group })
+        Ok(Self { name: name.to_owned(), group, missing_python })
     }
 
     /// Requests a session, because the node can now carry out duties and sensors, and waits until it has one.

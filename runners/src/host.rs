@@ -28,6 +28,8 @@ pub struct RunnerOptions {
     pub drain_limit: Duration,
     /// Interval between checks for idle warm interpreters and for executions that this node has lost.
     pub housekeeping: Duration,
+    /// If `false`, executions that need Python are left to other nodes, as long as one of them has it.
+    pub has_python: bool,
     /// Time between SIGTERM and SIGKILL when an attempt is canceled or times out.
     pub kill_grace: Duration,
     /// Maximum bytes of stdout, and of stderr, in a result, for all hosts together. Further output is dropped.
@@ -51,6 +53,7 @@ impl Default for RunnerOptions {
             slots: 60,
             drain_limit: Duration::from_secs(30),
             housekeeping: Duration::from_secs(15),
+            has_python: true,
             kill_grace: Duration::from_secs(5),
             output_limit: 16 * 1024 * 1024,
             system_user_required: false,

@@ -36,6 +36,10 @@ pub trait Runner: Send + Sync {
         None
     }
 
+    fn needs_python(&self) -> bool {
+        false
+    }
+
     /// Returns the plug-in for work that this runner leaves to an outside system ([`AttemptOutcome::handed_over`]).
     fn outside_system(&self) -> Option<&dyn OutsideSystem> {
         None

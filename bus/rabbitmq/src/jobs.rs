@@ -43,7 +43,7 @@ impl Adapter {
         }
     }
 
-    async fn send(&self, queue: Queue, job: &Job) -> Result<(), BusError> {
+    pub async fn send(&self, queue: Queue, job: &Job) -> Result<(), BusError> {
         let body = encode_job(job, MAX_HINT_BYTES).map_err(|error| BusError::Unavailable(error.to_string()))?;
         let published = self.publish(Some(queue), kind_name(job), job.id().to_string(), &body).await;
         if published.map_err(BusError::Unavailable)? {

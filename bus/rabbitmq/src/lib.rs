@@ -188,6 +188,10 @@ impl Bus for RabbitBus {
         self.0.enqueue(queue, job).await
     }
 
+    async fn pass_on(&self, queue: Queue, job: Job) -> Result<(), BusError> {
+        self.0.send(queue, &job).await
+    }
+
     async fn consume(&self, queue: Queue, prefetch: usize) -> Result<Consumer, BusError> {
         self.0.local.consume(queue, prefetch).await
     }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::status_json::shown;
 use crate::config::Role;
-use crate::membership::Membership;
+use crate::membership::{Membership, WITHOUT_PYTHON};
 
 /// Version of the group's commands since which nodes read hashed tokens and encrypted parameters.
 const PROTECTED_SINCE: u16 = 4;
@@ -63,6 +63,10 @@ impl domain::ClusterNodes for Membership {
 
     fn has_runner(&self) -> bool {
         self.runners().any(|session| !session.draining)
+    }
+
+    fn has_python_runner(&self) -> bool {
+        self.runners().any(|session| !session.roles.iter().any(|role| role == WITHOUT_PYTHON))
     }
 }
 

@@ -35,6 +35,10 @@ pub struct PackManagement;
 
 #[async_trait]
 impl Runner for PackManagement {
+    fn needs_python(&self) -> bool {
+        true
+    }
+
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (lines, mut progress) = tokio::sync::mpsc::channel(LINES);
         let workshop = workshop(run, Progress::to(lines)).await?;

@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::{Delivery, Job};
+use bus::{Delivery, Job, Queue};
 use domain::DomainError;
 use domain::catalog::Plan;
 use domain::executions::secrets::ExecutionSecrets;
@@ -32,6 +32,7 @@ const QUESTION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Delay before a job that can't run now returns to the queue.
 const REQUEUE_DELAY: Duration = Duration::from_millis(500);
+const PASS_ON_DELAY: Duration = Duration::from_millis(250);
 
 /// Claims and runs the execution of a delivery. The delivery is acknowledged as soon as the claim is durable, or if
 /// there is nothing to claim; if it is dropped earlier, it is delivered again. `slot` is kept until an attempt has ended,
@@ -63,6 +64,10 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         shared.services.crash_guard.note_loss(shared.services.now());
     }
     let known = domain::jobs::load(&shared.services, *id, hint.as_ref()).await;
+    if matches!(&known, Ok(Some(known)) if is_for_another_node(shared, known)) {
+        drop(registration);
+        return pass_on(shared, delivery).await;
+    }
     let is_question = matches!(&known, Ok(Some(known)) if executions::is_external(known));
     let question = is_question.then(|| shared.questions.try_acquire());
     if matches!(question, Some(Err(_))) {
@@ -110,6 +115,23 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
             delivery.ack();
         }
     }
+}
+
+/// Returns `true` if an execution needs Python, which this node lacks and another one has. If none has, it fails here
+/// with that reason.
+fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
+    !shared.host.options.has_python
+        && shared.registry.get(&execution.action, &execution.runner_type).is_some_and(|runner| runner.needs_python())
+        && shared.services.nodes.get().is_some_and(|nodes| nodes.has_python_runner())
+}
+
+/// Returns a job to the broker. It may come back while the other nodes are busy, so its slot stays in use for a moment.
+async fn pass_on(shared: &Shared, delivery: Delivery) {
+    if let Err(error) = shared.services.bus.pass_on(Queue::Run, delivery.job.clone()).await {
+        tracing::debug!(%error, "left to recovery");
+    }
+    let _held = delivery.ack_and_hold_slot();
+    tokio::time::sleep(PASS_ON_DELAY).await;
 }
 
 /// Returns the status and result of an execution whose runner starts nothing. Returns `None` for other runners, and if the

@@ -28,6 +28,10 @@ pub struct PythonScript;
 
 #[async_trait]
 impl Runner for PythonScript {
+    fn needs_python(&self) -> bool {
+        true
+    }
+
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let pack_directory = run.pack_directory().await?;
         let interpreter = run.host.python.interpreter(run.services, &run.action.pack, &pack_directory).await?;
