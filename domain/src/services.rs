@@ -68,6 +68,8 @@ pub struct Settings {
     pub max_recursive_calls: u64,
     /// `workflow.evaluate_untrusted_text`.
     pub evaluate_untrusted_text: bool,
+    /// Set if the store or the workflow state is on a server, and so can be set back without the other.
+    pub databases_can_diverge: bool,
     /// `rbac.filter_executions`.
     pub filter_executions: bool,
     /// Maximum number of bytes that one user may keep in the datastore's user scope (`keyvalue.max_user_size`).
@@ -97,6 +99,7 @@ impl Default for Settings {
             max_workflow_depth: 64,
             max_recursive_calls: 2_000,
             evaluate_untrusted_text: false,
+            databases_can_diverge: true,
             filter_executions: false,
             max_user_datastore_size: 64 * 1024 * 1024,
         }

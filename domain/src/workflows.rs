@@ -24,6 +24,11 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     /// is unknown, or if the workflow has not started and can't be started now.
     async fn has_begun(&self, execution: Id) -> Result<bool>;
 
+    /// Brings a workflow that has begun in line with its executions, after one of the two databases has lost writes.
+    async fn reconcile(&self, _execution: Id) -> Result<()> {
+        Ok(())
+    }
+
     /// Deletes a part of the stored state of a completed execution's workflow, unless the workflow continues under
     /// another execution. Returns `true` if there is more to delete.
     async fn delete_state(&self, execution: &Execution) -> Result<bool>;

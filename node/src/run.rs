@@ -301,6 +301,7 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
         max_workflow_depth: config.workflow.max_depth,
         max_recursive_calls: config.workflow.max_recursive_calls,
         evaluate_untrusted_text: config.workflow.evaluate_untrusted_text,
+        databases_can_diverge: !config.store.is_embedded() || !config.workflow.is_embedded(),
         filter_executions: config.rbac.filter_executions,
         max_user_datastore_size: config.keyvalue.max_user_size,
         redrive_after: Duration::from_secs(5),

@@ -53,9 +53,12 @@ impl Plan {
 
     /// Returns `true` if executions of the action can have children.
     pub fn is_workflow(&self) -> bool {
-        matches!(self.runner.name.as_str(), "orquesta" | "orchestra" | "action-chain" | "mistral-v2")
+        WORKFLOW_RUNNERS.contains(&self.runner.name.as_str())
     }
 }
+
+/// Names of the runner types whose actions are workflows.
+pub const WORKFLOW_RUNNERS: [&str; 4] = ["orquesta", "orchestra", "action-chain", "mistral-v2"];
 
 /// Returns `true` if a text in `value` may refer to `config_context`.
 pub fn mentions_config(value: &Value) -> bool {

@@ -17,6 +17,7 @@ use workflow::orquesta::Document;
 use super::Workflows;
 use super::authors::store_authors;
 use super::inspect::{examine, examine_mistral};
+use super::reconcile::LOST_STATE;
 use super::rerun::Rerun;
 use crate::pool::until_store_answers;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -45,6 +46,9 @@ impl Runner for WorkflowRunner {
             Ok(GuardOutcome::Done(Err(
                 HandoffError::State(error) | HandoffError::Engine(EngineError::State(error)),
             ))) if error.is_retryable() => Some(error.to_string()),
+            Ok(GuardOutcome::Done(Err(HandoffError::Domain(DomainError::Store(error))))) if error.is_retryable() => {
+                Some(error.to_string())
+            }
             Ok(GuardOutcome::Done(begun)) => begun.map(|()| None)?,
             Ok(GuardOutcome::GivenUp(reason)) => {
                 return Err(AttemptError(format!("The workflow can't begin: {reason}.")));
@@ -65,6 +69,9 @@ impl Runner for WorkflowRunner {
 impl WorkflowRunner {
     async fn begin(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
         let (Self::ActionChain(workflows) | Self::Mistral(workflows) | Self::Orquesta(workflows)) = self;
+        if run.execution.attempt > 1 && workflows.has_lost_state(run.execution.id).await? {
+            return Err(HandoffError::refused(LOST_STATE));
+        }
         match (self, Rerun::from_execution(run.execution)) {
             (Self::ActionChain(_), _) => workflows.begin_chain(run).await,
             (_, Some(rerun)) => workflows.rerun(run, rerun).await,

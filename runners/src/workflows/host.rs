@@ -19,7 +19,7 @@ use model::execution::{KEY_USER, UntrustedText};
 use model::{Execution, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use store::{Batch, StoreError, StoreExt};
+use store::{Batch, Condition, Query, StoreError, StoreExt};
 use tokio::sync::OnceCell;
 use workflow::WorkflowState;
 use workflow::engine::{
@@ -29,7 +29,7 @@ use workflow::engine::{
 
 use super::control::control_request;
 use super::nesting::{trim_context, trim_result};
-use super::{domain_error, recursion};
+use super::{domain_error, reconcile, recursion};
 
 #[derive(Debug)]
 pub struct NodeHost {
@@ -337,7 +337,7 @@ fn notification(parent: &Execution, order: &ChildExecutionRequest) -> (Option<Va
 }
 
 /// Returns the transitions that lead to a status; none if it is already reached, or can't be reached.
-fn status_path(from: Status, to: Status) -> Vec<Status> {
+pub(super) fn status_path(from: Status, to: Status) -> Vec<Status> {
     match (from, to) {
         _ if from == to => Vec::new(),
         (Status::Paused, Status::Running) => vec![Status::Resuming, to],
@@ -373,6 +373,21 @@ impl WorkflowHost for NodeHost {
             return Ok(LaunchOutcome::Requested);
         }
         Ok(outcome)
+    }
+
+    async fn has_diverged(&self, orders: &[&ChildExecutionRequest]) -> Result<bool, HostError> {
+        if !self.services.settings.databases_can_diverge {
+            return Ok(false);
+        }
+        for orders in orders.chunks(reconcile::PAGE_SIZE) {
+            let query = Query::filter(Condition::IdIn(orders.iter().map(|order| order.id).collect()));
+            for existing in self.services.store.find_all::<Execution>(&query).await.map_err(failed)? {
+                if orders.iter().any(|order| order.id == existing.id && !reconcile::is_for(order, &existing)) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     async fn guard(

@@ -8,6 +8,7 @@ mod host;
 mod inspect;
 mod nesting;
 mod past_values;
+mod reconcile;
 mod recursion;
 mod rerun;
 #[cfg(test)]
@@ -42,6 +43,8 @@ pub const MISTRAL: &str = include_str!("mistral.json");
 const MAX_INSPECTED: usize = 1 << 20;
 /// Number of rows of a workflow that are deleted together.
 const FORGOTTEN_AT_ONCE: u32 = 1_000;
+/// Number of steps by which a workflow catches up with its executions before other workflows get their turn.
+const MAX_RECONCILED_STEPS: u32 = 100;
 
 /// The workflow engine, and the deliveries to its workflows.
 #[derive(Debug)]
@@ -80,6 +83,14 @@ impl Workflows {
         Ok(head.filter(|head| head.execution == execution))
     }
 
+    /// Returns the messages that tell a workflow of the status of its child execution, in order.
+    async fn notices(&self, execution: &Execution) -> Result<Vec<Message>, DomainError> {
+        let now = self.services.now();
+        let is_untrusted = execution.status.is_completed() && has_untrusted_result(&self.services, execution).await?;
+        let untrusted = is_untrusted.then(|| message::untrusted_result(execution.id, execution.attempt, now));
+        Ok(untrusted.into_iter().chain([status_message(execution, now)]).collect())
+    }
+
     async fn deliver(&self, workflow: Id, message: Message) -> Result<(), DomainError> {
         self.engine.deliver(workflow, &message).await.map_err(domain_error)
     }
@@ -107,11 +118,10 @@ fn status_message(execution: &Execution, at: Timestamp) -> Message {
 impl domain::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
         let Some(workflow) = execution.workflow_execution else { return Ok(()) };
-        if execution.status.is_completed() && has_untrusted_result(&self.services, execution).await? {
-            self.deliver(workflow, message::untrusted_result(execution.id, execution.attempt, self.services.now()))
-                .await?;
+        for message in self.notices(execution).await? {
+            self.deliver(workflow, message).await?;
         }
-        self.deliver(workflow, status_message(execution, self.services.now())).await
+        Ok(())
     }
 
     async fn on_control_request(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
@@ -201,6 +211,15 @@ impl domain::workflows::WorkflowService for Workflows {
         // The server may answer reads while it can't take writes.
         self.state.health_check().await.map_err(domain_error)?;
         Ok(false)
+    }
+
+    async fn reconcile(&self, execution: Id) -> Result<(), DomainError> {
+        for _ in 0..MAX_RECONCILED_STEPS {
+            if !budget::unit(self.reconcile_step(execution)).await? {
+                break;
+            }
+        }
+        Ok(())
     }
 
     async fn delete_state(&self, execution: &Execution) -> Result<bool, DomainError> {

@@ -32,6 +32,7 @@ mod backoff;
 pub(crate) mod dead_letters;
 mod lost_attempts;
 mod permits;
+mod reconciliation;
 mod sweep;
 mod workflows;
 
@@ -73,9 +74,13 @@ pub fn run_backup_scheduler(
         run_while_leased(Duty::BackupScheduler, leases, &cancel, |lease, stop| {
             let permits = PermitSweep::new(services.clone(), settings.clone(), fence(Duty::BackupScheduler, lease));
             let sweep = Sweep::new(services.clone(), settings.clone(), session.clone(), live.clone());
-            let interval = settings.interval;
+            let (interval, services) = (settings.interval, services.clone());
             async move {
-                tokio::join!(Box::pin(permits.run(&stop)), Box::pin(sweep_repeatedly(sweep, interval, &stop)));
+                tokio::join!(
+                    Box::pin(permits.run(&stop)),
+                    Box::pin(sweep_repeatedly(sweep, interval, &stop)),
+                    Box::pin(reconciliation::run(&services, &stop))
+                );
             }
         })
         .await;

@@ -400,6 +400,10 @@ impl WorkflowInstance for Chain {
         self.status
     }
 
+    fn awaited(&self) -> Vec<Id> {
+        self.current.iter().map(|current| current.execution).collect()
+    }
+
     fn context(&self) -> Object {
         self.begin.user_context()
     }

@@ -53,6 +53,13 @@ impl Effects {
         std::mem::take(&mut self.unstored)
     }
 
+    /// Returns the requests for executions since the last [`Self::take`].
+    pub fn orders(&self) -> Vec<&ChildExecutionRequest> {
+        let orders =
+            self.unstored.iter().map(|effect| if let Effect::Launch(order) = effect { Some(order) } else { None });
+        orders.flatten().collect()
+    }
+
     pub fn push(&mut self, effect: Effect) {
         self.unstored.push(effect);
     }

@@ -25,6 +25,11 @@ pub enum EngineError {
     /// The reason why a step that crashes nodes is given up.
     #[error("{0}")]
     CrashLoop(String),
+    #[error(
+        "its state is older than its executions, as after a restore or a failover of the workflow database, and \
+         continuing could run a task twice"
+    )]
+    Diverged,
 }
 
 impl EngineError {
@@ -33,7 +38,7 @@ impl EngineError {
         match self {
             Self::State(error) => matches!(error, StateError::TooLarge { .. } | StateError::Misuse(_)),
             Self::Limit(limit) => !matches!(limit, LimitExceeded::Node),
-            Self::TooManyKeys | Self::CrashLoop(_) => true,
+            Self::TooManyKeys | Self::CrashLoop(_) | Self::Diverged => true,
             Self::Host(_) => false,
         }
     }

@@ -26,6 +26,12 @@ pub trait WorkflowHost: Send + Sync + Debug {
     /// of invalid parameters, this returns [`LaunchOutcome::Refused`], and the task fails.
     async fn launch(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome, HostError>;
 
+    /// Returns `true` if the id of one of these orders belongs to the execution of another task. The workflow's state is
+    /// then older than its executions, and has taken another course this time.
+    async fn has_diverged(&self, _orders: &[&ChildExecutionRequest]) -> Result<bool, HostError> {
+        Ok(false)
+    }
+
     /// Sets the status of the execution that represents a workflow. A completed status also completes the execution.
     async fn report(&self, workflow: Id, report: &StatusReport) -> Result<(), HostError>;
 

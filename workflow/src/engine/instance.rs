@@ -29,6 +29,9 @@ pub trait WorkflowInstance: Debug + Send + Sync {
         self.status().is_completed()
     }
 
+    /// Returns the executions that it has launched, and whose end it hasn't heard of.
+    fn awaited(&self) -> Vec<Id>;
+
     /// Returns the context that names the user for whom datastore keys are fetched.
     fn context(&self) -> Object;
 

@@ -62,7 +62,8 @@ use self::orquesta_instance::OrquestaInstance;
 use crate::chain::{self, Chain};
 use crate::orquesta::{Env, Program};
 use crate::{
-    InboxMessage, Message, NewWorkflow, WorkflowChanges, WorkflowState, WorkflowTransaction, failpoint, mistral,
+    InboxMessage, Message, NewWorkflow, Reader, WorkflowChanges, WorkflowRow, WorkflowState, WorkflowTransaction,
+    failpoint, mistral,
 };
 
 const MAX_STEP_MESSAGES: u32 = 100;
@@ -358,6 +359,9 @@ impl Engine {
             }
             before.refund();
         };
+        if self.host.has_diverged(&instance.effects().orders()).await? {
+            return Err(EngineError::Diverged);
+        }
         let mut changes = instance::changes(&mut *instance, head.rev + 1, now)?;
         if changes.head.execution != head.execution {
             // Boxed, because its future is large and re-runs are rare.
@@ -385,6 +389,15 @@ impl Engine {
         }
         Ok(read)
     }
+}
+
+/// Returns the executions that a stored workflow waits for. The state isn't locked, so the answer counts only if the head
+/// still has the same revision afterwards.
+pub async fn awaited_executions(state: &dyn Reader, head: &WorkflowRow) -> Result<Vec<Id>> {
+    if !ENGINES.contains(&head.engine.as_str()) {
+        return Ok(Vec::new());
+    }
+    Ok(instance::load(state, head).await?.0.awaited())
 }
 
 /// Workflow after a step and its size before, if its state could be read, and the changes to write.

@@ -314,6 +314,10 @@ impl WorkflowInstance for OrquestaInstance {
         self.conductor.status().is_completed() && self.running.is_empty()
     }
 
+    fn awaited(&self) -> Vec<Id> {
+        self.running.keys().copied().collect()
+    }
+
     fn context(&self) -> Object {
         let contexts = self.conductor.state().contexts.values();
         contexts.first().map(|initial| Object::clone(initial)).unwrap_or_default()

@@ -300,6 +300,10 @@ impl WorkflowInstance for Instance {
         }
     }
 
+    fn awaited(&self) -> Vec<Id> {
+        self.running.keys().copied().collect()
+    }
+
     fn context(&self) -> Object {
         self.begin.context.clone()
     }

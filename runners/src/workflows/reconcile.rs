@@ -1,0 +1,198 @@
+//! Reconciliation of a workflow with its executions. They are in two databases, and a restore or a failover can set one of
+//! them back.
+//!
+//! | found | then |
+//! |---|---|
+//! | the workflow waits for an execution that has completed or is pending | it is told again |
+//! | the workflow waits for an execution that doesn't exist | the task fails, because it may have run |
+//! | the workflow has ended, but not its execution | the execution fails, and names the outcome |
+//! | one of the two is paused, and the other runs | the execution gets the workflow's status |
+//! | the workflow doesn't exist | it begins again; if it had tasks, its execution fails |
+//!
+//! A workflow that is behind launches its tasks under the same ids again, which finds the executions that exist. If it
+//! takes another course, the engine fails it before it launches anything.
+
+use std::collections::BTreeSet;
+
+use domain::executions::{self, Outcome};
+use domain::{DomainError, Result};
+use model::{Execution, Id, Object, Resource, Status, Versioned};
+use serde_json::{Value, json};
+use store::{Condition, Query, StoreExt};
+use workflow::engine::{ChildExecutionRequest, EngineError, awaited_executions, message};
+use workflow::limits::MAX_PAGE;
+use workflow::{StateError, WorkflowRow};
+
+use super::host::status_path;
+use super::{Workflows, domain_error};
+
+/// Number of executions that are read at a time.
+pub(super) const PAGE_SIZE: usize = 100;
+
+pub(super) const LOST_STATE: &str = "The workflow's state is missing, as after a restore or a failover of the workflow \
+    database. Starting again would run its tasks twice.";
+const LOST_TASK: &str = "The execution of this task is missing, as after a restore of the store. It may have run, so it \
+    isn't started again.";
+
+/// Returns `true` if an execution is the one that an order asks for.
+pub(super) fn is_for(order: &ChildExecutionRequest, execution: &Execution) -> bool {
+    let link = ["orquesta", "mistral"].iter().find_map(|language| execution.context.get(*language));
+    let is_same_task = match link {
+        Some(link) => {
+            link["task_id"] == *order.task && link["task_route"] == order.route && link["item_id"] == json!(order.item)
+        }
+        None => execution.context.get("chain").is_some_and(|node| node["name"] == *order.task),
+    };
+    is_same_task && execution.action == order.action
+}
+
+/// Returns `true` for the execution of a workflow that neither a runner nor recovery is about to begin.
+fn is_detached(execution: &Execution) -> bool {
+    let has_begun = matches!(
+        execution.status,
+        Status::Running | Status::Pausing | Status::Paused | Status::Resuming | Status::Canceling
+    );
+    has_begun
+        && execution.action_is_workflow
+        && execution.claim.is_none()
+        && !executions::can_restart_workflow(execution)
+}
+
+impl Workflows {
+    /// Repairs what is wrong at the workflow's present revision. Returns `true` if that has moved it on.
+    pub(super) async fn reconcile_step(&self, id: Id) -> Result<bool> {
+        let Some(before) = self.services.store.read::<Execution>(id).await?.filter(|found| is_detached(found)) else {
+            return Ok(false);
+        };
+        let Some(head) = self.head(id).await? else { return self.reconcile_missing(before).await.map(|()| false) };
+        let awaited = match awaited_executions(&*self.state, &head).await {
+            // A step may have come between the reads. The engine fails a workflow that stays unreadable.
+            Err(EngineError::State(StateError::Corrupt { .. })) => return Ok(false),
+            awaited => awaited.map_err(domain_error)?,
+        };
+        // Each is read after what leads to it, so nothing is missed on its way from one to the next.
+        let inbox = self.state.inbox(head.id, 1).await.map_err(domain_error)?;
+        let outbox = self.state.outbox(head.id, MAX_PAGE).await.map_err(domain_error)?;
+        let (unheard, mut missing) = self.find_children(&awaited).await?;
+        let execution = self.services.store.read::<Execution>(id).await?.filter(|now| now.rev == before.rev);
+        let is_settled = inbox.is_empty() && outbox.len() < MAX_PAGE as usize && self.is_at(&head).await?;
+        let Some(execution) = execution.filter(|_| is_settled) else { return Ok(false) };
+
+        for child in unheard {
+            let Some(child) = self.services.store.read::<Execution>(child).await? else { continue };
+            for mut notice in self.notices(&child).await? {
+                // A workflow gets each kind once, and may have ignored this one before it had launched the task again.
+                if child.status.is_completed() {
+                    notice.kind = format!("{}@{}", notice.kind, head.rev);
+                }
+                self.deliver(head.id, notice).await?;
+            }
+        }
+        for entry in &outbox {
+            missing.remove(&entry.launch.id);
+        }
+        for child in missing {
+            self.deliver(head.id, message::refused(child, LOST_TASK, true, self.services.now())).await?;
+        }
+        if !self.is_at(&head).await? {
+            note_repair(id, "it hadn't heard of its executions");
+            return Ok(true);
+        }
+        if outbox.is_empty() {
+            self.reconcile_status(execution, &head).await?;
+        }
+        Ok(false)
+    }
+
+    async fn is_at(&self, head: &WorkflowRow) -> Result<bool> {
+        Ok(self.state.head(head.id).await.map_err(domain_error)?.is_some_and(|now| now.rev == head.rev))
+    }
+
+    /// Returns the executions of which no further notice will come, in the order of their ends, and those that don't exist.
+    async fn find_children(&self, awaited: &[Id]) -> Result<(Vec<Id>, BTreeSet<Id>)> {
+        let (mut unheard, mut missing) = (Vec::new(), BTreeSet::from_iter(awaited.iter().copied()));
+        let statuses = Status::ALL.into_iter().filter(|status| status.is_completed() || *status == Status::Pending);
+        let is_over = Condition::In("status", statuses.map(Into::into).collect());
+        for ids in awaited.chunks(PAGE_SIZE) {
+            let query = Query::filter(Condition::IdIn(ids.to_vec()));
+            for id in self.services.store.ids(Execution::COLLECTION, &query).await? {
+                missing.remove(&id);
+            }
+            let over = self.services.store.find_all::<Execution>(&query.and(is_over.clone())).await?;
+            unheard.extend(
+                over.iter().filter(|child| !child.postrun_pending).map(|child| (child.end_timestamp, child.id)),
+            );
+        }
+        // An inquiry that is still pending has no end, and comes last.
+        unheard.sort_unstable_by_key(|(end, id)| (end.is_none(), *end, *id));
+        Ok((unheard.into_iter().map(|(_, id)| id).collect(), missing))
+    }
+
+    /// Gives an execution the status of its workflow, which has nothing more to report.
+    async fn reconcile_status(&self, execution: Versioned<Execution>, head: &WorkflowRow) -> Result<()> {
+        if head.finished.is_some() {
+            let reason = format!(
+                "The workflow has ended as {}, but its result and later tasks are missing, as after a restore of the store.",
+                head.status
+            );
+            return self.fail(execution, &reason).await;
+        }
+        let status = match (execution.status, Status::parse(&head.status)) {
+            (Status::Running | Status::Pausing, Some(Status::Paused)) => Status::Paused,
+            (Status::Paused, Some(Status::Running)) => Status::Running,
+            _ => return Ok(()),
+        };
+        note_repair(execution.id, "its execution had another status");
+        self.set_status(execution, status).await.map(drop)
+    }
+
+    async fn reconcile_missing(&self, execution: Versioned<Execution>) -> Result<()> {
+        if self.has_lost_state(execution.id).await? {
+            return self.fail(execution, LOST_STATE).await;
+        }
+        // In the other statuses, recovery handles it as a workflow that hasn't begun.
+        if execution.status == Status::Running {
+            note_repair(execution.id, "its state is missing, and it begins again");
+            let (id, rev) = (execution.id, execution.rev);
+            let due = |execution: &mut Execution, now| Ok(execution.check_at.replace(now).is_none());
+            executions::change_stored(&self.services, id, Some(execution), Some(rev), due).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if an execution has children, but no workflow.
+    pub(super) async fn has_lost_state(&self, execution: Id) -> Result<bool> {
+        // A workflow is stored before its first child, so this is read first.
+        let children = self.services.store.ids(Execution::COLLECTION, &Query::eq("parent", execution).limit(1)).await?;
+        Ok(!children.is_empty() && self.head(execution).await?.is_none())
+    }
+
+    /// Changes the status of an execution, unless it has another revision by now.
+    async fn set_status(&self, execution: Versioned<Execution>, status: Status) -> Result<executions::StoredExecution> {
+        let (id, rev) = (execution.id, execution.rev);
+        let change = |execution: &mut Execution, now| {
+            let steps = status_path(execution.status, status);
+            for step in &steps {
+                execution.transition_to(*step, now).map_err(|illegal| DomainError::Superseded(illegal.to_string()))?;
+            }
+            // The workflow's revisions may have begun again at an earlier one.
+            execution.heard = model::WorkflowRevisions::default();
+            Ok(!steps.is_empty())
+        };
+        executions::change_stored(&self.services, id, Some(execution), Some(rev), change).await
+    }
+
+    async fn fail(&self, execution: Versioned<Execution>, reason: &str) -> Result<()> {
+        note_repair(execution.id, reason);
+        let can_end = execution.status.can_transition_to(Status::Failed) || execution.status == Status::Canceling;
+        let execution = if can_end { execution.into() } else { self.set_status(execution, Status::Running).await? };
+        let result = json!({"errors": [{"type": "error", "message": reason}], "output": Value::Null});
+        let outcome = Outcome { status: Status::Failed, result, context: Object::new() };
+        executions::finish(&self.services, &execution, outcome).await.map(drop)
+    }
+}
+
+fn note_repair(execution: Id, reason: &str) {
+    metrics::counter!("squall_workflows_reconciled_total").increment(1);
+    tracing::warn!(%execution, reason, "a workflow and its executions were out of step");
+}
