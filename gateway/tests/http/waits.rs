@@ -86,3 +86,47 @@ async fn delayed_executions_name_their_start() {
     let wait = server.get(&format!("/v1/executions/{id}/wait")).await.json();
     assert_eq!((&wait["reason"], &wait["until"]), (&json!("start_time"), &json!(start)));
 }
+
+#[derive(Debug, Default)]
+struct Down(parking_lot::Mutex<&'static str>);
+
+#[async_trait::async_trait]
+impl gateway::Readiness for Down {
+    async fn check(&self) -> Vec<model::Dependency> {
+        let down = |name: &str| model::Dependency { name: name.to_owned(), ready: false, detail: String::new() };
+        self.0.lock().split_whitespace().map(down).collect()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stuck_executions_name_the_outage_or_their_place() {
+    let down = std::sync::Arc::new(Down::default());
+    let server = Server::start_options(|options| options.readiness = down.clone()).await;
+    server.action("acme", "deploy", "noop", json!({})).await;
+    let change = async |change: fn(&mut Execution)| {
+        let mut execution = server.services.store.read::<Execution>(request(&server).await).await.unwrap().unwrap();
+        change(&mut execution.doc);
+        server.services.store.update(execution).await.unwrap().id
+    };
+    let (first, second) =
+        (change(|first| first.start_timestamp = model::Timestamp::default()).await, request(&server).await);
+    let workflow = change(|workflow| (workflow.status, workflow.action_is_workflow) = (Status::Running, true)).await;
+    let canceling = change(|canceling| {
+        canceling.status = Status::Canceling;
+        canceling.claim = Some(model::Claim { node: "lost".to_owned(), session: 1 });
+    })
+    .await;
+    let wait = async |id: Id| server.get(&format!("/v1/executions/{id}/wait")).await.json();
+    assert_eq!([&wait(first).await["ahead"], &wait(second).await["ahead"]], [0, 1]);
+    for (missing, id, reason) in [
+        ("", workflow, "tasks"),
+        ("workflow", workflow, "workflow_state"),
+        ("workflow coordinator", second, "runner"),
+        ("bus", second, "bus"),
+        ("bus", canceling, "bus"),
+        ("raft", canceling, "no_majority"),
+    ] {
+        *down.0.lock() = missing;
+        assert_eq!(wait(id).await["reason"], reason, "without {missing}");
+    }
+}

@@ -223,9 +223,13 @@ export function resultAddress(id: string): string {
   return `${PATH}/${id}/result?download=true&pretty_format=true`;
 }
 
+type Outage = "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner";
+
 /** Why an execution doesn't go on. */
 export interface Wait {
-  reason: "policy" | "start_time" | "runner" | "response" | "pause" | null;
+  reason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | Outage | null;
+  /** Explains an outage. */
+  message?: string | null;
   until: string | null;
   paused_by: string | null;
   /** The task whose answer a paused workflow waits for. */

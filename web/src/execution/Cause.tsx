@@ -125,6 +125,7 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
     refetchInterval: WAIT_INTERVAL,
   });
   if (due > Date.now()) return <h2>It starts at {exact(due, zone)}.</h2>;
+  if (data?.message) return <h2>{data.message}</h2>;
   const policies = data?.policies ?? [];
   if (policies.length > 0) return policies.map(policy => <Policy key={policy.ref} policy={policy} />);
   if (isOlder && row.status === "delayed") return <h2>A policy limits how many of these run at a time.</h2>;

@@ -45,7 +45,7 @@ function Reason({ row }: { row: Row }): ReactNode {
     case "pause":
       return data.paused_by ? `Paused by ${data.paused_by}` : "Paused";
     default:
-      return null;
+      return data.message;
   }
 }
 

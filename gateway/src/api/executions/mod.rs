@@ -5,6 +5,7 @@ pub mod change;
 pub mod definition;
 mod fault;
 pub mod histogram;
+mod outage;
 pub mod output_lines;
 mod output_search;
 pub mod output_text;

@@ -1,19 +1,22 @@
-//! Why executions don't go on: a policy and who holds its permits, a start time, a person.
+//! Why executions don't go on: a policy and who holds its permits, a start time, a person, an outage.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::slice;
 
-use model::{Execution, Id, Object, Permit, Policy, Status, Timestamp, Versioned};
+use model::{Execution, Id, Object, Permit, Policy, Resource, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::find;
+use super::outage::Outage;
 use crate::http::{Reply, RequestContext, Result};
 
 /// Maximum number of waiting executions that are searched for those ahead.
 const MAX_WAITERS: u64 = 1000;
 const MAX_HOLDERS: u64 = 20;
+/// Maximum number of executions ahead in the queue that are counted.
+const MAX_AHEAD: u64 = 10_000;
 
 pub async fn get(ctx: RequestContext) -> Result<Reply> {
     let execution = find(&ctx, "execution_view").await?;
@@ -38,6 +41,9 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
         Some(last) => waiters_before(ctx, last).await?,
         None => Vec::new(),
     };
+    let is_active = |execution: &Versioned<Execution>| !execution.status.is_completed();
+    let dependencies =
+        if executions.iter().any(is_active) { ctx.gateway.options.readiness.check().await } else { Vec::new() };
     let mut known: HashMap<&str, Value> = HashMap::new();
     let mut found = Vec::with_capacity(executions.len());
     for execution in executions {
@@ -61,8 +67,16 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
         if inquiry.is_some() {
             reason = Some("response");
         }
+        let outage = match reason {
+            Some("response" | "pause" | "start_time") => None,
+            _ if !is_active(execution) => None,
+            _ => Outage::find(ctx.services(), &dependencies, execution).await?,
+        };
+        let ahead = if reason == Some("runner") { Some(count_ahead(ctx, execution).await?) } else { None };
         found.push(json!({
-            "reason": reason,
+            "reason": outage.map(Outage::name).or(reason),
+            "message": outage.map(Outage::message),
+            "ahead": ahead,
             "inquiry": inquiry,
             "until": (reason == Some("start_time")).then(|| execution.earliest_start()),
             "paused_by": execution.context.get("paused_by").filter(|_| reason == Some("pause")),
@@ -85,8 +99,17 @@ fn reason(execution: &Execution, now: Timestamp) -> Option<&'static str> {
         Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some("policy"),
         Status::Delayed | Status::Requested if execution.earliest_start() > now => Some("start_time"),
         Status::Delayed | Status::Requested | Status::Scheduled => Some("runner"),
-        _ => None,
+        status if status.is_completed() => None,
+        _ if execution.external.is_some() => Some("outside_system"),
+        _ => execution.action_is_workflow.then_some("tasks"),
     }
+}
+
+/// Returns the number of executions that were requested earlier and wait for a runner too.
+async fn count_ahead(ctx: &RequestContext, execution: &Execution) -> Result<u64> {
+    let waits = Condition::In("status", vec![Status::Requested.into(), Status::Scheduled.into()]);
+    let find = Find::filter(waits).and(Condition::Lt("start_timestamp", execution.start_timestamp.into()));
+    Ok(ctx.services().store.count_up_to(Execution::COLLECTION, &find, MAX_AHEAD).await?)
 }
 
 /// Returns the executions that began to wait before this time, for any policy.

@@ -1,0 +1,69 @@
+//! Missing parts of the cluster that keep an execution from going on.
+
+use domain::{Services, permits, runner_leases};
+use model::{Dependency, Execution, Status};
+
+use crate::http::Result;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outage {
+    NoMajority,
+    Coordinator,
+    WorkflowState,
+    Bus,
+    NoRunner,
+}
+
+impl Outage {
+    /// Returns the value of `reason` in responses.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::NoMajority => "no_majority",
+            Self::Coordinator => "coordinator",
+            Self::WorkflowState => "workflow_state",
+            Self::Bus => "bus",
+            Self::NoRunner => "no_runner",
+        }
+    }
+
+    pub const fn message(self) -> &'static str {
+        match self {
+            Self::NoMajority => "It waits because this node doesn't reach a majority of the cluster.",
+            Self::Coordinator => "It waits for the coordinator of concurrency policies, which is unavailable.",
+            Self::WorkflowState => "It waits for the workflow database, which is unavailable.",
+            Self::Bus => "It waits for the message broker, which is unavailable.",
+            Self::NoRunner => "It waits because all runners are down or cordoned.",
+        }
+    }
+
+    /// Returns the outage that holds up an execution which isn't paused, pending or delayed until later. `dependencies` are
+    /// those of this node.
+    pub async fn find(services: &Services, dependencies: &[Dependency], execution: &Execution) -> Result<Option<Self>> {
+        let is_down = |name: &str| dependencies.iter().any(|dependency| dependency.name == name && !dependency.ready);
+        if matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
+            let lacks_permit = is_down("coordinator")
+                && execution.permits.is_empty()
+                && !permits::limits_for(services, execution).await?.is_empty();
+            return Ok(if lacks_permit {
+                Some(if is_down("raft") { Self::NoMajority } else { Self::Coordinator })
+            } else if !execution.waits_for.is_empty() {
+                None
+            } else if services.nodes.get().is_some_and(|nodes| !nodes.has_runner()) {
+                Some(Self::NoRunner)
+            } else if is_down("raft") {
+                // Its job may have been on a lost node, and there is no recovery.
+                Some(Self::NoMajority)
+            } else {
+                is_down("bus").then_some(Self::Bus)
+            });
+        }
+        Ok(match &execution.claim {
+            _ if execution.action_is_workflow && is_down("workflow") => Some(Self::WorkflowState),
+            Some(claim) if is_down("raft") && !runner_leases::seems_alive(services, claim).await? => {
+                Some(Self::NoMajority)
+            }
+            Some(_) if execution.status == Status::Canceling && is_down("bus") => Some(Self::Bus),
+            _ => None,
+        })
+    }
+}
