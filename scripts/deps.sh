@@ -33,6 +33,8 @@ if [ "$what" = test ]; then
     [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
+    # The alerting rules and the queries of the dashboard.
+    command -v prometheus >/dev/null || packages+=(prometheus)
     # An LDAP server for logins.
     command -v slapd >/dev/null || [ -x /usr/sbin/slapd ] || packages+=(slapd)
     # A pooler in front of PostgreSQL.

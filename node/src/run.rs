@@ -85,7 +85,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
     if let Some(rights) = access.key_rights() {
         let _ = services.key_rights.set(rights);
     }
-    let telemetry = Telemetry::start(&config.telemetry, &name, &services, readiness.clone());
+    let telemetry = Telemetry::start(&config.telemetry, &name, &services, membership.group.clone(), readiness.clone());
     let (telemetry, exporter) = config.located(telemetry)?;
     started.cancel();
     let listeners = startup.await.context("what answered during the start failed")?;

@@ -1,14 +1,24 @@
 //! The node's metrics and traces.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::Services;
-use gateway::{Metrics, Readiness};
+use gateway::{Load, Metrics, Readiness};
+use raft::RaftGroup;
 use telemetry::{Exporter, Registry, TelemetryObserver};
+use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout};
 
+use crate::cluster::gauges;
 use crate::config::{self, ConfigError};
 use crate::health::NodeReadiness;
+
+/// Time that a scrape waits for the store. After that, its gauges keep their values.
+const STORE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time for which these gauges are reused, however many clients ask.
+const STORE_SAMPLE_TTL: Duration = Duration::from_secs(2);
 
 /// The node's metrics, as `/metrics` shows them.
 #[derive(Debug)]
@@ -16,6 +26,9 @@ pub struct Telemetry {
     pub registry: Registry,
     token: Option<String>,
     readiness: Arc<NodeReadiness>,
+    services: Arc<Services>,
+    group: RaftGroup,
+    store_sampled_at: Mutex<Option<Instant>>,
 }
 
 impl Telemetry {
@@ -24,7 +37,8 @@ impl Telemetry {
     pub fn start(
         config: &config::Telemetry,
         node: &str,
-        services: &Services,
+        services: &Arc<Services>,
+        group: RaftGroup,
         readiness: Arc<NodeReadiness>,
     ) -> Result<(Self, Option<Exporter>), ConfigError> {
         let registry = Registry::install();
@@ -38,7 +52,18 @@ impl Telemetry {
         // There is only one observer, so the first call decides.
         let _ = services.observer.set(Arc::new(TelemetryObserver::new(node, queue)));
         let token = config.metrics_token.as_ref().map(|token| token.reveal().to_owned());
-        Ok((Self { registry, token, readiness }, exporter))
+        let (services, store_sampled_at) = (services.clone(), Mutex::default());
+        Ok((Self { registry, token, readiness, services, group, store_sampled_at }, exporter))
+    }
+
+    async fn sample_store(&self) {
+        let mut sampled_at = self.store_sampled_at.lock().await;
+        if sampled_at.is_none_or(|at| at.elapsed() >= STORE_SAMPLE_TTL) {
+            *sampled_at = Some(Instant::now());
+            if let Err(error) = telemetry::sample_waiting(&self.services).await {
+                tracing::debug!(%error, "waiting executions can't be counted");
+            }
+        }
     }
 }
 
@@ -49,6 +74,12 @@ impl Metrics for Telemetry {
             let up = if dependency.ready { 1.0 } else { 0.0 };
             metrics::gauge!("squall_dependency_up", "dependency" => dependency.name).set(up);
         }
+        let Load { running, slots, cordoned_at } = self.readiness.load();
+        let free = if cordoned_at.is_some() { 0 } else { slots.saturating_sub(running) };
+        metrics::gauge!("squall_runner_free_slots").set(free as f64);
+        metrics::gauge!("squall_node_cordoned").set(u8::from(cordoned_at.is_some()));
+        gauges::sample(&self.group);
+        let _ = timeout(STORE_TIMEOUT, self.sample_store()).await;
         // A panic in there must not fail the scrape.
         let _ = tokio::task::spawn_blocking(telemetry::sample_process).await;
         self.registry.render()

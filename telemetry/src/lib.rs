@@ -18,9 +18,11 @@ mod spans;
 mod stages;
 #[cfg(test)]
 mod tests;
+mod waiting;
 
 pub use exporter::{Exporter, SpanQueue};
 pub use observer::TelemetryObserver;
 pub use opentelemetry_proto::tonic as otlp;
 pub use process::sample as sample_process;
 pub use registry::Registry;
+pub use waiting::sample as sample_waiting;

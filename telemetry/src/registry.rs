@@ -10,7 +10,7 @@ use parking_lot::RwLock;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use crate::names;
+use crate::names::{self, Kind};
 
 /// Maximum number of label combinations per metric; further ones are rejected and counted in [`REJECTED_SERIES`].
 const MAX_SERIES_PER_METRIC: usize = 1_000;
@@ -66,15 +66,20 @@ impl BoundedRecorder {
         for metric in names::all() {
             let (name, help) = (KeyName::from(metric.name), SharedString::from(metric.help));
             match metric.kind {
-                "counter" => inner.describe_counter(name, None, help),
-                "gauge" => inner.describe_gauge(name, None, help),
-                _ => inner.describe_histogram(name, None, help),
+                Kind::Counter => inner.describe_counter(name, None, help),
+                Kind::Gauge => inner.describe_gauge(name, None, help),
+                Kind::Histogram => inner.describe_histogram(name, None, help),
             }
         }
         // An alert on a counter that rises misses the first event if the counter begins with it.
         metrics::with_local_recorder(&inner, || {
-            let counters = names::all().filter(|metric| metric.kind == "counter" && !metric.has_labels);
-            counters.for_each(|metric| metrics::counter!(metric.name).increment(0));
+            for metric in names::all().filter(|metric| metric.labels.is_empty()) {
+                match metric.kind {
+                    Kind::Counter => metrics::counter!(metric.name).increment(0),
+                    Kind::Gauge => metrics::gauge!(metric.name).set(0.0),
+                    Kind::Histogram => drop(metrics::histogram!(metric.name)),
+                }
+            }
         });
         let rejected = metrics::with_local_recorder(&inner, || metrics::counter!(REJECTED_SERIES));
         (Self { inner, series: RwLock::default(), rejected }, registry)

@@ -23,7 +23,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("workflow", &["budget", "model", "python", "expr", "store"]),
     ("auth", &["model", "python", "store"]),
     ("domain", &["budget", "model", "python", "expr", "store", "bus", "coordinator", "files"]),
-    ("telemetry", &["model", "domain"]),
+    ("telemetry", &["model", "domain", "store"]),
     ("content", &["budget", "model", "python", "expr", "store", "bus", "domain", "files"]),
     ("raft", &["model", "coordinator", "files"]),
     ("base2histogram", &[]),

@@ -2,13 +2,14 @@
 //!
 //! * [`port`]: the same requests for the gateway.
 //! * [`peer_client`]: access to a node on this host through its port for other nodes.
-//! * [`status_json`], [`status_text`]: the status as JSON and as text.
+//! * [`status_json`], [`status_text`]: the status as JSON and as text. [`gauges`]: as metrics.
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 //! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
 
 pub mod cordon;
 mod drain;
 pub mod fences;
+pub mod gauges;
 pub mod peer_client;
 pub mod port;
 pub mod reset;

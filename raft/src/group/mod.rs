@@ -30,7 +30,7 @@ mod status;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::BoxFuture;
 use model::{Duty, Lease, Session, abort_on_panic};
@@ -100,6 +100,7 @@ pub(crate) struct Inner {
 pub(crate) struct Cluster {
     pub options: ClusterOptions,
     pub peers: Arc<PeerPool>,
+    pub tls: Arc<Tls>,
     pub joining: join::JoinState,
     /// Held while the leader changes the membership, so that there is one change at a time.
     pub changing: tokio::sync::Mutex<()>,
@@ -247,6 +248,15 @@ impl RaftGroup {
             .for_each(|member| peers.set_blocked(member.id, is_blocked));
     }
 
+    pub fn accepted_duties(&self) -> impl Iterator<Item = Duty> {
+        self.inner.options.duties.iter().copied()
+    }
+
+    /// Returns the time at which the first of this node's certificates expires; `None` in a group of one.
+    pub fn certificate_expiry(&self) -> Option<SystemTime> {
+        self.inner.cluster.as_ref()?.tls.expires_at()
+    }
+
     pub fn status(&self) -> Status {
         status::status(&self.inner)
     }
@@ -287,13 +297,13 @@ async fn open_cluster(options: &Options, cluster: ClusterOptions) -> Result<Open
     let identity = load_identity(options, cluster_id).await?;
     let server = Server::bind(cluster.listen, tls.clone()).await?;
     let (name, id) = (tls.name(), identity.cluster_id.clone());
-    let peers = PeerPool::new(identity.node_id, name, id, tls, tokio::runtime::Handle::current());
+    let peers = PeerPool::new(identity.node_id, name, id, tls.clone(), tokio::runtime::Handle::current());
     let joining = join::JoinState::default();
     if options.data_dir.join(REMOVED).exists() {
         joining.set_removed();
     }
     let cluster =
-        Cluster { options: cluster, peers: Arc::new(peers), joining, changing: tokio::sync::Mutex::default() };
+        Cluster { options: cluster, peers: Arc::new(peers), tls, joining, changing: tokio::sync::Mutex::default() };
     Ok((identity, Some(cluster), Some(server)))
 }
 

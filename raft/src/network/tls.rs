@@ -99,6 +99,11 @@ impl Tls {
         }
     }
 
+    /// Returns the time at which the first of the certificates expires.
+    pub fn expires_at(&self) -> Option<SystemTime> {
+        self.current.read().expires_at
+    }
+
     pub fn server(&self) -> Arc<ServerConfig> {
         self.current.read().server.clone()
     }

@@ -1,7 +1,7 @@
 //! Statistics on how late ticks are.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde::Serialize;
 
@@ -37,6 +37,8 @@ impl TimerStats {
         let micros = u64::try_from(lateness.as_micros()).unwrap_or(u64::MAX);
         self.buckets[bucket(micros)].fetch_add(1, Ordering::Relaxed);
         metrics::histogram!("squall_timer_lateness_seconds").record(lateness.as_secs_f64());
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+        metrics::gauge!("squall_timer_last_tick_timestamp_seconds").set(now.as_secs_f64());
     }
 
     pub(super) fn missed(&self, count: u64) {

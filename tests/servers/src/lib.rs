@@ -13,7 +13,7 @@
 //!
 //! Nothing here is part of the product. Calls block; async code should use `spawn_blocking`, though tests needn't.
 
-mod binaries;
+pub mod binaries;
 mod mongo;
 pub mod pgbouncer;
 mod ports;

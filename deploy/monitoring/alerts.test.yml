@@ -1,0 +1,274 @@
+# promtool test rules alerts.test.yml
+# In each case the cluster is healthy at minute 9, and has the problem from minute 10 on.
+rule_files:
+  - alerts.yml
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - series: up{job="squall",instance="n1"}
+        values: 1x9 0x9
+    alert_rule_test:
+      - {alertname: SquallNodeDown, eval_time: 9m}
+      - alertname: SquallNodeDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: squall, instance: n1}
+            exp_annotations:
+              summary: "n1 doesn't answer"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_dependency_up{instance="n1",dependency="bus"}
+        values: 1x9 0x9
+    alert_rule_test:
+      - {alertname: SquallDependencyDown, eval_time: 9m}
+      - alertname: SquallDependencyDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1, dependency: bus}
+            exp_annotations:
+              summary: "n1 can't use bus"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_raft_has_leader{instance="n1"}
+        values: 0x19
+      - series: squall_raft_has_leader{instance="n2"}
+        values: 1x9 0x9
+    alert_rule_test:
+      - {alertname: SquallNoLeader, eval_time: 9m}
+      - alertname: SquallNoLeader
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "The cluster has no majority"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_raft_members_down{instance="n1"}
+        values: 0x9 1x9
+    alert_rule_test:
+      - {alertname: SquallMemberDown, eval_time: 9m}
+      - alertname: SquallMemberDown
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A member of the cluster is down"
+              runbook: docs/operations.md#everyday-tasks
+  - interval: 1m
+    input_series:
+      - series: squall_raft_leader_changes_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallLeaderChanges, eval_time: 9m}
+      - alertname: SquallLeaderChanges
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "The leader changes too often"
+              runbook: docs/operations.md#what-to-monitor
+  - interval: 1m
+    input_series:
+      - series: squall_raft_lag_entries{instance="n1"}
+        values: 3x9 5000x9
+    alert_rule_test:
+      - {alertname: SquallMemberLags, eval_time: 9m}
+      - alertname: SquallMemberLags
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "A member doesn't keep up with the leader n1"
+              runbook: docs/operations.md#what-to-monitor
+  - interval: 1m
+    input_series:
+      - series: squall_duty_held{instance="n1",duty="timers"}
+        values: 0x19
+      - series: squall_duty_held{instance="n2",duty="timers"}
+        values: 1x9 0x9
+    alert_rule_test:
+      - {alertname: SquallDutyWithoutHolder, eval_time: 9m}
+      - alertname: SquallDutyWithoutHolder
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, duty: timers}
+            exp_annotations:
+              summary: "No node holds the duty timers"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_fences_rejected_total{instance="n1"}
+        values: 0 1x8 2+1x9
+    alert_rule_test:
+      - {alertname: SquallWritesFencedOff, eval_time: 9m}
+      - alertname: SquallWritesFencedOff
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1}
+            exp_annotations:
+              summary: "The store keeps rejecting writes of n1"
+              runbook: docs/operations.md#the-store-belongs-to-another-group
+  - interval: 1m
+    input_series:
+      - series: squall_executions_oldest_wait_seconds{instance="n1"}
+        values: 2x9 400x9
+    alert_rule_test:
+      - {alertname: SquallExecutionsWait, eval_time: 9m}
+      - alertname: SquallExecutionsWait
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "An execution has waited for more than five minutes"
+              runbook: docs/api.md#reasons-for-waiting
+  - interval: 1m
+    input_series:
+      - series: squall_runner_free_slots{instance="n1"}
+        values: 0x29
+      - series: squall_runner_free_slots{instance="n2"}
+        values: 5x9 0x19
+    alert_rule_test:
+      - {alertname: SquallNoFreeSlots, eval_time: 9m}
+      - alertname: SquallNoFreeSlots
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "All runners are busy or cordoned"
+              runbook: docs/operations.md#sizing
+  - interval: 1m
+    input_series:
+      - series: squall_policy_waiters{instance="n1"}
+        values: 3x9 500x19
+    alert_rule_test:
+      - {alertname: SquallPolicyBacklog, eval_time: 9m}
+      - alertname: SquallPolicyBacklog
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "More than 100 executions wait for concurrency policies"
+              runbook: docs/api.md#reasons-for-waiting
+  - interval: 1m
+    input_series:
+      - series: squall_node_cordoned{instance="n1"}
+        values: 0x9 1x130
+    alert_rule_test:
+      - {alertname: SquallNodeCordoned, eval_time: 9m}
+      - alertname: SquallNodeCordoned
+        eval_time: 131m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "n1 is still cordoned"
+              runbook: docs/operations.md#drain-a-node
+  - interval: 1m
+    input_series:
+      - series: squall_certificate_expiry_timestamp_seconds{instance="n1"}
+        values: 2592600x19
+      - series: squall_certificate_expiry_timestamp_seconds{instance="single"}
+        values: 0x19
+    alert_rule_test:
+      - {alertname: SquallCertificateExpires, eval_time: 9m}
+      - alertname: SquallCertificateExpires
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "A certificate of n1 expires within 30 days"
+              runbook: docs/operations.md#everyday-tasks
+  - interval: 1m
+    input_series:
+      - series: squall_executions_recovered_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallExecutionsAbandoned, eval_time: 9m}
+      - alertname: SquallExecutionsAbandoned
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Executions have lost their runner"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_timer_slots_missed_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallTimersMissed, eval_time: 9m}
+      - alertname: SquallTimersMissed
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Timers have missed their times"
+              runbook: docs/configuration.md#timers
+  - interval: 1m
+    input_series:
+      - series: squall_bus_dead_letters_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallJobsGivenUp, eval_time: 9m}
+      - alertname: SquallJobsGivenUp
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Jobs were given up"
+              runbook: docs/operations.md#when-something-is-wrong
+  - interval: 1m
+    input_series:
+      - series: squall_crash_loops_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallCrashLoop, eval_time: 9m}
+      - alertname: SquallCrashLoop
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Work that seems to crash nodes was given up"
+              runbook: docs/limits.md#work-that-crashes-nodes
+  - interval: 1m
+    input_series:
+      - series: squall_sensor_failures_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallSensorFails, eval_time: 9m}
+      - alertname: SquallSensorFails
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A sensor keeps failing"
+              runbook: docs/sensor-protocol.md#the-process
+  - interval: 1m
+    input_series:
+      - series: squall_store_unreadable_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallUnreadableDocument, eval_time: 9m}
+      - alertname: SquallUnreadableDocument
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A stored document can't be read"
+              runbook: docs/operations.md#a-document-cant-be-read
+  - interval: 1m
+    input_series:
+      - series: squall_workflows_reconciled_total{instance="n1"}
+        values: 0x9 1+1x9
+    alert_rule_test:
+      - {alertname: SquallWorkflowsOutOfStep, eval_time: 9m}
+      - alertname: SquallWorkflowsOutOfStep
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Workflows were out of step with their executions"
+              runbook: docs/operations.md#workflows-after-a-restore

@@ -1,0 +1,43 @@
+//! Gauges of the executions that wait, read from the store.
+
+use std::time::Duration;
+
+use domain::Services;
+use model::{Execution, Resource, Status};
+use store::{Order, Query, StoreError, StoreExt};
+
+/// Maximum number of executions that are counted for each status.
+const MAX_COUNT: u64 = 100_000;
+/// Delayed executions are read to tell those that wait for a policy: this many pages of this size.
+const DELAYED_PAGES: usize = 20;
+const PAGE_SIZE: u64 = 50;
+
+pub async fn sample(services: &Services) -> Result<(), StoreError> {
+    let (store, now) = (&*services.store, services.now());
+    let (mut waiting, mut oldest) = (0, Duration::ZERO);
+    for status in [Status::Requested, Status::Scheduled] {
+        let query = Query::eq("status", status);
+        waiting += store.count_up_to(Execution::COLLECTION, &query, MAX_COUNT).await?;
+        if let Some(first) = store.find_first::<Execution>(&query.order(Order::Asc("start_timestamp"))).await? {
+            let since = first.log.last().map_or(first.start_timestamp, |change| change.timestamp);
+            oldest = oldest.max(now.saturating_duration_since(since));
+        }
+    }
+    let (mut for_policies, mut after) = (0_u32, None);
+    for _ in 0..DELAYED_PAGES {
+        let delayed = Query::eq("status", Status::Delayed).limit(PAGE_SIZE);
+        let Some(page) = store.next_page::<Execution>(delayed, &mut after).await? else { break };
+        for execution in page {
+            if !execution.waits_for.is_empty() {
+                for_policies += 1;
+            } else if execution.earliest_start() <= now {
+                waiting += 1;
+                oldest = oldest.max(now.saturating_duration_since(execution.earliest_start()));
+            }
+        }
+    }
+    metrics::gauge!("squall_executions_waiting").set(waiting as f64);
+    metrics::gauge!("squall_executions_oldest_wait_seconds").set(oldest.as_secs_f64());
+    metrics::gauge!("squall_policy_waiters").set(for_policies);
+    Ok(())
+}
