@@ -103,3 +103,21 @@ fn invalid_files_of_a_pack_are_named() {
     let (valid, text) = validate();
     assert!(!valid && text.contains("actions/now.yaml") && text.contains("'second' is not one of"), "{text}");
 }
+
+#[test]
+fn doctor_names_mistakes_and_what_to_do() {
+    let dir = tempfile::tempdir().unwrap();
+    let (data, config) = (dir.path().join("data"), dir.path().join("squall.toml"));
+    std::fs::write(&config, format!("[node]\ndata_dir = {data:?}\n[runners]\npython = \"/no/python\"\n")).unwrap();
+    let doctor = || {
+        let output =
+            Command::new(env!("CARGO_BIN_EXE_squall")).args(["doctor", "--config"]).arg(&config).output().unwrap();
+        (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+    let (is_well, text) = doctor();
+    assert!(!is_well && text.contains("FAIL  node: no node on") && !data.exists(), "{text}");
+    let _node = Node::start(&data);
+    let (is_well, text) = doctor();
+    assert!(is_well && text.contains("ok    nodes"), "{text}");
+    assert!(text.contains("WARN  python") && text.contains("set action_executions_ttl"), "{text}");
+}

@@ -3,7 +3,7 @@
 //! `squall cluster status|remove|transfer` use them with the certificate of the node on whose machine they run.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use tokio::runtime::Handle;
 
@@ -37,6 +37,12 @@ pub async fn remove(address: &str, tls: &TlsFiles, node: &str) -> Result<(), Raf
 /// Makes another voter the leader; see [`RaftGroup::transfer_leader`](crate::RaftGroup::transfer_leader).
 pub async fn transfer(address: &str, tls: &TlsFiles, to: Option<&str>) -> Result<(), RaftError> {
     call_node(address, tls, AdminRequest::Transfer { to: to.map(str::to_owned) }).await.map(drop)
+}
+
+/// Checks a node's certificate files, and returns the time at which the first certificate in them expires.
+pub async fn certificate_expiry(tls: &TlsFiles) -> Result<Option<SystemTime>, RaftError> {
+    let files = tls.clone();
+    Ok(blocking(move || Tls::load(files, false)).await?.expires_at())
 }
 
 /// Calls a node, and the leader if it refers to that. Returns the status if that was requested.

@@ -4,9 +4,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use http::Method;
-use model::Timestamp;
-use serde::Deserialize;
 
+use super::overview::{Assignments, Node};
 use crate::api_client::ApiClient;
 use crate::args::Target;
 use crate::command::print;
@@ -19,34 +18,6 @@ const TOKEN_TTL: Duration = Duration::from_secs(60);
 const API_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time for which the node may be down before the command gives up.
 const DOWN_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// An entry of `GET /cluster/nodes`.
-#[derive(Debug, Deserialize)]
-struct Node {
-    name: String,
-    is_up: bool,
-    is_draining: bool,
-    cordon: Option<NodeCordon>,
-    state: Option<NodeLoad>,
-}
-
-#[derive(Debug, Deserialize)]
-struct NodeCordon {
-    at: Timestamp,
-}
-
-#[derive(Debug, Deserialize)]
-struct NodeLoad {
-    running: u64,
-    cordoned_at: Option<Timestamp>,
-}
-
-/// The parts of `GET /cluster/status` that name what nodes hold.
-#[derive(Debug, Deserialize)]
-struct Assignments {
-    duties: Vec<raft::DutyStatus>,
-    partitions: Vec<raft::SensorStatus>,
-}
 
 #[derive(Debug)]
 enum Progress {
@@ -115,10 +86,8 @@ pub async fn drain(target: &Target, name: &str, timeout: Option<Duration>) -> Re
 
 async fn assignments_and_node(target: &Target, name: &str) -> Result<(Assignments, Node)> {
     let api = connect(target)?;
-    let nodes: Vec<Node> = serde_json::from_value(api.call(Method::GET, &["cluster", "nodes"], None).await?)?;
-    let node =
-        nodes.into_iter().find(|node| node.name == name).with_context(|| format!("{name} is no longer a member"))?;
-    Ok((serde_json::from_value(api.call(Method::GET, &["cluster", "status"], None).await?)?, node))
+    let node = Node::list(&api).await?.into_iter().find(|node| node.name == name);
+    Ok((Assignments::get(&api).await?, node.with_context(|| format!("{name} is no longer a member"))?))
 }
 
 fn progress(assignments: &Assignments, node: &Node) -> Result<Progress> {

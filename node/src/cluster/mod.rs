@@ -5,11 +5,13 @@
 //! * [`status_json`], [`status_text`]: the status as JSON and as text. [`gauges`]: as metrics.
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 //! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
+//! * [`overview`]: the state of all nodes, as commands get it from the API.
 
 pub mod cordon;
 mod drain;
 pub mod fences;
 pub mod gauges;
+pub mod overview;
 pub mod peer_client;
 pub mod port;
 pub mod reset;

@@ -42,7 +42,7 @@ pub fn status(status: &Value) -> String {
 }
 
 /// Returns `true` if the node that answers has no leader that a majority follows. It goes on naming the last one.
-fn lacks_majority(status: &Value) -> bool {
+pub(super) fn lacks_majority(status: &Value) -> bool {
     let members = || status["members"].as_array().into_iter().flatten();
     let is_lost = |member: &&Value| member["reachable"] == false;
     let leader = &status["leader"];

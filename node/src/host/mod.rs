@@ -2,6 +2,7 @@
 
 mod access;
 mod backup;
+mod doctor;
 #[cfg(feature = "mongodb")]
 mod import;
 mod purge;
@@ -28,6 +29,13 @@ pub enum HostCommand {
     },
     /// Run an action of each kind on the node on this host, and report what works.
     SelfCheck {
+        #[command(flatten)]
+        node: LocalNode,
+    },
+    /// Check this host, its configuration and its cluster for common mistakes, and say what to do. Changes nothing.
+    ///
+    /// The exit code is 1 if something doesn't work. Warnings alone leave it at 0.
+    Doctor {
         #[command(flatten)]
         node: LocalNode,
     },
@@ -91,6 +99,7 @@ pub async fn run(command: HostCommand) -> Result<()> {
     match command {
         HostCommand::Env { ttl, node } => access::print_variables(&node, ttl.0),
         HostCommand::SelfCheck { node } => self_check::run(&node).await,
+        HostCommand::Doctor { node } => doctor::run(&node).await,
         HostCommand::Purge(arguments) => purge::run(&arguments).await,
         HostCommand::Secrets(SecretsCommand::Rotate { node }) => secrets::rotate(&node).await,
         #[cfg(feature = "mongodb")]

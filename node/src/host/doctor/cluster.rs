@@ -1,0 +1,128 @@
+//! Checks of what the nodes report through the API.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::Result;
+use model::{Clock, NodeState, SystemClock, Timestamp};
+
+use super::Finding;
+use crate::api_client::ApiClient;
+use crate::cluster::overview::{Assignments, Node};
+
+const MAX_CLOCK_DIFFERENCE: Duration = Duration::from_secs(2);
+/// A node that is up renews its report within this time after [`NodeState::MAX_AGE`].
+const REPORT_DELAY: Duration = Duration::from_secs(15);
+
+pub(super) async fn check(api: &ApiClient) -> Vec<Finding> {
+    let asked = async { Result::<_>::Ok((Node::list(api).await?, Assignments::get(api).await?)) };
+    match asked.await {
+        Ok((nodes, assignments)) => judge(&nodes, &assignments, SystemClock.now()),
+        Err(error) => vec![Finding::failure("node", format!("{error:#}"), "Its /healthz/ready says what it misses.")],
+    }
+}
+
+fn judge(nodes: &[Node], assignments: &Assignments, now: Timestamp) -> Vec<Finding> {
+    if assignments.lacks_majority {
+        let advice = "Start the nodes that are down; `squall cluster status` lists the members. If they are lost for good, \
+                      see \"Replace a lost majority\" in docs/operations.md.";
+        return vec![Finding::failure("group", "this node reaches no leader with a majority", advice)];
+    }
+    let mut findings: Vec<Finding> = nodes.iter().flat_map(|node| judge_node(node, now)).collect();
+    let voters = nodes.iter().filter(|node| node.is_voter).count();
+    if voters.is_multiple_of(2) {
+        let text = format!("{voters} voters survive no more failures than {}", voters.saturating_sub(1));
+        findings.push(Finding::warning("group", text, "Add a voter, or remove one."));
+    }
+    if nodes.iter().all(|node| node.cordon.is_some() || !node.is_up) {
+        findings.push(Finding::failure("nodes", "no node takes new executions", "Start or uncordon one."));
+    }
+    let versions = BTreeSet::from_iter(nodes.iter().filter_map(|node| Some(node.state.as_ref()?.version.as_str())));
+    if versions.len() > 1 || assignments.version < raft::state::COMMAND_VERSION {
+        let advice = "Finish the upgrade: some features need all nodes upgraded.";
+        findings.push(Finding::warning("versions", "not all nodes run this release", advice));
+    }
+    for duty in assignments.duties.iter().filter(|duty| duty.holder.is_none()) {
+        let advice = "Start or uncordon a node with the role for it.";
+        findings.push(Finding::failure("duties", format!("no node holds {}", duty.duty.as_str()), advice));
+    }
+    for sensor in assignments.partitions.iter().filter(|sensor| sensor.node.is_none()) {
+        let advice = "Start or uncordon a node with the role sensors, and check the partition in [sensors].";
+        findings.push(Finding::failure("sensors", format!("no node runs {}", sensor.sensor), advice));
+    }
+    if findings.is_empty() {
+        findings.push(Finding::ok("nodes", format!("all {} are ready, and every duty has a holder", nodes.len())));
+    }
+    findings
+}
+
+fn judge_node(node: &Node, now: Timestamp) -> Vec<Finding> {
+    let name = &node.name;
+    if !node.is_up {
+        let advice = format!("Start it. If it won't come back, run `squall cluster remove {name}`.");
+        return vec![Finding::failure("nodes", format!("{name} is down or cut off"), advice)];
+    }
+    let mut findings = Vec::new();
+    if node.cordon.is_some() {
+        let advice = format!("After its maintenance, run `squall cluster uncordon {name}`.");
+        findings.push(Finding::warning("nodes", format!("{name} is cordoned"), advice));
+    }
+    let Some(state) = &node.state else { return findings };
+    for dependency in &state.dependencies {
+        let text = format!("{name}: {}: {}", dependency.name, dependency.detail);
+        if !dependency.ready {
+            findings.push(Finding::failure("nodes", text, "See \"When something is wrong\" in docs/operations.md."));
+        } else if dependency.name == "python" {
+            findings.push(Finding::warning("python", text, "Install Python there, and restart the node."));
+        }
+    }
+    let is_ahead = state.reported_at.saturating_duration_since(now) > MAX_CLOCK_DIFFERENCE;
+    if is_ahead || now.saturating_duration_since(state.reported_at) > NodeState::MAX_AGE + REPORT_DELAY {
+        let text = format!("the last report of {name} has the time {}, and it is {now} here", state.reported_at);
+        findings.push(Finding::warning("clocks", text, "Run NTP on all nodes."));
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn lines(change: impl FnOnce(&mut Value, &mut Value)) -> String {
+        let now = Timestamp::from_micros(1_000_000_000);
+        let node = |name: &str| {
+            let state = json!({"version": "1", "running": 0, "dependencies": [], "reported_at": now});
+            json!({"name": name, "is_up": true, "is_voter": true, "is_draining": false, "state": state})
+        };
+        let mut nodes = json!([node("a"), node("b"), node("c")]);
+        let duties = json!([{"duty": "timers", "epoch": 1, "holder": "a"}]);
+        let mut status = json!({"version": raft::state::COMMAND_VERSION, "duties": duties, "partitions": []});
+        change(&mut nodes, &mut status);
+        let nodes: Vec<Node> = serde_json::from_value(nodes).unwrap();
+        judge(&nodes, &serde_json::from_value(status).unwrap(), now).iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn each_mistake_is_named() {
+        type Change = fn(&mut Value, &mut Value);
+        let cases: [(Change, &str); 9] = [
+            (|_, _| {}, "ok    nodes"),
+            (|_, status| status["lacks_majority"] = json!(true), "FAIL  group: this node reaches no leader"),
+            (|nodes, _| nodes[1]["is_up"] = json!(false), "FAIL  nodes: b is down"),
+            (|nodes, _| nodes[1]["is_voter"] = json!(false), "WARN  group: 2 voters"),
+            (|nodes, _| nodes[1]["state"]["version"] = json!("2"), "WARN  versions"),
+            (|_, status| status["version"] = json!(5), "WARN  versions"),
+            (
+                |nodes, _| nodes[2]["state"]["reported_at"] = json!(Timestamp::from_micros(1_010_000_000)),
+                "WARN  clocks",
+            ),
+            (|nodes, _| nodes[2]["state"]["reported_at"] = json!(Timestamp::default()), "WARN  clocks"),
+            (|_, status| status["duties"][0]["holder"] = Value::Null, "FAIL  duties: no node holds timers"),
+        ];
+        for (change, expected) in cases {
+            assert!(lines(change).starts_with(expected), "{expected}: {}", lines(change));
+        }
+    }
+}

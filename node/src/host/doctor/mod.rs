@@ -1,0 +1,87 @@
+//! `squall doctor`: checks the node on this host and its cluster for common mistakes, and says what to do. It changes
+//! nothing.
+
+mod cluster;
+mod host;
+
+use std::fmt;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+
+use super::{LocalAccess, LocalNode, data_dir};
+use crate::command::print;
+use crate::config;
+
+const TOKEN_TTL: Duration = Duration::from_secs(600);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Severity {
+    Ok,
+    /// It works, but may fail later or isn't safe.
+    Warning,
+    Failure,
+}
+
+/// Outcome of one check.
+#[derive(Debug)]
+struct Finding {
+    severity: Severity,
+    topic: &'static str,
+    text: String,
+    /// The next step for the operator; empty if all is well.
+    advice: String,
+}
+
+impl Finding {
+    fn ok(topic: &'static str, text: impl Into<String>) -> Self {
+        Self { severity: Severity::Ok, topic, text: text.into(), advice: String::new() }
+    }
+
+    fn warning(topic: &'static str, text: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { severity: Severity::Warning, topic, text: text.into(), advice: advice.into() }
+    }
+
+    fn failure(topic: &'static str, text: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { severity: Severity::Failure, ..Self::warning(topic, text, advice) }
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let label = match self.severity {
+            Severity::Ok => "ok",
+            Severity::Warning => "WARN",
+            Severity::Failure => "FAIL",
+        };
+        write!(f, "{label:<5} {}: {}", self.topic, self.text)?;
+        if self.advice.is_empty() { Ok(()) } else { write!(f, "\n      {}", self.advice) }
+    }
+}
+
+/// Runs all checks. Fails if one finds something that doesn't work.
+pub async fn run(node: &LocalNode) -> Result<()> {
+    let dir = data_dir(node)?;
+    let mut findings = host::check_data_dir(&dir);
+    match config::load_installed(node.config.as_deref()) {
+        Ok(Some(config)) if config.node.data_dir == dir => findings.extend(host::check_config(&config).await),
+        _ => findings.push(Finding::warning("configuration", "not checked", "Give --config to check it too.")),
+    }
+    findings.extend(match LocalAccess::find(&dir, TOKEN_TTL) {
+        Ok(Some(access)) => cluster::check(&access.client()?).await,
+        Ok(None) => vec![Finding::failure(
+            "node",
+            format!("no node on {} has finished its start", dir.display()),
+            "Start it. If it is starting, its log and /healthz/ready say what it waits for.",
+        )],
+        Err(error) => {
+            vec![Finding::failure("node", format!("{error:#}"), "Run this command as root or as the node's user.")]
+        }
+    });
+    for finding in &findings {
+        print(&finding.to_string())?;
+    }
+    let failures = findings.iter().filter(|finding| finding.severity == Severity::Failure).count();
+    ensure!(failures == 0, "{failures} of {} checks failed", findings.len());
+    Ok(())
+}
