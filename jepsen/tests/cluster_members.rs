@@ -152,8 +152,18 @@ async fn lost_majority_is_replaced(lab: &mut TestCluster, api: &Api) -> Result<(
     }
     lab.stop(0, Duration::from_secs(60)).await?;
     std::fs::remove_dir_all(lab.nodes[0].dir.join("data/raft"))?;
-    lab.nodes[0].founds_alone = true;
+    lab.nodes[0].env = vec![("SQUALL_CLUSTER__BOOTSTRAP_EXPECT", "1")];
     lab.restart(0).await?;
+    // The certificate of the removed n4 stays revoked, unlike that of n5.
+    let ask_first_node = |index: usize| {
+        let mut status = lab.operator_command(index, &["cluster", "status"]);
+        status.env("SQUALL_CLUSTER__ADVERTISE", format!("{}:7300", lab.network.address(0))).output()
+    };
+    let (removed, stopped) = (ask_first_node(3)?, ask_first_node(4)?);
+    assert!(
+        stopped.status.success() && String::from_utf8_lossy(&removed.stderr).contains("removed"),
+        "{removed:?} {stopped:?}"
+    );
     for index in [1, 2] {
         lab.restart(index).await?;
     }
@@ -163,7 +173,7 @@ async fn lost_majority_is_replaced(lab: &mut TestCluster, api: &Api) -> Result<(
         (voters == 3).then_some(())
     })
     .await;
-    lab.nodes[0].founds_alone = false;
+    lab.nodes[0].env.clear();
     lab.stop(0, TEST_TIMEOUT).await?;
     lab.restart(0).await?;
     for index in 0..3 {

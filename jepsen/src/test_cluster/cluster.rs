@@ -90,8 +90,8 @@ pub struct Member {
     pub dir: PathBuf,
     /// If set, the node runs only this sensor from its next start on.
     pub sensor_ref: Option<String>,
-    /// If `true`, the node may bootstrap a group on its own from its next start on.
-    pub founds_alone: bool,
+    /// Environment variables of this node alone, from its next start on.
+    pub env: Vec<(&'static str, &'static str)>,
     child: Option<Child>,
     disk: Option<SmallDisk>,
 }
@@ -210,7 +210,7 @@ impl TestCluster {
             base: format!("http://{address}:{HTTP}"),
             dir,
             sensor_ref: None,
-            founds_alone: false,
+            env: Vec::new(),
             child: None,
             disk,
         });
@@ -219,13 +219,19 @@ impl TestCluster {
 
     /// Adds a node with the given roles (all if none are given) and starts it. Returns its index.
     pub async fn add_node(&mut self, roles: &[&str]) -> Result<usize> {
+        let index = self.prepare_node(roles)?;
+        self.launch(index)?;
+        Api::anonymous(&self.nodes[index].base).until_healthy("live", START).await;
+        Ok(index)
+    }
+
+    /// Like [`add_node`](Self::add_node), but doesn't start it.
+    pub fn prepare_node(&mut self, roles: &[&str]) -> Result<usize> {
         let index = self.network.add()?;
         self.add_member(index)?;
         let roles: Vec<String> = roles.iter().map(|role| format!("\"{role}\"")).collect();
         let line = if roles.is_empty() { String::new() } else { format!("roles = [{}]\n", roles.join(", ")) };
         fs::write(self.nodes[index].dir.join("roles"), line)?;
-        self.launch(index)?;
-        Api::anonymous(&self.nodes[index].base).until_healthy("live", START).await;
         Ok(index)
     }
 
@@ -288,9 +294,7 @@ impl TestCluster {
         if let Some(sensor) = &node.sensor_ref {
             command.env("SQUALL_SENSORS__ONLY", sensor);
         }
-        if node.founds_alone {
-            command.env("SQUALL_CLUSTER__BOOTSTRAP_EXPECT", "1");
-        }
+        command.envs(node.env.iter().copied());
         if self.options.has_own_clocks {
             command.env("LD_PRELOAD", self.dir.join("clock.so")).env("LAB_CLOCK", node.clock_setting());
         }
@@ -357,6 +361,20 @@ impl TestCluster {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         Ok(())
+    }
+
+    /// Returns the command `squall ARGUMENTS` as an operator runs it on a node's host.
+    pub fn operator_command(&self, index: usize, arguments: &[&str]) -> Command {
+        let mut command = self.network.link(index).command(&self.options.program());
+        command.args(arguments).arg("--config").arg(self.nodes[index].dir.join("config.toml"));
+        command
+    }
+
+    /// Runs such a command, and returns its output. Fails if it exits with an error.
+    pub fn operate(&self, index: usize, arguments: &[&str]) -> Result<String> {
+        let output = self.operator_command(index, arguments).output()?;
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        if output.status.success() { Ok(text) } else { bail!("squall {}: {text}", arguments.join(" ")) }
     }
 
     pub fn bases(&self) -> Vec<String> {
