@@ -4,6 +4,9 @@
 //! writes any number. A value also gains levels wherever it is copied to: a result becomes part of a trigger instance,
 //! that of an execution, and that of a message. So each limit leaves room below the next one.
 
+use std::sync::LazyLock;
+
+use memchr::memmem::Finder;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -22,6 +25,7 @@ const KEPT_DEPTH: usize = MAX_INPUT_DEPTH;
 
 /// Beginning of an object that `serde_json` replaces by its member, parsed as JSON.
 const RESERVED_OBJECT: &str = r#"{"$serde_json::private::RawValue":"#;
+static RESERVED_FINDER: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(RESERVED_OBJECT));
 
 /// A limit that a JSON text exceeds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +37,7 @@ pub struct Excess {
 
 /// Checks that a serialised value has at most `max_depth` levels, and is parsed as the value that it was.
 pub fn check(text: &str, max_depth: usize) -> Result<(), Excess> {
-    if text.contains(RESERVED_OBJECT) {
+    if RESERVED_FINDER.find(text.as_bytes()).is_some() {
         let unit = "members named $serde_json::private::RawValue";
         return Err(Excess { size: text.matches(RESERVED_OBJECT).count(), limit: 0, unit });
     }
