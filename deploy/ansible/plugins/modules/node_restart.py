@@ -36,6 +36,11 @@ options:
     type: list
     elements: path
     default: []
+  drain:
+    description:
+      - The node's name in its cluster. If it is given, a node that is ready finishes its actions before it restarts.
+      - A node that was cordoned before stays cordoned.
+    type: str
 author: the authors of Squall
 """
 
@@ -104,6 +109,23 @@ def must_restart(parameters, started):
     return parameters["restart"] == "changed" or stays_unready(parameters["port"])
 
 
+def drain(module):
+    """Lets the node finish its actions. Returns true if it has to be uncordoned afterwards."""
+    name = module.params["drain"]
+    report, ready = readiness(module.params["port"])
+    if not name or not ready:
+        return False
+    code, _, errors = module.run_command(["squall", "cluster", "cordon", name])
+    if code != 0:
+        # Nodes of earlier releases can't be cordoned.
+        module.warn(f"{name} restarts without a drain, which ends actions after node.stop_timeout: {errors.strip()}")
+        return False
+    code, _, errors = module.run_command(["squall", "cluster", "drain", name])
+    if code != 0:
+        module.fail_json(msg=f"{name} can't be drained, and stays cordoned: {errors.strip()}")
+    return " cordon: " not in report
+
+
 def main():
     module = AnsibleModule(
         argument_spec={
@@ -111,6 +133,7 @@ def main():
             "timeout": {"type": "int", "default": 120},
             "restart": {"type": "str", "choices": ["always", "changed", "unready"], "default": "always"},
             "files": {"type": "list", "elements": "path", "default": []},
+            "drain": {"type": "str"},
         },
         supports_check_mode=True,
     )
@@ -118,6 +141,7 @@ def main():
     changed = started is None or must_restart(module.params, started)
     if module.check_mode:
         module.exit_json(changed=changed, seconds=0.0)
+    must_uncordon = changed and started is not None and drain(module)
     began = time.monotonic()
     if changed:
         verb = "start" if started is None else "restart"
@@ -128,6 +152,10 @@ def main():
         report, ready = readiness(module.params["port"])
         elapsed = time.monotonic() - began
         if ready:
+            if must_uncordon:
+                module.run_command(["squall", "cluster", "uncordon", module.params["drain"]], check_rc=True)
+            elif " cordon: " in report:
+                module.warn("The node is cordoned: it takes no work until `squall cluster uncordon`.")
             module.exit_json(changed=changed, seconds=round(elapsed, 1))
         if elapsed > module.params["timeout"]:
             module.fail_json(msg=f"The node isn't ready after {elapsed:.0f} s: {report.strip()}")

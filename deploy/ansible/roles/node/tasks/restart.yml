@@ -5,4 +5,5 @@
     port: "{{ squall_port }}"
     timeout: "{{ squall_start_timeout }}"
     restart: changed
+    drain: "{{ squall_node_name if groups['squall'] | length > 1 else omit }}"
     files: "{{ node_files_read_at_start }}"
