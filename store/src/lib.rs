@@ -24,5 +24,5 @@ pub use batch::{Batch, Fence, Write, WriteOutcome};
 pub use error::{Result, StoreError};
 pub use histogram::{Histogram, StepCount};
 pub use port::{Document, Store, StoreExt};
-pub use query::{Condition, Order, Query};
+pub use query::{Condition, Order, PARSED_PAGE_BYTES, Query};
 pub use sqlite::{LockError, OpenError, SqliteOptions, SqliteStore};

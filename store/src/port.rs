@@ -9,7 +9,7 @@ use model::{Collection, Id, Key, Resource, Versioned, stored_json};
 use crate::batch::{Batch, Fence, WriteOutcome};
 use crate::error::Result;
 use crate::histogram::{Histogram, StepCount};
-use crate::query::{Condition, Query};
+use crate::query::{Condition, PARSED_PAGE_BYTES, Query};
 use crate::unreadable;
 
 /// Number of documents that are read at a time to replace unreadable ones.
@@ -160,17 +160,20 @@ pub trait StoreExt: Store {
         Ok(self.find_all::<T>(&query).await?.pop())
     }
 
-    /// Reads the next page of a walk in the order of the ids: the documents after the id `after`, up to the query's limit.
+    /// Reads the next page of a walk in the order of the ids: the documents after the id `after`, up to the query's limit
+    /// and about [`PARSED_PAGE_BYTES`].
     /// Moves `after` to the last of them. Returns `None` at the end.
-    async fn next_page<T: Resource>(
-        &self,
-        mut query: Query,
-        after: &mut Option<Id>,
-    ) -> Result<Option<Vec<Versioned<T>>>> {
-        query.conds.extend(after.map(Condition::IdAfter));
-        let page = self.find_all::<T>(&query).await?;
-        *after = page.last().map(|last| last.doc.id());
-        Ok(after.map(|_| page))
+    async fn next_page<T: Resource>(&self, query: Query, after: &mut Option<Id>) -> Result<Option<Vec<Versioned<T>>>> {
+        loop {
+            let mut query = query.clone().max_bytes(PARSED_PAGE_BYTES);
+            query.conds.extend(after.map(Condition::IdAfter));
+            let found = self.find(T::COLLECTION, &query).await?;
+            *after = found.last().map(|last| last.id);
+            let page: Vec<_> = found.into_iter().filter_map(|document| document.into_resource().ok()).collect();
+            if after.is_none() || !page.is_empty() {
+                return Ok(after.map(|_| page));
+            }
+        }
     }
 
     async fn count_all<T: Resource>(&self, query: &Query) -> Result<u64> {

@@ -2,6 +2,8 @@
 
 use model::Key;
 
+use crate::port::Document;
+
 /// A condition on a declared field. All conditions of a query must hold.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Condition {
@@ -67,7 +69,13 @@ pub struct Query {
     /// Maximum number of results; all if `None`. Callers that serve users always set it.
     pub limit: Option<u64>,
     pub offset: u64,
+    /// If set, the result ends with the document whose body takes their total beyond this size. Applies only where whole
+    /// documents are read.
+    pub max_bytes: Option<usize>,
 }
+
+/// Size of a page whose documents are parsed together, which can take fifty times as much memory.
+pub const PARSED_PAGE_BYTES: usize = 2 << 20;
 
 impl Query {
     pub fn all() -> Self {
@@ -104,6 +112,22 @@ impl Query {
     pub fn offset(mut self, offset: u64) -> Self {
         self.offset = offset;
         self
+    }
+
+    #[must_use]
+    pub fn max_bytes(mut self, max_bytes: usize) -> Self {
+        self.max_bytes = Some(max_bytes);
+        self
+    }
+
+    /// Returns `true` if further matches may follow these results, because they have reached the limit or the size.
+    pub fn may_have_more(&self, found: &[Document]) -> bool {
+        self.limit == Some(found.len() as u64) || self.is_cut(found)
+    }
+
+    /// Returns `true` if these results end because of their size.
+    pub fn is_cut(&self, found: &[Document]) -> bool {
+        self.max_bytes.is_some_and(|max| found.iter().map(|document| document.body.len()).sum::<usize>() > max)
     }
 }
 

@@ -167,3 +167,26 @@ async fn lists_parse_large_executions_one_by_one() -> Result<()> {
     }
     assert_peak_is_bounded(&node)
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lists_read_long_executions_a_few_at_a_time() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    api.post(
+        "/v1/actions",
+        &json!({"name": "take", "runner_type": "noop", "parameters": {"text": {"type": "string"}}}),
+    )
+    .await?;
+    let parameters = json!({"text": "x".repeat(4_000_000)});
+    let mut ids = Vec::new();
+    for _ in 0..40 {
+        ids.insert(0, json!({"id": api.run("default.take", parameters.clone()).await?}));
+    }
+    // Eight lists of 160 MB each.
+    let paths: Vec<String> =
+        (50..58).map(|limit| format!("/v1/executions?include_attributes=id&limit={limit}")).collect();
+    for list in try_join_all(paths.iter().map(|path| api.get(path))).await? {
+        assert_eq!(list, json!(ids));
+    }
+    assert_peak_is_bounded(&node)
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::{Claim, Execution, Id, Resource, Status};
-use store::{Condition, Query, Store, StoreError};
+use store::{Condition, PARSED_PAGE_BYTES, Query, Store, StoreError};
 
 /// Number of executions whose revisions are read at once.
 const MAX_REVISIONS: u64 = 10_000;
@@ -39,9 +39,15 @@ impl RunningClaims {
                 }
             }
         }
-        for ids in changed.chunks(MAX_DOCUMENTS) {
-            let query = Query::filter(Condition::IdIn(ids.to_vec()));
-            for document in store.find(Execution::COLLECTION, &query).await? {
+        // Both the ids and the documents are in ascending order.
+        let mut unread = &changed[..];
+        while !unread.is_empty() {
+            let ids = &unread[..unread.len().min(MAX_DOCUMENTS)];
+            let query = Query::filter(Condition::IdIn(ids.to_vec())).max_bytes(PARSED_PAGE_BYTES);
+            let found = store.find(Execution::COLLECTION, &query).await?;
+            let last = found.last().filter(|_| query.is_cut(&found));
+            unread = &unread[last.map_or(ids.len(), |last| ids.partition_point(|id| *id <= last.id))..];
+            for document in found {
                 let (id, rev) = (document.id, document.rev);
                 let claim = match document.into_resource::<Execution>() {
                     Ok(found) if found.status == Status::Running => found.doc.claim,

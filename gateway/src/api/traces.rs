@@ -131,7 +131,7 @@ async fn find(ctx: &RequestContext, page: Page, ascending: bool) -> Result<(Vec<
     let order = if ascending { Order::Asc("trace_start") } else { Order::Desc("trace_start") };
     // One more than may be returned, to notice when there are more.
     let limit = page.limit.unwrap_or(u64::MAX).min(max.saturating_add(1));
-    let mut events = Find { conds, order: vec![order], limit: Some(limit), offset: 0 };
+    let mut events = Find { conds, order: vec![order], limit: Some(limit), ..Find::all() };
     let mut executions = events.clone();
     let counted = page.offset.saturating_add(MAX_COUNTED);
     let (instances, of_instances) = if let Some(user) = ctx.isolated_user() {

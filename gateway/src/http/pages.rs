@@ -21,6 +21,8 @@ const MAX_PAGE_SIZE: usize = 200;
 const FIRST_PAGE_SIZE: usize = 50;
 /// Desired size of a page in bytes: large documents are read a few at a time.
 const PAGE_BYTES: usize = 2 << 20;
+/// Size from which a page is dropped, and read again in smaller parts.
+const MAX_PAGE_BYTES: usize = 8 << 20;
 
 /// Documents of a list at one moment, in its order. If there is more than one page, only the ids are read at that
 /// moment: each page has its documents as they are when it is read, without those that no longer match.
@@ -46,10 +48,14 @@ impl DocumentPages {
         let most = max.saturating_add(1);
         let limit = find.limit.unwrap_or(most).min(most);
         let find = find.clone().limit(limit);
-        let (read, ids) = if limit <= MAX_PAGE_SIZE as u64 {
-            (services.store.find(collection, &find).await?, Vec::new())
-        } else {
-            (Vec::new(), services.store.ids(collection, &find).await?)
+        let mut read = None;
+        if limit <= MAX_PAGE_SIZE as u64 {
+            let find = find.clone().max_bytes(MAX_PAGE_BYTES);
+            read = Some(services.store.find(collection, &find).await?).filter(|read| !find.is_cut(read));
+        }
+        let (read, ids) = match read {
+            Some(read) => (read, Vec::new()),
+            None => (Vec::new(), services.store.ids(collection, &find).await?),
         };
         let count = (read.len() + ids.len()) as u64;
         if count > max {
@@ -68,13 +74,18 @@ impl DocumentPages {
         if self.read.len() > 0 {
             return Ok(Some(self.read.by_ref().collect()));
         }
-        let ids: Vec<Id> = self.ids.by_ref().take(self.page_size).collect();
+        let ids: Vec<Id> = self.ids.as_slice().iter().take(self.page_size).copied().collect();
         if ids.is_empty() {
             return Ok(None);
         }
-        let mut find = Find::filter(Condition::IdIn(ids.clone()));
+        let mut find = Find::filter(Condition::IdIn(ids.clone())).max_bytes(MAX_PAGE_BYTES);
         find.conds.extend(self.conds.iter().cloned());
         let found = self.services.store.find(self.collection, &find).await?;
+        if ids.len() > 1 && find.is_cut(&found) {
+            self.page_size = (found.len() / 4).max(1);
+            return Ok(Some(Vec::new()));
+        }
+        self.ids.nth(ids.len() - 1);
         let bytes: usize = found.iter().map(|document| document.body.len()).sum();
         self.page_size = (PAGE_BYTES * ids.len() / bytes.max(1)).clamp(1, MAX_PAGE_SIZE);
         let mut found: HashMap<Id, Document> = found.into_iter().map(|document| (document.id, document)).collect();

@@ -118,10 +118,11 @@ impl Workflows {
             for id in self.services.store.ids(Execution::COLLECTION, &query).await? {
                 missing.remove(&id);
             }
-            let over = self.services.store.find_all::<Execution>(&query.and(is_over.clone())).await?;
-            unheard.extend(
-                over.iter().filter(|child| !child.postrun_pending).map(|child| (child.end_timestamp, child.id)),
-            );
+            let (query, mut after) = (query.and(is_over.clone()), None);
+            while let Some(mut over) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+                over.retain(|child| !child.postrun_pending);
+                unheard.extend(over.iter().map(|child| (child.end_timestamp, child.id)));
+            }
         }
         // An inquiry that is still pending has no end, and comes last.
         unheard.sort_unstable_by_key(|(end, id)| (end.is_none(), *end, *id));

@@ -7,6 +7,9 @@ use store::{Condition, Order, Query};
 
 use super::{Collector, Result};
 
+/// Size of the executions that are read at a time. They are parsed one by one.
+const MAX_PAGE_BYTES: usize = 32 << 20;
+
 /// After this many failures in a row to remove a workflow, a collection tries no others: the workflow state may be
 /// unavailable, and then each attempt takes long.
 const MAX_CONSECUTIVE_FAILURES: usize = 10;
@@ -70,9 +73,10 @@ impl Collector {
                 .and(Condition::Absent("postrun"))
                 .order(Order::Asc("start_timestamp"))
                 .limit(self.settings.batch)
+                .max_bytes(MAX_PAGE_BYTES)
                 .offset(left);
             let found = self.services.store.find(Execution::COLLECTION, &query).await?;
-            let count = found.len() as u64;
+            let (count, has_more) = (found.len() as u64, query.may_have_more(&found));
             let mut removable = Vec::with_capacity(found.len());
             for document in found {
                 match document.to_resource::<Execution>() {
@@ -88,7 +92,7 @@ impl Collector {
             if !removable.is_empty() {
                 deleted += self.remove(&removable).await?;
             }
-            if count < self.settings.batch {
+            if !has_more {
                 return Ok((deleted, left));
             }
         }

@@ -9,7 +9,7 @@ use domain::executions::{RunningClaims, can_restart_workflow, is_external};
 use domain::jobs::hint;
 use domain::runner_leases::LeaseObserver;
 use model::{Claim, Execution, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
-use store::{Condition, Order, Query, StoreExt};
+use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
 use tokio::sync::watch;
 
 use super::LiveSessions;
@@ -154,9 +154,10 @@ impl Sweep {
         self.claims.refresh(&*self.services.store).await?;
         let Some(live) = self.live_sessions() else { return Ok(()) };
         for ids in self.claims.select(|_, claim| !is_held(claim, &live)).chunks(self.settings.page as usize) {
-            let query = Query::filter(Condition::IdIn(ids.to_vec()));
-            let page = self.services.store.find_all::<Execution>(&query).await?;
-            self.decide_all(page, now).await?;
+            let (query, mut after) = (Query::filter(Condition::IdIn(ids.to_vec())), None);
+            while let Some(page) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+                self.decide_all(page, now).await?;
+            }
         }
         Ok(())
     }
@@ -342,19 +343,25 @@ impl Sweep {
 
     /// Reads a page of documents, without those that can't be read: they must not keep recovery from all others.
     async fn read_page<T: Resource>(&mut self, query: Query, after: fn(&T) -> Condition) -> Result<Page<Versioned<T>>> {
-        let found = self.services.store.find(T::COLLECTION, &query.limit(self.settings.page)).await?;
-        let is_last = (found.len() as u64) < self.settings.page;
-        let mut page = Vec::with_capacity(found.len());
-        for document in found {
-            let id = document.id;
-            match document.into_resource::<T>() {
-                Ok(readable) => page.push(readable),
-                Err(error) if self.backoff.allows(id, Instant::now()) => tracing::error!(%error, "it is left out"),
-                Err(_) => {}
+        let mut query = query.limit(self.settings.page).max_bytes(PARSED_PAGE_BYTES);
+        loop {
+            let found = self.services.store.find(T::COLLECTION, &query).await?;
+            let has_more = query.may_have_more(&found);
+            query.offset += found.len() as u64;
+            let mut page = Vec::with_capacity(found.len());
+            for document in found {
+                let id = document.id;
+                match document.into_resource::<T>() {
+                    Ok(readable) => page.push(readable),
+                    Err(error) if self.backoff.allows(id, Instant::now()) => tracing::error!(%error, "it is left out"),
+                    Err(_) => {}
+                }
+            }
+            if !page.is_empty() || !has_more {
+                let rest = page.last().filter(|_| has_more).map(|last| after(last));
+                return Ok((page, rest));
             }
         }
-        let rest = page.last().filter(|_| !is_last).map(|last| after(last));
-        Ok((page, rest))
     }
 }
 

@@ -25,7 +25,7 @@ use domain::executions::{NextStep, delay, enqueue_for_run, next_step};
 use domain::permits::ReconcileReport;
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Resource, Status, Timestamp, Versioned};
-use store::{Condition, Order, Query, StoreExt};
+use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
 use tokio::sync::mpsc;
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::Instant;
@@ -218,15 +218,17 @@ impl SchedulerState {
         if ids.is_empty() {
             return;
         }
-        let count = ids.len();
-        match self.services.store.find_all::<Execution>(&Query::filter(Condition::IdIn(ids))).await {
-            Ok(mut found) => {
-                found.sort_by_key(|execution| (execution.start_timestamp, execution.id));
-                for execution in found {
-                    self.reschedule(Arc::new(execution)).await;
-                }
+        let (count, query, mut after) = (ids.len(), Query::filter(Condition::IdIn(ids)), None);
+        loop {
+            let mut found = match self.services.store.next_page::<Execution>(query.clone(), &mut after).await {
+                Ok(Some(found)) => found,
+                Ok(None) => return,
+                Err(error) => return tracing::warn!(%error, count, "can't read executions; left to recovery"),
+            };
+            found.sort_by_key(|execution| (execution.start_timestamp, execution.id));
+            for execution in found {
+                self.reschedule(Arc::new(execution)).await;
             }
-            Err(error) => tracing::warn!(%error, count, "can't read executions; left to recovery"),
         }
     }
 
@@ -262,15 +264,18 @@ async fn read_delayed(services: Arc<Services>, pages: mpsc::Sender<Vec<Versioned
     let mut from = Timestamp::default();
     // The executions with the start time `from` that were read.
     let mut passed: HashSet<Id> = HashSet::new();
+    // Their size, because each page begins with them.
+    let mut passed_bytes = 0;
     loop {
         let query = Query::eq("status", Status::Delayed)
             .and(Condition::Ge("start_timestamp", from.into()))
             .order(Order::Asc("start_timestamp"))
-            .limit((DELAYED_PAGE + passed.len()) as u64);
+            .limit((DELAYED_PAGE + passed.len()) as u64)
+            .max_bytes(PARSED_PAGE_BYTES + passed_bytes);
         match services.store.find(Execution::COLLECTION, &query).await {
             Ok(found) => {
                 // One that can't be read must not keep the others out. Recovery reports it.
-                let readable = found.into_iter().filter_map(|document| document.into_resource::<Execution>().ok());
+                let readable = found.iter().filter_map(|document| document.to_resource::<Execution>().ok());
                 let page: Vec<_> = readable.filter(|execution| !passed.contains(&execution.id)).collect();
                 let Some(last) = page.last() else { return StepOutcome::Nothing };
                 if last.start_timestamp != from {
@@ -278,6 +283,9 @@ async fn read_delayed(services: Arc<Services>, pages: mpsc::Sender<Vec<Versioned
                     passed.clear();
                 }
                 passed.extend(page.iter().filter(|found| found.start_timestamp == from).map(|found| found.id));
+                passed_bytes =
+                    found.iter().filter(|found| passed.contains(&found.id)).map(|found| found.body.len()).sum();
+                drop(found);
                 if pages.send(page).await.is_err() {
                     return StepOutcome::Nothing;
                 }

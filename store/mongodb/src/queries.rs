@@ -35,7 +35,7 @@ pub(crate) async fn rows(
     only: Option<&'static [&'static str]>,
 ) -> Result<Vec<Fields>> {
     let stored = snapshots(inner, collection)?;
-    let plan = Plan { only, ..Plan::new(collection, query)? };
+    let plan = Plan { only, max_bytes: query.max_bytes.unwrap_or(usize::MAX), ..Plan::new(collection, query)? };
     retry_read!(inner, {
         let mut session = inner.client.start_session().snapshot(true).await?;
         plan.run(&stored, &mut session).await?
@@ -52,6 +52,8 @@ struct Plan {
     by_time: bool,
     /// Fields to return, so that the rest of the documents isn't read.
     only: Option<&'static [&'static str]>,
+    /// Reading stops once the bodies are larger than this.
+    max_bytes: usize,
 }
 
 impl Plan {
@@ -62,7 +64,7 @@ impl Plan {
             None => false,
         };
         let (filter, order) = (filter(query), sort_fields(query));
-        Ok(Self { filter, order, skip: query.offset, limit: query.limit, by_time, only: None })
+        Ok(Self { filter, order, skip: query.offset, limit: query.limit, by_time, only: None, max_bytes: usize::MAX })
     }
 
     async fn run(&self, stored: &Stored, session: &mut ClientSession) -> Result<Vec<Fields>, Error> {
@@ -78,7 +80,10 @@ impl Plan {
         // the server would read all matches to sort them.
         match near.limit {
             Some(limit) if near.by_time && !matches!(near.order[..], [(_, true)]) => {
-                near.by_leading_field(stored, session, limit).await
+                match near.by_leading_field(stored, session, limit).await? {
+                    Some(rows) => Ok(rows),
+                    None => near.one_by_one(stored, session, limit).await,
+                }
             }
             _ => near.by_server(stored, session).await,
         }
@@ -120,13 +125,14 @@ impl Plan {
         self.read(stored, session, self.filter.clone(), options).await
     }
 
-    /// Reads in the order of the first field alone, which an index has in both directions, and sorts equal keys.
+    /// Reads in the order of the first field alone, which an index has in both directions, and sorts equal keys. Returns
+    /// `None` if the documents are too large to be sorted here.
     async fn by_leading_field(
         &self,
         stored: &Stored,
         session: &mut ClientSession,
         limit: u64,
-    ) -> Result<Vec<Fields>, Error> {
+    ) -> Result<Option<Vec<Fields>>, Error> {
         let (leading, ascending) = &self.order[0];
         let sort = doc! {leading: if *ascending { 1 } else { -1 }};
         let wanted = self.skip.saturating_add(limit);
@@ -134,6 +140,7 @@ impl Plan {
         let options = FindOptions::builder().sort(sort.clone()).limit(first).build();
         let mut rows = self.read(stored, session, self.filter.clone(), options).await?;
         if rows.len() as u64 == wanted
+            && !self.is_full(&rows)
             && let Some(last) = rows.last().map(|row| row.get(leading).cloned())
         {
             rows.retain(|row| row.get(leading) != last.as_ref());
@@ -144,10 +151,30 @@ impl Plan {
             let options = FindOptions::builder().sort(sort).build();
             rows.extend(self.read(stored, session, and(&self.filter, tie), options).await?);
         }
+        if self.is_full(&rows) {
+            return Ok(None);
+        }
         rows.sort_by(|a, b| self.compare(a, b));
         let skip = usize::try_from(self.skip).unwrap_or(usize::MAX);
         let take = usize::try_from(limit).unwrap_or(usize::MAX);
-        Ok(rows.into_iter().skip(skip).take(take).collect())
+        Ok(Some(rows.into_iter().skip(skip).take(take).collect()))
+    }
+
+    /// Sorts only the keys, and then reads as many of their documents as fit.
+    async fn one_by_one(&self, stored: &Stored, session: &mut ClientSession, limit: u64) -> Result<Vec<Fields>, Error> {
+        let keys = Self { only: Some(&["_id"]), ..self.clone() }.by_leading_field(stored, session, limit).await?;
+        let mut rows = Vec::new();
+        for key in keys.unwrap_or_default() {
+            rows.extend(self.read(stored, session, doc! {"_id": key.get("_id")}, FindOptions::default()).await?);
+            if self.is_full(&rows) {
+                break;
+            }
+        }
+        Ok(rows)
+    }
+
+    fn is_full(&self, rows: &[Fields]) -> bool {
+        rows.iter().map(body_size).sum::<usize>() > self.max_bytes
     }
 
     async fn read(
@@ -163,7 +190,15 @@ impl Plan {
             let columns = self.order.iter().map(|(column, _)| column.as_str()).chain(only.iter().copied());
             options.projection = Some(columns.map(|column| (column.to_owned(), Bson::Int32(1))).collect());
         }
-        all(stored.find(filter).with_options(options).session(&mut *session).await?, session).await
+        let mut cursor = stored.find(filter).with_options(options).session(&mut *session).await?;
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        while bytes <= self.max_bytes
+            && let Some(row) = cursor.next(session).await.transpose()?
+        {
+            bytes += body_size(&row);
+            rows.push(row);
+        }
+        Ok(rows)
     }
 
     fn compare(&self, a: &Fields, b: &Fields) -> Ordering {
@@ -175,6 +210,10 @@ impl Plan {
             .fold(Ordering::Equal, Ordering::then)
             .then_with(|| a.get_object_id("_id").ok().cmp(&b.get_object_id("_id").ok()))
     }
+}
+
+fn body_size(row: &Fields) -> usize {
+    row.get_str("body").map_or(0, str::len)
 }
 
 /// Both conditions; an empty one is none.

@@ -221,7 +221,14 @@ impl Store for SqliteStore {
 
     async fn find(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Document>> {
         let select = select::ordered("SELECT id, rev, body", self.table(collection, query)?, query);
-        self.rows(select, |row| Ok(Document { id: row_id(row)?, rev: row_revision(row)?, body: row_body(row)? })).await
+        let read = |row: &Row<'_>| Ok(Document { id: row_id(row)?, rev: row_revision(row)?, body: row_body(row)? });
+        let (max_bytes, mut bytes) = (query.max_bytes.unwrap_or(usize::MAX), 0);
+        let is_last = move |document: &Document| {
+            bytes += document.body.len();
+            bytes > max_bytes
+        };
+        let query = self.readers.read(move |connection| Ok(select.fetch_until(connection, read, is_last)?));
+        timeout(self.timeout, query).await.unwrap_or_else(|_| Err(self.timeout_error()))
     }
 
     async fn ids(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Id>> {

@@ -33,12 +33,29 @@ impl Statement {
         connection.prepare_cached(&self.sql)?.execute(params_from_iter(&self.parameters))
     }
 
+    /// Like [`fetch`](Self::fetch), but stops after the first item for which `is_last` returns `true`.
+    pub(super) fn fetch_until<T>(
+        &self,
+        connection: &Connection,
+        read: fn(&Row<'_>) -> rusqlite::Result<T>,
+        mut is_last: impl FnMut(&T) -> bool,
+    ) -> rusqlite::Result<Vec<T>> {
+        let (mut statement, mut items) = (connection.prepare_cached(&self.sql)?, Vec::new());
+        for item in statement.query_map(params_from_iter(&self.parameters), read)? {
+            items.push(item?);
+            if items.last().is_some_and(&mut is_last) {
+                break;
+            }
+        }
+        Ok(items)
+    }
+
     /// Returns what `read` makes of each row.
     pub(super) fn fetch<T>(
         &self,
         connection: &Connection,
         read: fn(&Row<'_>) -> rusqlite::Result<T>,
     ) -> rusqlite::Result<Vec<T>> {
-        connection.prepare_cached(&self.sql)?.query_map(params_from_iter(&self.parameters), read)?.collect()
+        self.fetch_until(connection, read, |_| false)
     }
 }

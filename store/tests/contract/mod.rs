@@ -133,7 +133,7 @@ macro_rules! store_contract {
         ]);
         $crate::store_contract!(@module $factory, queries: [
             every_condition, prefixes_are_literal, orders, sorting_with_absent_keys, paging, far_pages, counting,
-            distinct_values, histograms, long_lists, typed_access,
+            sizes_of_pages, distinct_values, histograms, long_lists, typed_access,
         ]);
         $crate::store_contract!(@module $factory, blobs: [
             blobs_come_back, large_blobs, repeating_is_harmless, deleting, concurrent_uploads,

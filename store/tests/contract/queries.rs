@@ -162,6 +162,24 @@ pub async fn sorting_with_absent_keys(factory: &impl Factory) {
     assert_eq!(found(&*store, &Query::all().order(Order::Desc("tag"))).await, [id(4), id(1), id(2), id(3)]);
 }
 
+pub async fn sizes_of_pages(factory: &impl Factory) {
+    let store = factory.open("sizes").await;
+    fill(&*store).await;
+    for order in [None, Some(Order::Asc("rank")), Some(Order::Desc("rank")), Some(Order::Desc("tag"))] {
+        for (offset, limit) in [(0, 20), (3, 7), (0, 1_000)] {
+            let query = Query { order: Vec::from_iter(order), ..Query::all() }.offset(offset).limit(limit);
+            let whole = store.find(DOCS, &query).await.unwrap();
+            for count in [1, 2, whole.len()] {
+                let bytes: usize = whole[..count].iter().map(|document| document.body.len()).sum();
+                let query = query.clone().max_bytes(bytes - 1);
+                let page = store.find(DOCS, &query).await.unwrap();
+                assert!(page == whole[..count] && query.is_cut(&page), "{query:?}");
+                assert_eq!(store.ids(DOCS, &query).await.unwrap().len(), whole.len());
+            }
+        }
+    }
+}
+
 pub async fn paging(factory: &impl Factory) {
     let store = factory.open("paging").await;
     let reference = fill(&*store).await;
