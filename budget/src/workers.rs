@@ -22,16 +22,35 @@ pub(crate) fn offer_worker(since: Instant, now: Instant) {
     if now.duration_since(OFFERED_AT.get().map_or(since, |at| at.max(since))) < TIME_SLICE {
         return;
     }
-    if Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread) {
+    if has_workers() {
         tokio::task::block_in_place(|| std::thread::sleep(OFFER_TIME));
     }
     OFFERED_AT.set(Some(Instant::now()));
+}
+
+/// Runs work that may take long without ever checking the time. Another thread may take over this one's worker meanwhile.
+pub fn uninterruptible<T>(work: impl FnOnce() -> T) -> T {
+    if has_workers() { tokio::task::block_in_place(work) } else { work() }
+}
+
+fn has_workers() -> bool {
+    Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread)
 }
 
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicBool, Ordering};
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn other_tasks_run_beside_uninterruptible_work() {
+        let computing = tokio::spawn(async {
+            let (sender, receiver) = std::sync::mpsc::channel();
+            tokio::spawn(async move { sender.send(()) });
+            super::uninterruptible(|| receiver.recv_timeout(std::time::Duration::from_secs(30)))
+        });
+        assert_eq!(computing.await.unwrap(), Ok(()));
+    }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn other_tasks_run_while_work_computes() {

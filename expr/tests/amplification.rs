@@ -234,3 +234,16 @@ fn sizes_that_the_engine_rejects_name_their_limit() {
         assert!(message.contains(limit), "{message}");
     }
 }
+
+/// Each of these took minutes in one step.
+#[test]
+fn work_on_two_long_operands_ends() {
+    for expression in
+        ["{{ ('x' * 400000).strip('y' * 400000 ~ 'x') }}", "<% ('x' * 400000).trim('y' * 400000 + 'x') %>"]
+    {
+        assert_eq!(run(&expression.into()), Ok(json!("")), "{expression}");
+    }
+    assert_eq!(run(&"{{ [[1], [2, 3]]|sum(start=[])|list }}".into()), Ok(json!([1, 2, 3])));
+    let message = run(&"{{ ([[1] * 10] * 50000)|sum(start=[])|length }}".into()).unwrap_err();
+    assert!(message.contains("copies more than 2 GiB"), "{message}");
+}

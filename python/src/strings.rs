@@ -5,6 +5,19 @@ pub fn is_space(c: char) -> bool {
     c.is_whitespace() || matches!(c, '\u{1c}'..='\u{1f}')
 }
 
+/// Removes the characters in `chars`, or else whitespace, from the start and the end of a text, as far as `ends` says so.
+pub fn strip<'t>(text: &'t str, chars: Option<&str>, (left, right): (bool, bool)) -> &'t str {
+    let chars: Option<std::collections::BTreeSet<char>> = chars.map(|chars| {
+        // Inserted one by one, because collecting would first copy all of them.
+        let mut set = std::collections::BTreeSet::new();
+        set.extend(chars.chars());
+        set
+    });
+    let is_removed = |found: char| chars.as_ref().map_or_else(|| is_space(found), |chars| chars.contains(&found));
+    let text = if left { text.trim_start_matches(is_removed) } else { text };
+    if right { text.trim_end_matches(is_removed) } else { text }
+}
+
 /// Splits like `str.split`, or `str.rsplit` with `from_end`, into at most `max_parts` parts, of which the last (or
 /// first) is the unsplit rest. Without a separator, whitespace of any length separates the parts. The separator must
 /// not be empty.

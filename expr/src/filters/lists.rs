@@ -4,10 +4,13 @@ use minijinja::value::{Kwargs, Value, ValueKind};
 use minijinja::{Environment, Error, State, filters, tests};
 
 use super::methods::check_length;
-use crate::error::failed;
+use crate::error::{RawEvalError, failed};
 use crate::jinja::arguments::{Args, bind, flag, name_of, not_none, options, required};
 use crate::jinja::guards::check_printable;
 use crate::jinja::values::{Group, charge_expansion, defined, input, text, type_name};
+
+/// Maximum product of the number of items in a sum and the size of their text.
+const MAX_SUM_COPIES: usize = 2 << 30;
 
 pub(super) fn register(env: &mut Environment<'_>) {
     env.add_filter("sort", |state: &State<'_, '_>, value: Value, args: Args| {
@@ -22,6 +25,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
     env.add_filter("max", |state: &State<'_, '_>, value: Value, args: Args| {
         filters::max(state, comparable(value)?, options(["case_sensitive", "attribute"], args)?)
     });
+    env.add_filter("sum", sum);
     env.add_filter("batch", |state: &State<'_, '_>, value: Value, args: Args| {
         let [count, fill] = bind(["linecount", "fill_with"], args.0)?;
         filters::batch(state, value, required(count, "linecount")?.try_into()?, not_none(fill))
@@ -48,6 +52,20 @@ pub(super) fn register(env: &mut Environment<'_>) {
 /// so their size has to be limited.
 fn comparable(list: Value) -> Result<Value, Error> {
     budget::transient(|| charge_expansion(&list)).map(|()| list)
+}
+
+/// MiniJinja adds lists and texts by copying the sum so far, and consumes no fuel for that.
+fn sum(state: &mut State<'_, '_>, value: Value, args: Args) -> Result<Value, Error> {
+    let args = args.into_values();
+    let named = args.last().filter(|last| last.is_kwargs()).and_then(|named| named.get_attr("start").ok());
+    let start = args.get(1).filter(|start| !start.is_kwargs()).cloned().or(named);
+    if start.as_ref().is_some_and(|start| start.len().is_some()) {
+        let size = check_printable(&value)? + start.as_ref().map_or(Ok(0), check_printable)?;
+        if value.len().unwrap_or(0).saturating_mul(size) > MAX_SUM_COPIES {
+            return Err(RawEvalError::limit("the sum of these lists or texts copies more than 2 GiB").into());
+        }
+    }
+    Value::from_function(filters::sum).call(state, &[&[value], &args[..]].concat())
 }
 
 fn divisible(value: &Value, number: &Value) -> Result<bool, Error> {

@@ -116,6 +116,10 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
             check_parts(places.min(most))?;
             strings::split(text, separator.as_deref(), most, method == "rsplit").into_iter().collect()
         }
+        // `pycompat` searches all given characters for each one of the text.
+        "strip" | "lstrip" | "rstrip" if args.len() == 1 && word().is_ok() => {
+            Value::from(strings::strip(text, Some(word()?), (method != "rstrip", method != "lstrip")))
+        }
         "splitlines" => {
             let [keep_ends] = bind(["keepends"], args.iter().cloned())?;
             check_lines(text)?;

@@ -22,6 +22,9 @@ const MAX_OUTPUT_MIB: usize = 16;
 /// Maximum number of evaluations that end with an open look-up, each of which is followed by another one.
 const MAX_REPETITIONS: usize = 200;
 
+/// Length from which a template can take many steps without a loop or a macro.
+const LONG_TEMPLATE_BYTES: usize = 4_096;
+
 const TEMPLATE: &str = "template";
 
 #[derive(Debug)]
@@ -41,6 +44,8 @@ pub(crate) struct Compiled {
     pub(super) continued: Arc<HashSet<Path>>,
     /// Set if it modifies lists or mappings.
     pub(crate) changes: bool,
+    /// Set if it can take many steps. MiniJinja doesn't check the time between them.
+    may_take_long: bool,
 }
 
 impl Compiled {
@@ -64,6 +69,7 @@ impl Compiled {
         let reads_keys = names.iter().any(|name| name == "st2kv" || name == "system");
         let continued = Arc::new(if reads_keys { continued_paths(&parsed)? } else { HashSet::new() });
         let changes = mutable::is_needed(&text);
+        let may_take_long = text.len() >= LONG_TEMPLATE_BYTES || text.contains("endfor") || text.contains("endmacro");
         let compile = |text: &str| match source {
             Source::Expression(_) => {
                 env.compile_expression_owned(text[2..text.len() - 2].trim().to_owned()).map(Code::Expression)
@@ -79,7 +85,14 @@ impl Compiled {
             matches!(source, Source::Template(_)).then(|| mutable::rewrite(guarded_text, changes)).flatten();
         // If the text for modifiable values doesn't compile, the one without them is used.
         let code = rewritten.and_then(|text| compile(&text).ok()).map_or_else(|| compile(guarded_text), Ok);
-        Ok(Self { env, code: code.map_err(|error| syntax_error(&error, source))?, names, continued, changes })
+        Ok(Self {
+            env,
+            code: code.map_err(|error| syntax_error(&error, source))?,
+            names,
+            continued,
+            changes,
+            may_take_long,
+        })
     }
 
     /// Evaluates the template: an expression to its value, any other to text. `variable` returns the value of a name,
@@ -90,7 +103,8 @@ impl Compiled {
         answer: &dyn Fn(&Lookup) -> Answer,
     ) -> Result<Jinja, RawEvalError> {
         budget::check_time()?;
-        let value = budget::transient(|| self.evaluate_until_settled(variable, answer))?;
+        let evaluate = || budget::transient(|| self.evaluate_until_settled(variable, answer));
+        let value = if self.may_take_long { budget::uninterruptible(evaluate) } else { evaluate() }?;
         // Callers keep the text. They charge other values when they convert them.
         budget::charge(value.as_str().map_or(0, str::len))?;
         Ok(value)

@@ -9,7 +9,8 @@ use super::values;
 use crate::error::{RawEvalError, SYNTAX_ERROR};
 
 /// MiniJinja's messages about sizes, and the limits behind them.
-const SIZE_LIMITS: [(&str, &str); 3] = [
+const SIZE_LIMITS: [(&str, &str); 4] = [
+    ("recursion limit exceeded", "loops and calls of macros are nested more than 100 levels deep"),
     ("range has too many elements", "the range has more than 100000 items"),
     ("repeated string is too large", "the repeated text is longer than 100 MB"),
     ("repeated sequence is too large", "the repeated list has more than 100 million items"),
@@ -74,6 +75,10 @@ fn undefined(expression: &str, env: &Environment<'_>, root: &Jinja) -> String {
     let Some((base, element, is_attribute)) = split_last(expression) else {
         return format!("'{expression}' is undefined");
     };
+    // MiniJinja doesn't describe a base that comes before a computed key.
+    if base == "(...)" && element == "..." {
+        return "the mapping or list has no element with this key".to_owned();
+    }
     let owner = env.compile_expression_owned(base.to_owned()).and_then(|owner| owner.eval(root.clone()));
     let owner = match owner {
         Ok(owner) if !owner.is_undefined() => values::type_name(&owner),

@@ -11,7 +11,7 @@ use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, State, Value, filters};
 
 use super::arguments::Args;
-use super::limits::check_time;
+use super::limits::{LARGE_BYTES, check_time};
 use super::operands::{self, Check};
 use super::tokens::{Token, replace_parts, tokens};
 use crate::error::RawEvalError;
@@ -58,7 +58,8 @@ pub(super) fn register(env: &mut Environment<'_>) {
 /// Returns the approximate size of a value's text. Fails if it is a list or mapping whose text would be too long.
 pub(crate) fn check_printable(value: &Value) -> Result<usize, Error> {
     if value.as_object().is_none() {
-        return Ok(value.as_str().map_or(MIN_VALUE_BYTES, str::len));
+        let size = value.as_str().map_or(MIN_VALUE_BYTES, str::len);
+        return if size > LARGE_BYTES { check_time().map(|()| size) } else { Ok(size) };
     }
     check_time()?;
     let most = MAX_PRINTED_MIB << 20;

@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_ITERATIONS: u32 = 1_000_000;
 
 /// Size of an allocation from which filling it takes longer than reading the clock.
-const LARGE_BYTES: usize = 4_096;
+pub(super) const LARGE_BYTES: usize = 4_096;
 
 thread_local! {
     pub(super) static DEADLINE: Cell<Option<Instant>> = const { Cell::new(None) };

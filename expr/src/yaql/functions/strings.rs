@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use python::strings::{self, is_space};
+use python::strings;
 
 use super::{Call, Entry, Evaluator, YaqlResult, YaqlValue, fail, materialize, python_str};
 
@@ -70,10 +70,8 @@ fn to_str(evaluator: &Evaluator<'_>, value: &YaqlValue) -> YaqlResult<String> {
 }
 
 /// Strips whitespace, or any of `chars`, from the left end, the right end or both.
-fn trim(text: &str, chars: Option<Rc<str>>, (left, right): (bool, bool)) -> &str {
-    let falls = |found: char| chars.as_ref().map_or_else(|| is_space(found), |chars| chars.contains(found));
-    let text = if left { text.trim_start_matches(falls) } else { text };
-    if right { text.trim_end_matches(falls) } else { text }
+fn trim(text: &str, chars: Option<Rc<str>>, ends: (bool, bool)) -> &str {
+    python::strings::strip(text, chars.as_deref(), ends)
 }
 
 fn has_any(c: &mut Call<'_, '_>, has: fn(&str, &str) -> bool) -> YaqlResult {
