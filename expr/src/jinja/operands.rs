@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::tokens::{Kind, Token};
 
-/// What is about to happen to an operand.
+/// The coming use of an operand.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Check {
     /// All of it is visited: it is printed, repeated, compared or used as a key.
