@@ -16,6 +16,10 @@ const SHIFT: usize = 64;
 
 /// Returns the text without the error that the parser reported, or `None` if that is a different one.
 pub fn repair(text: &str, failed: &YamlError) -> Option<String> {
+    // The parser also counts a carriage return as a line break.
+    if text.contains('\r') && is_repairable(failed) {
+        return Some(text.replace("\r\n", "\n").replace('\r', "\n"));
+    }
     let line: usize = text.split_inclusive('\n').take(failed.line - 1).map(str::len).sum();
     let place = text[line..].char_indices().nth(failed.column - 1).map(|(at, _)| line + at)?;
     if failed.message == BEFORE_COMMENT {
@@ -35,6 +39,11 @@ pub fn repair(text: &str, failed: &YamlError) -> Option<String> {
     let first = if start == line { shift.as_str() } else { "" };
     let moved = moved.replace('\n', &format!("\n{shift}"));
     (!first.is_empty() || moved.len() > len).then(|| format!("{before}{first}{moved}{after}"))
+}
+
+fn is_repairable(failed: &YamlError) -> bool {
+    let message = failed.message.as_str();
+    [IN_QUOTED_SCALAR, BEFORE_COMMENT].contains(&message) || IN_FLOW_COLLECTION.contains(&message)
 }
 
 /// Returns the length of the quoted scalar at the start of the text.
@@ -80,4 +89,17 @@ fn rest_of_collection(text: &str) -> usize {
         at += c.len_utf8();
     }
     text.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn all_line_breaks_are_repaired_alike() {
+        for line_break in ["\n", "\r\n", "\r"] {
+            let text = "a:\n  b: {\n\"c\": 'd\ne'\n}\n  f: 1\n".replace('\n', line_break);
+            assert_eq!(crate::yaml::load(&text).unwrap(), json!({"a": {"b": {"c": "d e"}, "f": 1}}), "{text:?}");
+        }
+    }
 }
