@@ -227,7 +227,16 @@ type Outage = "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_run
 
 /** Why an execution doesn't go on. */
 export interface Wait {
-  reason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | Outage | null;
+  reason:
+    | "policy"
+    | "start_time"
+    | "runner"
+    | "response"
+    | "pause"
+    | "tasks"
+    | "outside_system"
+    | Outage
+    | null;
   /** Explains an outage. */
   message?: string | null;
   until: string | null;
