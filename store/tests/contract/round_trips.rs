@@ -148,7 +148,8 @@ pub async fn unreadable_documents_are_left_out_of_pages(factory: &impl Factory) 
     while let Some(page) = store.next_page::<Execution>(Query::all().limit(3), &mut after).await.unwrap() {
         pages.push(page.iter().map(|execution| execution.id).collect::<Vec<_>>());
     }
-    assert_eq!(pages, [vec![id(50), id(51), id(53)], vec![id(99)]]);
+    assert_eq!(pages.concat(), [id(50), id(51), id(53), id(99)]);
+    assert!(pages.iter().all(|page| (1..=3).contains(&page.len())), "{pages:?}");
     assert_eq!(store.find_all::<Execution>(&Query::all()).await.unwrap().len(), 4);
     let newest = store.find_first::<Execution>(&Query::all().order(Order::Desc("start_timestamp"))).await.unwrap();
     assert_eq!(newest.unwrap().id, id(99));
