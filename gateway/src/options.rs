@@ -120,7 +120,7 @@ pub struct Load {
     pub running: usize,
     /// 0 if the node runs no actions.
     pub slots: usize,
-    /// Time of the cordon because of which the node takes no further ones.
+    /// Time at which the node was cordoned, if it is.
     pub cordoned_at: Option<Timestamp>,
 }
 

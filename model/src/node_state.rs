@@ -28,7 +28,7 @@ pub struct NodeState {
     pub running: u64,
     /// Maximum number of actions that run on the node at a time; 0 if it runs none.
     pub slots: u64,
-    /// Time of the [`Cordon`](crate::Cordon) because of which the node takes no new work.
+    /// Time of the [`Cordon`](crate::Cordon) that keeps the node from taking new work.
     #[serde(default)]
     pub cordoned_at: Option<Timestamp>,
     pub dependencies: Vec<Dependency>,

@@ -241,7 +241,7 @@ pub enum ClusterCommand {
     },
     /// Cordon a node, and wait until its actions have ended and other nodes have its duties and sensors.
     ///
-    /// The node stays cordoned, also if the command is interrupted.
+    /// The node stays cordoned, even if the command is interrupted.
     Drain {
         /// Name of the node.
         name: String,

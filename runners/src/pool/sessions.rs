@@ -47,7 +47,7 @@ pub struct UsableSessions {
     pub current: Option<Session>,
     /// Epochs of the sessions whose attempts may continue.
     pub epochs: BTreeSet<u64>,
-    /// Time of the cordon because of which there is no current session.
+    /// Time of the cordon, if there is one. A cordoned node has no current session.
     pub cordoned_at: Option<Timestamp>,
 }
 

@@ -18,7 +18,7 @@ pub(super) async fn check(api: &ApiClient) -> Vec<Finding> {
     let asked = async { Result::<_>::Ok((Node::list(api).await?, Assignments::get(api).await?)) };
     match asked.await {
         Ok((nodes, assignments)) => judge(&nodes, &assignments, SystemClock.now()),
-        Err(error) => vec![Finding::failure("node", format!("{error:#}"), "Its /healthz/ready says what it misses.")],
+        Err(error) => vec![Finding::failure("node", format!("{error:#}"), "Its /healthz/ready says what is missing.")],
     }
 }
 
@@ -31,7 +31,7 @@ fn judge(nodes: &[Node], assignments: &Assignments, now: Timestamp) -> Vec<Findi
     let mut findings: Vec<Finding> = nodes.iter().flat_map(|node| judge_node(node, now)).collect();
     let voters = nodes.iter().filter(|node| node.is_voter).count();
     if voters.is_multiple_of(2) {
-        let text = format!("{voters} voters survive no more failures than {}", voters.saturating_sub(1));
+        let text = format!("{voters} voters tolerate no more failures than {} would", voters.saturating_sub(1));
         findings.push(Finding::warning("group", text, "Add a voter, or remove one."));
     }
     if nodes.iter().all(|node| node.cordon.is_some() || !node.is_up) {
@@ -78,7 +78,7 @@ fn judge_node(node: &Node, now: Timestamp) -> Vec<Finding> {
     }
     let is_ahead = state.reported_at.saturating_duration_since(now) > MAX_CLOCK_DIFFERENCE;
     if is_ahead || now.saturating_duration_since(state.reported_at) > NodeState::MAX_AGE + REPORT_DELAY {
-        let text = format!("the last report of {name} has the time {}, and it is {now} here", state.reported_at);
+        let text = format!("the last report from {name} is dated {}, but the time here is {now}", state.reported_at);
         findings.push(Finding::warning("clocks", text, "Run NTP on all nodes."));
     }
     findings

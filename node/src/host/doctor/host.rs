@@ -73,7 +73,7 @@ fn check_history(config: &Config) -> Finding {
         return Finding::ok("history", "old records are deleted");
     }
     let advice = format!("In [garbage_collector], set {}, for example to \"90d\".", keys.join(", "));
-    Finding::warning("history", "it is kept for ever, so the database grows without bound", advice)
+    Finding::warning("history", "it is kept forever, so the database grows without bound", advice)
 }
 
 async fn check_users(config: &Config) -> Finding {

@@ -65,13 +65,13 @@ pub async fn run(node: &LocalNode) -> Result<()> {
     let mut findings = host::check_data_dir(&dir);
     match config::load_installed(node.config.as_deref()) {
         Ok(Some(config)) if config.node.data_dir == dir => findings.extend(host::check_config(&config).await),
-        _ => findings.push(Finding::warning("configuration", "not checked", "Give --config to check it too.")),
+        _ => findings.push(Finding::warning("configuration", "not checked", "Pass --config to check it too.")),
     }
     findings.extend(match LocalAccess::find(&dir, TOKEN_TTL) {
         Ok(Some(access)) => cluster::check(&access.client()?).await,
         Ok(None) => vec![Finding::failure(
             "node",
-            format!("no node on {} has finished its start", dir.display()),
+            format!("no node on {} has finished starting", dir.display()),
             "Start it. If it is starting, its log and /healthz/ready say what it waits for.",
         )],
         Err(error) => {
