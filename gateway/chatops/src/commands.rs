@@ -12,11 +12,13 @@ use store::{Query, StoreError, StoreExt};
 
 use crate::api::Api;
 use crate::options::ChatOptions;
-use crate::second_factor;
 use crate::service::IncomingMessage;
+use crate::{second_factor, typing};
 
 /// Tag of actions whose commands need a second factor.
 const SECOND_FACTOR_TAG: &str = "second_factor";
+/// Reply to a message that addresses the bot without a command.
+const USAGE: &str = "To run a command, mention me at its beginning or its end. `help` lists the commands.";
 /// Time for which a command is tried again. If a node is lost with a command, the API lets no other node run it for a
 /// minute.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(75);
@@ -86,10 +88,13 @@ impl Commands {
         Self { services, api, options, origin: service.to_owned() }
     }
 
-    /// Does what a message asks for. Returns `None` if it isn't a command, or needs no reply. A message that comes again
-    /// takes effect once.
+    /// Does what a message asks for. Returns `None` if it isn't for the bot, or needs no reply. A message that comes
+    /// again takes effect once.
     pub async fn reply(&self, message: &IncomingMessage) -> Option<Reply> {
-        let command = command_of(message, &self.options.prefix)?;
+        let message = &IncomingMessage { text: typing::normalize(&message.text), ..message.clone() };
+        let Some(command) = command_of(message, &self.options.prefix) else {
+            return message.is_addressed.then(|| USAGE.to_owned().into());
+        };
         let (began, mut backoff) = (Instant::now(), Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF));
         loop {
             let error = match self.handle(command, message).await {
@@ -109,7 +114,9 @@ impl Commands {
     async fn handle(&self, command: &str, message: &IncomingMessage) -> Result<Option<Reply>, CommandError> {
         let user = self.user(&message.user).await?;
         match command.strip_prefix("help") {
-            Some(filter) if filter.is_empty() || filter.starts_with(' ') => self.help(&user, filter.trim()).await,
+            Some(filter) if filter.is_empty() || filter.starts_with(char::is_whitespace) => {
+                self.help(&user, filter.trim()).await
+            }
             _ => self.run(&user, self.confirmed(&user, command, message).await?, message).await,
         }
     }

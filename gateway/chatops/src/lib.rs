@@ -22,6 +22,7 @@ pub mod services;
 #[path = "../tests/stand_in/mod.rs"]
 pub mod stand_in;
 mod text;
+mod typing;
 mod websocket;
 
 pub use api::ApiAddress;

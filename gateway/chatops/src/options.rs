@@ -28,6 +28,11 @@ pub struct ChatOptions {
     /// webhooks.
     pub token: Option<Secret>,
     pub token_file: Option<PathBuf>,
+    /// Security tokens of further Teams webhooks, by any name: each team has a webhook of its own.
+    #[serde(default)]
+    pub team_tokens: BTreeMap<String, Secret>,
+    #[serde(default)]
+    pub team_token_files: BTreeMap<String, PathBuf>,
     /// Slack's token for socket mode.
     pub app_token: Option<Secret>,
     pub app_token_file: Option<PathBuf>,

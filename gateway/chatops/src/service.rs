@@ -24,6 +24,14 @@ pub trait ChatService: Debug + Send + Sync {
         format!("@{name}")
     }
 
+    /// Returns the text of a message in a form that notifies nobody. The default is for services whose texts can't.
+    fn disable_mentions(&self, text: &str) -> String {
+        text.to_owned()
+    }
+
+    /// Like [`disable_mentions`](Self::disable_mentions), but for the fields that an alias has for this service.
+    fn disable_mentions_in(&self, _extra: &mut Object) {}
+
     /// Opens the connection by which messages come. `None`: the service sends HTTP requests instead.
     async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
         Ok(None)
@@ -43,7 +51,7 @@ pub trait ChatService: Debug + Send + Sync {
 
     /// Returns `true` if the service has this message already. Called after an attempt whose outcome is unknown. An
     /// adapter whose service recognises repeated messages by itself always returns `false`. So does one whose service
-    /// can't be asked: then the message may appear twice.
+    /// can't be asked: then the message may appear twice. A permanent error means the same for this one message.
     async fn has_received(&self, _message: &OutgoingMessage) -> Result<bool, ChatError> {
         Ok(false)
     }
@@ -81,9 +89,9 @@ pub struct IncomingMessage {
     pub user: String,
     /// Name by which [`ChatService::mention`] mentions the author.
     pub name: String,
-    /// Text without a mention of the bot at its beginning.
+    /// Text without the mention that addresses the bot. It is empty if a message to the bot has no command.
     pub text: String,
-    /// The message mentions the bot at its beginning, or is in a private conversation with it.
+    /// The message mentions the bot, or is in a private conversation with it.
     pub is_addressed: bool,
 }
 
@@ -112,6 +120,8 @@ pub struct OutgoingMessage {
     pub text: String,
     /// Fields that the alias has for this service.
     pub extra: Object,
+    /// The author has allowed the mentions in the text and in `extra`.
+    pub can_mention: bool,
     /// Time before the first attempt.
     pub created_at: Timestamp,
 }

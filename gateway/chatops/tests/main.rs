@@ -4,5 +4,7 @@
 
 mod commands;
 mod common;
+mod incoming;
 mod outbox;
+mod outgoing;
 mod services;

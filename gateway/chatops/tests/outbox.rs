@@ -1,74 +1,15 @@
 //! The outbox while the duty passes from node to node, and while the service takes no messages.
 
-use crate::common;
-use std::sync::Arc;
 use std::time::Duration;
 
-use chatops::service::ChatService;
-use chatops::stand_in::{Fault, LATE_DELAY, StandIn};
-use chatops::{Outbox, ServiceKind, services};
-use domain::Services;
+use chatops::stand_in::{Fault, KINDS, LATE_DELAY, LOCKED_THREAD};
+use chatops::{ServiceKind, services};
 use futures::future::join_all;
-use model::{ChatMessage, Clock, Object, Secret, SystemClock, Timestamp};
-use store::{Fence, Query, StoreExt};
+use model::Secret;
+use reqwest::StatusCode;
+use serde_json::json;
 
-const TEST_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// A chat service, and the store with the outbox.
-struct Bed {
-    service: StandIn,
-    adapter: Arc<dyn ChatService>,
-    services: Arc<Services>,
-    now: Timestamp,
-}
-
-impl Bed {
-    async fn new(kind: ServiceKind) -> Self {
-        let service = StandIn::start(kind).await;
-        let adapter = services::open(kind, &service.options("ana")).unwrap();
-        Self { service, adapter, services: common::services().await, now: SystemClock.now() }
-    }
-
-    /// Returns the outbox as another node sees it.
-    fn node(&self) -> Outbox {
-        Outbox::new(self.services.clone(), self.adapter.clone())
-    }
-
-    /// Adds the message "`number` to `channel`". Messages are sent in the order of their numbers.
-    async fn add(&self, number: i64, channel: &str) {
-        let payload = [("channel", channel.to_owned()), ("message", format!("{number} to {channel}"))];
-        let payload = Object::from_iter(payload.map(|(name, value)| (name.to_owned(), value.into())));
-        let created_at = Timestamp::from_micros(self.now.as_micros() + number);
-        let message = ChatMessage::reply_to(&number.to_string(), payload, created_at);
-        self.node().add(&message).await.unwrap();
-    }
-
-    /// Runs a node until all messages are marked.
-    async fn send_all(&self, epoch: u64) {
-        let is_done = async {
-            loop {
-                let messages = self.services.store.find_all::<ChatMessage>(&Query::all()).await.unwrap();
-                if messages.iter().all(|message| message.is_done) {
-                    break;
-                }
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
-        let node = self.node();
-        tokio::select! {
-            () = node.run(fence(epoch)) => panic!("the node has the duty"),
-            done = tokio::time::timeout(TEST_TIMEOUT, is_done) => done.unwrap(),
-        }
-    }
-
-    async fn texts(&self) -> Vec<String> {
-        self.service.posted(0).await.into_iter().map(|posted| posted.text).collect()
-    }
-}
-
-fn fence(epoch: u64) -> Fence {
-    Fence { name: "chatops".to_owned(), epoch }
-}
+use crate::common::bed::{Bed, TEST_TIMEOUT, fence};
 
 #[tokio::test]
 async fn fail_over_neither_drops_nor_doubles_a_message() {
@@ -146,4 +87,80 @@ async fn message_older_than_a_day_isnt_sent() {
     bed.add(2, "ops").await;
     bed.send_all(1).await;
     assert_eq!(bed.texts().await, ["1 to ops"]);
+}
+
+#[tokio::test]
+async fn message_that_slack_rejects_is_reported_and_blocks_nothing() {
+    let attachments = json!({"slack": {"attachments": vec![json!({"text": "x"}); 101]}});
+    for (thread, extra, error) in [
+        (Some(LOCKED_THREAD), json!({}), "restricted_action_thread_locked"),
+        (None, attachments, "too_many_attachments"),
+    ] {
+        let bed = Bed::new(ServiceKind::Slack).await;
+        let context = json!({"thread": thread, "name": "U1"});
+        bed.add_payload(1, json!({"channel": "C1", "message": "done", "context": context, "extra": extra})).await;
+        bed.add(2, "C1").await;
+        bed.send_all(1).await;
+        let notice = format!("<@U1>: A message could not be delivered (chat.postMessage: {error}).");
+        assert_eq!(bed.texts().await, ["2 to C1", notice.as_str()]);
+    }
+}
+
+/// The service's answer doesn't show that it will never accept these messages.
+#[tokio::test]
+async fn messages_that_keep_failing_are_reported_and_block_nothing() {
+    let statuses = [StatusCode::INTERNAL_SERVER_ERROR, StatusCode::FORBIDDEN].into_iter().cycle();
+    join_all(KINDS.into_iter().zip(statuses).map(|(kind, status)| async move {
+        let bed = Bed::new(kind).await;
+        let channel = bed.service.channel();
+        bed.service.set_failing(Some(("faulty", status)));
+        for number in [1, 2] {
+            bed.add_payload(number, json!({"channel": channel, "message": "faulty"})).await;
+        }
+        for number in [3, 4] {
+            bed.add(number, channel).await;
+        }
+        let node = bed.node();
+        let posted = tokio::select! {
+            () = node.run(fence(1)) => panic!("{kind:?}: the node has the duty"),
+            posted = bed.service.posted(3) => posted,
+        };
+        let texts: Vec<&str> = posted.iter().take(3).map(|posted| posted.text.as_str()).collect();
+        let notice = format!("A message could not be delivered ({status}: ).");
+        assert_eq!(texts, [format!("3 to {channel}"), format!("4 to {channel}"), notice], "{kind:?}");
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn outage_neither_drops_nor_reorders_messages() {
+    let bed = Bed::new(ServiceKind::Webhook).await;
+    bed.service.set_failing(Some(("", StatusCode::SERVICE_UNAVAILABLE)));
+    for number in [1, 2, 3] {
+        bed.add(number, "ops").await;
+    }
+    let outage = async {
+        // Four attempts with the first message, and one with each of the others.
+        bed.service.failed(6).await;
+        bed.service.set_failing(None);
+    };
+    tokio::join!(outage, bed.send_all(1));
+    assert_eq!(bed.texts().await, ["1 to ops", "2 to ops", "3 to ops"]);
+}
+
+#[tokio::test]
+async fn rejected_notice_gets_no_notice() {
+    let bed = Bed::new(ServiceKind::Webhook).await;
+    bed.service.set_failing(Some(("", StatusCode::GONE)));
+    bed.add(1, "ops").await;
+    bed.send_all(1).await;
+    assert_eq!(bed.stored().await.len(), 2);
+}
+
+#[tokio::test]
+async fn notice_about_a_private_message_reveals_nothing() {
+    let bed = Bed::new(ServiceKind::Teams).await;
+    bed.add_payload(1, json!({"channel": "ops", "message": "secret", "user": "zoe", "whisper": true})).await;
+    bed.send_all(1).await;
+    assert_eq!(bed.texts().await, ["A private message could not be delivered."]);
 }

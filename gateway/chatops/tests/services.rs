@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatops::service::{ChatError, ChatService, Delivery, IncomingMessage, OutgoingMessage};
-use chatops::stand_in::{Fault, KINDS, RETRY_AFTER_SECONDS, StandIn};
+use chatops::stand_in::{Fault, KINDS, OTHER_TEAM_TOKEN, RETRY_AFTER_SECONDS, StandIn, teams_authorization};
 use chatops::{ChatOptions, ServiceKind, services};
 use model::{Clock, Object, Secret, SystemClock};
 
@@ -24,6 +24,7 @@ fn message(service: &StandIn, id: &str) -> OutgoingMessage {
         recipient: None,
         text: format!("text of {id}"),
         extra: Object::new(),
+        can_mention: false,
         created_at: SystemClock.now(),
     }
 }
@@ -123,5 +124,24 @@ async fn rejected_credentials_may_be_repaired() {
         let adapter = services::open(kind, &options).unwrap();
         let error = adapter.send(&message(&service, "m1")).await.unwrap_err();
         assert!(matches!(error, ChatError::Transient(_)), "{kind:?}: {error}");
+    }
+}
+
+#[tokio::test]
+async fn each_team_signs_with_its_own_token() {
+    let (service, adapter) = start(ServiceKind::Teams).await;
+    let (signature, body) = service.write("1", "help").unwrap();
+    let of_other_team = teams_authorization(OTHER_TEAM_TOKEN, &body);
+    assert!(adapter.receive(&signature, body.as_bytes()).is_some());
+    assert!(adapter.receive(&of_other_team, body.as_bytes()).is_some());
+    assert_eq!(adapter.receive(&teams_authorization("dW5rbm93bg==", &body), body.as_bytes()), None);
+
+    let mut options = ChatOptions { token: None, ..service.options("ana") };
+    let adapter = services::open(ServiceKind::Teams, &options).unwrap();
+    assert!(adapter.receive(&of_other_team, body.as_bytes()).is_some());
+    assert_eq!(adapter.receive(&signature, body.as_bytes()), None);
+    for invalid in ["", "not base64"] {
+        options.team_tokens.insert("dev".to_owned(), Secret::new(invalid));
+        assert!(services::open(ServiceKind::Teams, &options).unwrap_err().contains("`chatops.team_tokens.dev`"));
     }
 }

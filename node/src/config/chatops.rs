@@ -4,19 +4,33 @@ use chatops::{ChatOptions, ServiceKind};
 use model::Secret;
 
 use super::error::require;
+use super::secret::read_file;
 use super::{ConfigError, read_secret};
 
 /// Returns the options with the secrets from their files.
 pub fn chat_options(options: &ChatOptions) -> Result<ChatOptions, ConfigError> {
     let token = read_secret("chatops.token", &options.token, &options.token_file)?;
     let app_token = read_secret("chatops.app_token", &options.app_token, &options.app_token_file)?;
-    Ok(ChatOptions { token: token.map(Secret::new), app_token: app_token.map(Secret::new), ..options.clone() })
+    let mut team_tokens = options.team_tokens.clone();
+    for (team, file) in &options.team_token_files {
+        let key = format!("chatops.team_token_files.{team}");
+        require(
+            !team_tokens.contains_key(team),
+            &key,
+            "can't be combined with the same name in `chatops.team_tokens`",
+        )?;
+        team_tokens.insert(team.clone(), Secret::new(read_file(&key, file)?));
+    }
+    let (token, app_token) = (token.map(Secret::new), app_token.map(Secret::new));
+    Ok(ChatOptions { token, app_token, team_tokens, ..options.clone() })
 }
 
 /// Checks that the service has what it needs.
 pub fn check(options: &ChatOptions) -> Result<(), ConfigError> {
     let Some(service) = options.service else { return Ok(()) };
-    let has_token = options.token.is_some() || options.token_file.is_some();
+    let has_team_tokens = !options.team_tokens.is_empty() || !options.team_token_files.is_empty();
+    require(!has_team_tokens || service == ServiceKind::Teams, "chatops.team_tokens", "applies only to Teams")?;
+    let has_token = options.token.is_some() || options.token_file.is_some() || has_team_tokens;
     require(has_token, "chatops.token", "required by the chat service")?;
     let is_address = |url: &str| url::Url::parse(url).is_ok_and(|url| url.has_host());
     let url = options.url.as_deref();
@@ -58,6 +72,27 @@ mod tests {
         assert!(missing(&options).contains("`chatops.channels`"));
         options.channels.insert("ops".to_owned(), Secret::new("chat.example.org/hook"));
         assert!(missing(&options).contains("a URL for each channel"));
+    }
+
+    #[test]
+    fn teams_have_tokens_of_their_own() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("token");
+        std::fs::write(&file, "ZGV2\n").unwrap();
+        let mut options = ChatOptions {
+            service: Some(ServiceKind::Teams),
+            team_tokens: [("ops".to_owned(), Secret::new("b3Bz"))].into(),
+            team_token_files: [("dev".to_owned(), file.clone())].into(),
+            channels: [("*".to_owned(), Secret::new("https://chat.example.org/hook"))].into(),
+            ..ChatOptions::default()
+        };
+        check(&options).unwrap();
+        let tokens = chat_options(&options).unwrap().team_tokens;
+        assert_eq!((tokens["dev"].reveal(), tokens["ops"].reveal()), ("ZGV2", "b3Bz"));
+        options.team_token_files.insert("ops".to_owned(), file);
+        assert!(chat_options(&options).unwrap_err().to_string().contains("`chatops.team_token_files.ops`"));
+        options.service = Some(ServiceKind::Webhook);
+        assert!(check(&options).unwrap_err().to_string().contains("applies only to Teams"));
     }
 
     #[test]

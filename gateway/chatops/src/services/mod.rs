@@ -1,5 +1,6 @@
 //! The adapters, one for each service.
 
+mod addressing;
 mod mattermost;
 mod slack;
 mod teams;
@@ -22,18 +23,21 @@ const ANY_CHANNEL: &str = "*";
 pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatService>, String> {
     let client = http::client()?;
     let secret = |name: &str, secret: &Option<Secret>| secret.clone().ok_or_else(|| format!("`{name}` is missing"));
-    let token = secret("chatops.token", &options.token)?;
+    let token = || secret("chatops.token", &options.token);
+    let prefix = options.prefix.clone();
     let service: Arc<dyn ChatService> = match kind {
         ServiceKind::Slack => {
             let url = options.url.as_deref().unwrap_or("https://slack.com").trim_end_matches('/').to_owned();
-            Arc::new(slack::Slack::new(client, url, token, secret("chatops.app_token", &options.app_token)?))
+            let app_token = secret("chatops.app_token", &options.app_token);
+            Arc::new(slack::Slack::new(client, url, token()?, app_token?, prefix))
         }
         ServiceKind::Mattermost => {
             let url = options.url.as_deref().and_then(|url| Url::parse(url).ok()).filter(Url::has_host);
-            Arc::new(mattermost::Mattermost::new(client, url.ok_or("`chatops.url` is not a server URL")?, token))
+            let url = url.ok_or("`chatops.url` is not a server URL")?;
+            Arc::new(mattermost::Mattermost::new(client, url, token()?, prefix))
         }
-        ServiceKind::Teams => Arc::new(teams::Teams::new(Channels::new(client, options), &token)?),
-        ServiceKind::Webhook => Arc::new(webhook::Webhook::new(Channels::new(client, options), token)),
+        ServiceKind::Teams => Arc::new(teams::Teams::new(Channels::new(client, options), options)?),
+        ServiceKind::Webhook => Arc::new(webhook::Webhook::new(Channels::new(client, options), token()?)),
     };
     Ok(service)
 }

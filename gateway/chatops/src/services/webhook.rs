@@ -51,9 +51,10 @@ impl ChatService for Webhook {
     }
 
     async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
-        let OutgoingMessage { id, channel, thread, recipient, text, extra, .. } = message;
+        let OutgoingMessage { id, channel, thread, recipient, text, extra, can_mention, .. } = message;
         let body = json!({
             "id": id, "channel": channel, "thread": thread, "recipient": recipient, "text": text, "extra": extra,
+            "mentions": can_mention,
         });
         let body = body.to_string();
         let signature = http::sign(self.token.reveal().as_bytes(), body.as_bytes());

@@ -1,5 +1,7 @@
 //! Services for the tests.
 
+pub mod bed;
+
 use std::sync::Arc;
 
 use domain::{Services, Settings};

@@ -1,4 +1,6 @@
 //! Mattermost's REST API and its events.
+//!
+//! The sources that the comments name are files of <https://github.com/mattermost/mattermost>.
 
 use std::sync::Arc;
 
@@ -9,7 +11,7 @@ use axum::routing::{any, get, post};
 use axum::{Json, Router};
 use serde_json::{Map, Value, json};
 
-use super::{Chat, Posted, StandIn, TOKEN, socket, some_text, text};
+use super::{Chat, Posted, StandIn, TOKEN, merged, socket, some_text, text};
 
 pub fn router() -> Router<Arc<Chat>> {
     Router::new()
@@ -19,11 +21,12 @@ pub fn router() -> Router<Arc<Chat>> {
         .route("/api/v4/channels/{id}/posts", get(posts))
 }
 
-pub fn event(service: &StandIn, id: &str, text: &str) -> Value {
+pub fn event(service: &StandIn, id: &str, text: &str, fields: &Value) -> Value {
     let post = json!({
         "id": id, "channel_id": service.channel(), "user_id": service.person(), "root_id": "", "type": "",
         "message": text, "props": {},
     });
+    let post = merged(post, fields);
     json!({"event": "posted", "data": {"channel_type": "O", "sender_name": "@zoe", "post": post.to_string()}, "seq": 1})
 }
 
@@ -47,8 +50,30 @@ async fn take_post(State(chat): State<Arc<Chat>>, headers: HeaderMap, Json(post)
         channel: text(&post["channel_id"]),
         thread: some_text(&post["root_id"]),
         text: text(&post["message"]),
+        notified: notified(&post),
+        is_formatted: true,
+        request: post.clone(),
     };
     chat.take(posted, (StatusCode::CREATED, Json(post)))
+}
+
+/// `getMentionsEnabledFields` and `getExplicitMentions` in server/channels/app/notification.go: mentions count in the
+/// message and its attachments, outside of code.
+fn notified(post: &Value) -> Vec<String> {
+    let attachments = post["props"]["attachments"].as_array().into_iter().flatten();
+    let texts = attachments.flat_map(|attachment| [&attachment["pretext"], &attachment["text"]]);
+    let mut notified = Vec::new();
+    for markdown in [&post["message"]].into_iter().chain(texts).map(text) {
+        let mut is_code = false;
+        for line in markdown.lines() {
+            is_code ^= line.starts_with("```");
+            // `ProcessText` in server/channels/app/mention_parser_standard.go.
+            let words = line.split(|c: char| !c.is_alphanumeric() && !"_@".contains(c));
+            let words = words.map(|word| word.trim_matches('_')).filter(|word| word.starts_with('@') && word.len() > 1);
+            notified.extend(words.filter(|_| !is_code).map(str::to_owned));
+        }
+    }
+    notified
 }
 
 async fn posts(State(chat): State<Arc<Chat>>, Path(channel): Path<String>) -> Json<Value> {

@@ -1,6 +1,7 @@
 //! A small server that speaks the protocols of all supported chat services, for tests.
 //!
 //! It has one person and one channel, keeps the messages that it gets, and can be told to make a [`Fault`].
+//! The behaviour of a vendor's service comes from the vendor's documentation or SDK, never from the adapter.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)] // a stand-in that fails should fail its test
 
@@ -8,6 +9,7 @@ mod api;
 mod mattermost;
 mod slack;
 mod socket;
+mod teams;
 mod webhooks;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -27,12 +29,19 @@ use tokio::task::JoinHandle;
 use crate::options::{ChatOptions, ServiceKind};
 use crate::second_factor::{STEP_SECONDS, code_at};
 
-pub use api::start_api;
+pub use api::{start_api, start_echo_api};
+pub use teams::{authorization as teams_authorization, rendered as rendered_by_teams};
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// `chatops.token`, which is also a valid security token of a Teams webhook.
 const TOKEN: &str = "dG9rZW4gb2YgdGhlIGJvdA==";
 const APP_TOKEN: &str = "xapp-1";
+/// Security token of the outgoing webhook of a second team.
+pub const OTHER_TEAM_TOKEN: &str = "dG9rZW4gb2YgYW5vdGhlciB0ZWFt";
+/// Text that a person types to mention the bot.
+const BOT: &str = "@squall";
+/// A thread in Slack that an administrator has locked.
+pub const LOCKED_THREAD: &str = "1600000000.000100";
 /// Time between the response and the acceptance of a message after [`Fault::Late`].
 pub const LATE_DELAY: Duration = Duration::from_millis(500);
 /// Seconds for which a client must wait after [`Fault::RateLimit`].
@@ -43,12 +52,19 @@ pub const KINDS: [ServiceKind; 4] =
     [ServiceKind::Slack, ServiceKind::Mattermost, ServiceKind::Teams, ServiceKind::Webhook];
 
 /// A message that the service got from the bot.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Posted {
     pub id: String,
     pub channel: String,
     pub thread: Option<String>,
+    /// The text as the service shows it, apart from mentions, links and emphasis.
     pub text: String,
+    /// The mentions that notify somebody.
+    pub notified: Vec<String>,
+    /// The service applies the markup for emphasis and code.
+    pub is_formatted: bool,
+    /// Body of the request.
+    pub request: Value,
 }
 
 /// Something that goes wrong with the next message.
@@ -66,12 +82,16 @@ pub enum Fault {
 
 #[derive(Debug, Default)]
 struct Content {
-    /// Messages of the person that the bot hasn't got or acknowledged yet: ids and events.
+    /// Messages of the person that the bot hasn't got or acknowledged yet: receipts and events.
     events: Vec<(String, String)>,
     /// Number of connections that were opened.
     connections: usize,
     posted: Vec<Posted>,
     faults: VecDeque<Fault>,
+    /// Messages that contain this text get this status, at every attempt.
+    failing: Option<(String, StatusCode)>,
+    /// Number of such attempts.
+    failures: usize,
 }
 
 /// State that the server's handlers share.
@@ -102,8 +122,8 @@ impl StandIn {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let chat = Arc::new(Chat { kind, url, content: watch::Sender::default() });
-        let router = Router::new().merge(slack::router()).merge(mattermost::router()).merge(webhooks::router());
-        let router = router.with_state(chat.clone());
+        let router = Router::new().merge(slack::router()).merge(mattermost::router()).merge(teams::router());
+        let router = router.merge(webhooks::router()).with_state(chat.clone());
         let server = tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
         Self { chat, server }
     }
@@ -111,12 +131,15 @@ impl StandIn {
     /// Returns the options with which a node uses this service. Everybody there is this user of Squall.
     pub fn options(&self, user: &str) -> ChatOptions {
         let url = |path: &str| format!("{}{path}", self.chat.url);
-        let path = if self.chat.kind == ServiceKind::Teams { "/teams" } else { "/webhook" };
+        let is_teams = self.chat.kind == ServiceKind::Teams;
+        let path = if is_teams { "/teams" } else { "/webhook" };
+        let other_team = is_teams.then(|| ("other".to_owned(), Secret::new(OTHER_TEAM_TOKEN)));
         ChatOptions {
             service: Some(self.chat.kind),
             url: Some(url("")),
             token: Some(Secret::new(TOKEN)),
             app_token: Some(Secret::new(APP_TOKEN)),
+            team_tokens: other_team.into_iter().collect(),
             prefix: "!".to_owned(),
             default_user: Some(user.to_owned()),
             channels: BTreeMap::from([("*".to_owned(), Secret::new(url(path)))]),
@@ -126,17 +149,20 @@ impl StandIn {
 
     /// Returns the same options as environment variables.
     pub fn environment(&self, user: &str) -> Vec<(String, String)> {
-        let ChatOptions { url, channels, .. } = self.options(user);
+        let ChatOptions { url, channels, team_tokens, .. } = self.options(user);
         let kind = serde_json::to_value(self.chat.kind).unwrap();
-        let channels = channels.iter().map(|(channel, url)| format!("\"{channel}\"=\"{}\"", url.reveal()));
-        let channels = channels.collect::<Vec<_>>().join(",");
+        let table = |secrets: BTreeMap<String, Secret>| {
+            let entries = secrets.iter().map(|(name, secret)| format!("\"{name}\"=\"{}\"", secret.reveal()));
+            format!("{{{}}}", entries.collect::<Vec<_>>().join(","))
+        };
         [
             ("SERVICE", kind.as_str().unwrap_or_default().to_owned()),
             ("URL", url.unwrap_or_default()),
             ("TOKEN", TOKEN.to_owned()),
             ("APP_TOKEN", APP_TOKEN.to_owned()),
             ("DEFAULT_USER", user.to_owned()),
-            ("CHANNELS", format!("{{{channels}}}")),
+            ("CHANNELS", table(channels)),
+            ("TEAM_TOKENS", table(team_tokens)),
         ]
         .map(|(key, value)| (format!("SQUALL_CHATOPS__{key}"), value))
         .into()
@@ -173,12 +199,22 @@ impl StandIn {
     /// Lets the person write a message. Services without a connection return the request that they send to the bot: the
     /// header `Authorization`, and the body.
     pub fn write(&self, id: &str, text: &str) -> Option<(String, String)> {
+        self.write_with(id, text, &Value::Null)
+    }
+
+    /// Like [`write`](Self::write), but these fields replace those of the service's message.
+    pub fn write_with(&self, id: &str, text: &str, fields: &Value) -> Option<(String, String)> {
         let event = match self.chat.kind {
-            ServiceKind::Slack => slack::event(self, id, text),
-            ServiceKind::Mattermost => mattermost::event(self, id, text),
-            ServiceKind::Teams | ServiceKind::Webhook => return Some(webhooks::request(self, id, text)),
+            ServiceKind::Slack => slack::event(self, id, text, fields),
+            ServiceKind::Mattermost => mattermost::event(self, id, text, fields),
+            ServiceKind::Teams => {
+                let body = teams::activity(self, id, text, fields);
+                return Some((teams::authorization(TOKEN, &body), body));
+            }
+            ServiceKind::Webhook => return Some(webhooks::request(self, id, text, fields)),
         };
-        self.chat.content.send_modify(|content| content.events.push((id.to_owned(), event.to_string())));
+        let receipt = event["envelope_id"].as_str().unwrap_or(id).to_owned();
+        self.chat.content.send_modify(|content| content.events.push((receipt, event.to_string())));
         None
     }
 
@@ -196,6 +232,18 @@ impl StandIn {
 
     pub fn add_fault(&self, fault: Fault) {
         self.chat.content.send_modify(|content| content.faults.push_back(fault));
+    }
+
+    /// Answers every attempt to post a message that contains this text with this status; `None` ends that.
+    pub fn set_failing(&self, failing: Option<(&str, StatusCode)>) {
+        self.chat
+            .content
+            .send_modify(|content| content.failing = failing.map(|(text, status)| (text.to_owned(), status)));
+    }
+
+    /// Waits until this many attempts have failed that way.
+    pub async fn failed(&self, count: usize) {
+        self.wait_for("failures", |content| content.failures >= count).await;
     }
 
     /// Waits until all faults were made.
@@ -221,6 +269,11 @@ impl StandIn {
 impl Chat {
     /// Takes a message of the bot. `response` is the one if nothing goes wrong.
     fn take(&self, posted: Posted, response: impl IntoResponse) -> Response {
+        let failing = self.content.borrow().failing.clone();
+        if let Some((_, status)) = failing.filter(|(text, _)| posted.text.contains(text)) {
+            self.content.send_modify(|content| content.failures += 1);
+            return status.into_response();
+        }
         let mut fault = None;
         self.content.send_modify(|content| fault = content.faults.pop_front());
         let (kind, content) = (self.kind, self.content.clone());
@@ -259,6 +312,14 @@ impl Chat {
 /// Returns the code that an authenticator app shows for this secret after so many other codes.
 pub fn authenticator_code(secret: &[u8], later: i64) -> String {
     code_at(secret, SystemClock.now().as_micros() / 1_000_000 / STEP_SECONDS + later)
+}
+
+/// Returns a message in which these fields replace its own.
+fn merged(mut message: Value, fields: &Value) -> Value {
+    for (name, value) in fields.as_object().into_iter().flatten() {
+        message[name] = value.clone();
+    }
+    message
 }
 
 fn text(value: &Value) -> String {

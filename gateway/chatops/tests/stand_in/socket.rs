@@ -35,10 +35,15 @@ pub async fn upgrade(State(chat): State<Arc<Chat>>, mut request: Request) -> Res
     response.header(SEC_WEBSOCKET_ACCEPT, accept_key(&key)).body(Body::empty()).expect("a response")
 }
 
-/// Sends all events. Slack keeps them until they are acknowledged, and repeats them on the next connection.
+/// Sends all events. Slack repeats those that aren't acknowledged: at once, after one minute and after five
+/// ("The Events API", section "Retries"). The next connection stands for these times.
 async fn send_events(chat: &Chat, mut socket: WebSocketStream<TokioIo<Upgraded>>) -> Result<(), Error> {
     let mut content = chat.content.subscribe();
     let mut sent = HashSet::new();
+    if chat.kind == ServiceKind::Slack {
+        // `onWebSocketMessage` in packages/socket-mode/src/SocketModeClient.ts of Slack's SDK for Node.js.
+        socket.send(Message::text(r#"{"type": "hello"}"#)).await?;
+    }
     loop {
         let events = content.borrow_and_update().events.clone();
         for (id, event) in events {

@@ -1,10 +1,13 @@
 //! Mattermost: events come by a WebSocket, everything else goes through the REST API.
 
+mod mentions;
+
 use async_trait::async_trait;
 use model::{Object, Secret};
 use reqwest::{Client, Url};
 use serde_json::{Value, json};
 
+use super::addressing::Addressing;
 use crate::http;
 use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage};
 use crate::websocket::WebSocket;
@@ -19,12 +22,14 @@ pub struct Mattermost {
     client: Client,
     url: Url,
     token: Secret,
+    /// Beginning of commands in channels.
+    prefix: String,
 }
 
 impl Mattermost {
     /// Creates the adapter for the server at this address, which has a host.
-    pub fn new(client: Client, url: Url, token: Secret) -> Self {
-        Self { client, url, token }
+    pub fn new(client: Client, url: Url, token: Secret, prefix: String) -> Self {
+        Self { client, url, token, prefix }
     }
 
     fn endpoint(&self, path: &[&str]) -> Url {
@@ -77,12 +82,21 @@ impl ChatService for Mattermost {
         MAX_LENGTH
     }
 
+    fn disable_mentions(&self, text: &str) -> String {
+        mentions::disable(text)
+    }
+
+    fn disable_mentions_in(&self, extra: &mut Object) {
+        // Mattermost looks for mentions in no other property.
+        extra.get_mut("attachments").into_iter().for_each(mentions::disable_in);
+    }
+
     async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
         let own = self.get(&["users", "me"]).await?;
         let text = |name: &str| own[name].as_str().unwrap_or_default().to_owned();
         let socket = WebSocket::connect(self.endpoint(&["websocket"]).as_str(), Some(self.token.reveal())).await?;
-        let mention = format!("@{}", text("username"));
-        Ok(Some(Box::new(MattermostConnection { socket, mention, own_id: text("id") })))
+        let addressing = Addressing { mention: format!("@{}", text("username")), prefix: self.prefix.clone() };
+        Ok(Some(Box::new(MattermostConnection { socket, addressing, own_id: text("id") })))
     }
 
     async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
@@ -113,8 +127,7 @@ impl ChatService for Mattermost {
 
 struct MattermostConnection {
     socket: WebSocket,
-    /// Text that mentions the bot.
-    mention: String,
+    addressing: Addressing,
     own_id: String,
 }
 
@@ -122,7 +135,7 @@ struct MattermostConnection {
 impl Connection for MattermostConnection {
     async fn next(&mut self) -> Result<Delivery, ChatError> {
         loop {
-            if let Some(message) = message_of(&self.socket.receive().await?, &self.mention, &self.own_id) {
+            if let Some(message) = message_of(&self.socket.receive().await?, &self.addressing, &self.own_id) {
                 return Ok(Delivery { message, receipt: None });
             }
         }
@@ -130,7 +143,7 @@ impl Connection for MattermostConnection {
 }
 
 /// Returns the message of an event, if a person wrote it.
-fn message_of(event: &Value, mention: &str, own_id: &str) -> Option<IncomingMessage> {
+fn message_of(event: &Value, addressing: &Addressing, own_id: &str) -> Option<IncomingMessage> {
     if event["event"] != "posted" {
         return None;
     }
@@ -142,17 +155,16 @@ fn message_of(event: &Value, mention: &str, own_id: &str) -> Option<IncomingMess
     if is_automatic || text("type").is_some() || user == own_id {
         return None;
     }
-    let written = text("message")?.trim();
-    let addressed = written.strip_prefix(mention).filter(|rest| !rest.starts_with(char::is_alphanumeric));
-    let addressed = addressed.map(|rest| rest.trim_start_matches([':', ',']).trim_start());
+    let (written, is_addressed) =
+        addressing.read(text("message")?, event["data"]["channel_type"] == "D", str::to_owned);
     Some(IncomingMessage {
         id: text("id")?.to_owned(),
         channel: text("channel_id")?.to_owned(),
         thread: text("root_id").map(str::to_owned),
         user: user.to_owned(),
         name: event["data"]["sender_name"].as_str().unwrap_or_default().trim_start_matches('@').to_owned(),
-        text: addressed.unwrap_or(written).to_owned(),
-        is_addressed: addressed.is_some() || event["data"]["channel_type"] == "D",
+        text: written,
+        is_addressed,
     })
 }
 
@@ -164,20 +176,24 @@ mod tests {
         json!({"event": "posted", "data": {"channel_type": "O", "post": post.to_string()}})
     }
 
+    fn bot(name: &str) -> Addressing {
+        Addressing { mention: format!("@{name}"), prefix: "!".to_owned() }
+    }
+
     #[test]
     fn only_posts_of_people_count() {
         let post = json!({
             "id": "p1", "channel_id": "c1", "root_id": "p0", "user_id": "u1", "type": "", "message": "@squall, deploy",
         });
-        let message = message_of(&event(&post), "@squall", "u0").unwrap();
+        let message = message_of(&event(&post), &bot("squall"), "u0").unwrap();
         assert_eq!((message.text.as_str(), message.is_addressed), ("deploy", true));
         assert_eq!(message.thread.as_deref(), Some("p0"));
-        assert!(!message_of(&event(&post), "@squa", "u0").unwrap().is_addressed);
-        assert_eq!(message_of(&event(&post), "@squall", "u1"), None, "the bot's own");
+        assert!(!message_of(&event(&post), &bot("squa"), "u0").unwrap().is_addressed);
+        assert_eq!(message_of(&event(&post), &bot("squall"), "u1"), None, "the bot's own");
         for (field, value) in [("type", json!("system_join_channel")), ("props", json!({"from_webhook": "true"}))] {
             let mut other = post.clone();
             other[field] = value;
-            assert_eq!(message_of(&event(&other), "@squall", "u0"), None);
+            assert_eq!(message_of(&event(&other), &bot("squall"), "u0"), None);
         }
     }
 }

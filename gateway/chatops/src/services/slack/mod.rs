@@ -1,10 +1,13 @@
 //! Slack in socket mode: events come by a WebSocket, so that the node needs no public address.
 
+mod markup;
+
 use async_trait::async_trait;
 use model::{Object, Secret};
 use reqwest::Client;
 use serde_json::{Value, json};
 
+use super::addressing::Addressing;
 use crate::http;
 use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage, OutgoingMessage};
 use crate::websocket::WebSocket;
@@ -16,23 +19,33 @@ const METADATA: &str = "squall_message";
 /// Number of messages among which one is looked for.
 const RECENT_MESSAGES: &str = "200";
 
-/// Errors after which a message can never be posted. All others may be temporary, or credentials that can be repaired.
-const UNPOSTABLE: &[&str] = &[
-    "as_user_not_supported",
-    "cannot_reply_to_message",
-    "channel_not_found",
-    "invalid_arguments",
-    "invalid_attachments",
-    "invalid_blocks",
-    "is_archived",
-    "msg_too_long",
-    "no_text",
-    "not_in_channel",
-    "restricted_action",
-    "user_not_found",
+/// Subtypes of messages that people write. The others report changes, joins and the like.
+const WRITTEN_SUBTYPES: &[&str] = &["file_share", "thread_broadcast"];
+
+/// Errors that end without a change of the request: outages, limits, and credentials that can be repaired. Slack keeps
+/// adding reasons to reject a message, so all other errors are permanent.
+const TRANSIENT_ERRORS: &[&str] = &[
+    "accesslimited",
+    "account_inactive",
+    "fatal_error",
+    "internal_error",
+    "invalid_auth",
+    "message_limit_exceeded",
+    MISSING_SCOPE,
+    "not_allowed_token_type",
+    "not_authed",
+    "org_login_required",
+    "rate_limited",
+    "ratelimited",
+    "request_timeout",
+    "service_unavailable",
+    "team_access_not_granted",
+    "team_added_to_org",
+    "token_expired",
+    "token_revoked",
+    "two_factor_setup_required",
 ];
-/// Errors after which a channel can't be read: it is given by its name instead of its id, or the app lacks a scope.
-const UNREADABLE: &[&str] = &["channel_not_found", "missing_scope", "not_in_channel"];
+const MISSING_SCOPE: &str = "missing_scope";
 
 #[derive(Debug)]
 pub struct Slack {
@@ -42,27 +55,30 @@ pub struct Slack {
     token: Secret,
     /// Token of the app (`xapp-…`), which connects.
     app_token: Secret,
+    /// Beginning of commands in channels.
+    prefix: String,
 }
 
 impl Slack {
-    pub fn new(client: Client, url: String, token: Secret, app_token: Secret) -> Self {
-        Self { client, url, token, app_token }
+    pub fn new(client: Client, url: String, token: Secret, app_token: Secret, prefix: String) -> Self {
+        Self { client, url, token, app_token, prefix }
     }
 
     async fn post(&self, method: &str, token: &Secret, body: &Value) -> Result<Value, ChatError> {
         let request = self.client.post(format!("{}/api/{method}", self.url)).bearer_auth(token.reveal());
-        checked(method, http::call(request.json(body)).await?, UNPOSTABLE)
+        checked(method, http::call(request.json(body)).await?)
     }
 }
 
 /// Returns the response unless it reports an error, which Slack does with status 200.
-fn checked(method: &str, response: Value, permanent: &[&str]) -> Result<Value, ChatError> {
+fn checked(method: &str, response: Value) -> Result<Value, ChatError> {
     if response["ok"] == true {
         return Ok(response);
     }
-    let reason = response["error"].as_str().unwrap_or("no reason given");
-    let text = format!("{method}: {reason}");
-    Err(if permanent.contains(&reason) { ChatError::Permanent(text) } else { ChatError::Transient(text) })
+    Err(match response["error"].as_str() {
+        Some(reason) if !TRANSIENT_ERRORS.contains(&reason) => ChatError::Permanent(format!("{method}: {reason}")),
+        reason => ChatError::Transient(format!("{method}: {}", reason.unwrap_or("no reason given"))),
+    })
 }
 
 #[async_trait]
@@ -77,7 +93,15 @@ impl ChatService for Slack {
 
     fn mention(&self, name: &str) -> String {
         let is_id = name.starts_with(['U', 'W']) && name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit());
-        if is_id { format!("<@{name}>") } else { format!("@{name}") }
+        if is_id { format!("<@{name}>") } else { format!("@{}", markup::escape(name)) }
+    }
+
+    fn disable_mentions(&self, text: &str) -> String {
+        markup::escape(text)
+    }
+
+    fn disable_mentions_in(&self, extra: &mut Object) {
+        markup::disable_mentions(extra);
     }
 
     async fn connect(&self) -> Result<Option<Box<dyn Connection>>, ChatError> {
@@ -85,7 +109,8 @@ impl ChatService for Slack {
         let opened = self.post("apps.connections.open", &self.app_token, &json!({})).await?;
         let socket = WebSocket::connect(opened["url"].as_str().unwrap_or_default(), None).await?;
         let mention = format!("<@{}>", own["user_id"].as_str().unwrap_or_default());
-        Ok(Some(Box::new(SlackConnection { socket, mention })))
+        let addressing = Addressing { mention, prefix: self.prefix.clone() };
+        Ok(Some(Box::new(SlackConnection { socket, addressing })))
     }
 
     async fn send(&self, message: &OutgoingMessage) -> Result<(), ChatError> {
@@ -104,15 +129,15 @@ impl ChatService for Slack {
         ];
         query.extend(message.thread.as_deref().map(|thread| ("ts", thread)));
         let request = self.client.get(format!("{}/api/{method}", self.url)).bearer_auth(self.token.reveal());
-        match checked(method, http::call(request.query(&query)).await?, UNREADABLE) {
+        let response = http::call(request.query(&query)).await?;
+        // An app can post without the scopes for reading, and to a channel's name, by which it can't read.
+        let lacks_scope = response["error"] == MISSING_SCOPE;
+        match checked(method, response) {
             Ok(found) => {
                 let mut messages = found["messages"].as_array().into_iter().flatten();
                 Ok(messages.any(|found| found["metadata"]["event_payload"]["id"] == *message.id))
             }
-            Err(ChatError::Permanent(reason)) => {
-                tracing::warn!(reason, "a message to Slack may appear twice: the channel can't be read");
-                Ok(false)
-            }
+            Err(error) if lacks_scope => Err(ChatError::Permanent(error.to_string())),
             Err(error) => Err(error),
         }
     }
@@ -134,6 +159,11 @@ fn body(message: &OutgoingMessage) -> Value {
         attachment.extend(extra.clone());
         body.insert("attachments".to_owned(), json!([attachment]));
     }
+    let attachments = body.get_mut("attachments").and_then(Value::as_array_mut).into_iter().flatten();
+    for attachment in attachments.filter_map(Value::as_object_mut) {
+        // Slack shows the markup of other fields literally.
+        attachment.entry("mrkdwn_in").or_insert_with(|| json!(["text", "pretext"]));
+    }
     body.insert("channel".to_owned(), json!(message.recipient.as_ref().unwrap_or(&message.channel)));
     body.insert("metadata".to_owned(), json!({"event_type": METADATA, "event_payload": {"id": message.id}}));
     if let Some(thread) = &message.thread {
@@ -144,8 +174,7 @@ fn body(message: &OutgoingMessage) -> Value {
 
 struct SlackConnection {
     socket: WebSocket,
-    /// Text that mentions the bot.
-    mention: String,
+    addressing: Addressing,
 }
 
 #[async_trait]
@@ -158,7 +187,7 @@ impl Connection for SlackConnection {
                 return Err(ChatError::Transient(format!("Slack asks for a new connection: {reason}")));
             }
             let Some(receipt) = envelope["envelope_id"].as_str() else { continue };
-            match message_of(&envelope["payload"]["event"], &self.mention) {
+            match message_of(&envelope["payload"]["event"], &self.addressing) {
                 Some(message) => return Ok(Delivery { message, receipt: Some(receipt.to_owned()) }),
                 None => self.acknowledge(receipt).await?,
             }
@@ -171,75 +200,22 @@ impl Connection for SlackConnection {
 }
 
 /// Returns the message of an event, if a person wrote it.
-fn message_of(event: &Value, mention: &str) -> Option<IncomingMessage> {
+fn message_of(event: &Value, addressing: &Addressing) -> Option<IncomingMessage> {
     let text = |name: &str| event[name].as_str();
-    // Changes, joins and messages of bots have a subtype or the bot's id.
-    if text("type") != Some("message") || text("subtype").is_some() || text("bot_id").is_some() {
+    let is_written = text("subtype").is_none_or(|subtype| WRITTEN_SUBTYPES.contains(&subtype));
+    if text("type") != Some("message") || !is_written || text("bot_id").is_some() {
         return None;
     }
-    let written = text("text")?.trim();
-    let addressed = written.strip_prefix(mention).map(|rest| rest.trim_start_matches(':').trim_start());
+    // A file may come without a text.
+    let marked = text("text").filter(|marked| !marked.is_empty())?;
+    let (written, is_addressed) = addressing.read(marked, text("channel_type") == Some("im"), markup::plain);
     Some(IncomingMessage {
         id: text("ts")?.to_owned(),
         channel: text("channel")?.to_owned(),
         thread: text("thread_ts").map(str::to_owned),
         user: text("user")?.to_owned(),
         name: text("user")?.to_owned(),
-        text: plain(addressed.unwrap_or(written)),
-        is_addressed: addressed.is_some() || text("channel_type") == Some("im"),
+        text: written,
+        is_addressed,
     })
-}
-
-/// Returns the text that was typed: Slack marks links, channels and users with `<…>`, and escapes three characters.
-fn plain(marked: &str) -> String {
-    let mut text = String::new();
-    let mut rest = marked;
-    while let Some((before, after)) = rest.split_once('<') {
-        text.push_str(before);
-        let Some((mark, after)) = after.split_once('>') else {
-            rest = after;
-            break;
-        };
-        // `<http://x.org|x.org>`, `<#C1|general>`, `<@U1>`, `<http://x.org>`
-        let (target, label) = mark.split_once('|').unwrap_or((mark, mark));
-        if target.starts_with('#') && target != label {
-            text.push('#');
-        }
-        text.push_str(label);
-        rest = after;
-    }
-    text.push_str(rest);
-    text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn marked_text_becomes_what_was_typed() {
-        for (marked, typed) in [
-            ("run date", "run date"),
-            ("get <http://a.org/x|a.org/x> &amp;&amp; <https://b.org>", "get a.org/x && https://b.org"),
-            ("tell <@U1> in <#C1|ops>: 1 &lt; 2", "tell @U1 in #ops: 1 < 2"),
-            ("&amp;lt;", "&lt;"),
-        ] {
-            assert_eq!(plain(marked), typed);
-        }
-    }
-
-    #[test]
-    fn only_messages_of_people_count() {
-        let event = json!({
-            "type": "message", "channel": "C1", "channel_type": "channel", "user": "U1", "ts": "1.2",
-            "text": "<@UBOT>: deploy",
-        });
-        let message = message_of(&event, "<@UBOT>").unwrap();
-        assert_eq!((message.text.as_str(), message.is_addressed), ("deploy", true));
-        for (field, value) in [("subtype", "message_changed"), ("bot_id", "B1"), ("type", "app_mention")] {
-            let mut other = event.clone();
-            other[field] = value.into();
-            assert_eq!(message_of(&other, "<@UBOT>"), None);
-        }
-    }
 }

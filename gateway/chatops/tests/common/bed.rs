@@ -1,0 +1,77 @@
+//! An outbox with its chat service.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatops::service::ChatService;
+use chatops::stand_in::StandIn;
+use chatops::{Outbox, ServiceKind, services};
+use domain::Services;
+use model::resource::to_object;
+use model::{ChatMessage, Clock, SystemClock, Timestamp, Versioned};
+use serde_json::{Value, json};
+use store::{Fence, Query, StoreExt};
+
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A chat service, and the store with the outbox.
+pub struct Bed {
+    pub service: StandIn,
+    pub adapter: Arc<dyn ChatService>,
+    services: Arc<Services>,
+    pub now: Timestamp,
+}
+
+impl Bed {
+    pub async fn new(kind: ServiceKind) -> Self {
+        let service = StandIn::start(kind).await;
+        let adapter = services::open(kind, &service.options("ana")).unwrap();
+        Self { service, adapter, services: super::services().await, now: SystemClock.now() }
+    }
+
+    /// Returns the outbox as another node sees it.
+    pub fn node(&self) -> Outbox {
+        Outbox::new(self.services.clone(), self.adapter.clone())
+    }
+
+    /// Adds the message "`number` to `channel`". Messages are sent in the order of their numbers.
+    pub async fn add(&self, number: i64, channel: &str) {
+        self.add_payload(number, json!({"channel": channel, "message": format!("{number} to {channel}")})).await;
+    }
+
+    /// Adds a message with these parameters of an announcement.
+    pub async fn add_payload(&self, number: i64, payload: Value) {
+        let created_at = Timestamp::from_micros(self.now.as_micros() + number);
+        let message = ChatMessage::reply_to(&number.to_string(), to_object(&payload), created_at);
+        self.node().add(&message).await.unwrap();
+    }
+
+    /// Runs a node until all messages are marked.
+    pub async fn send_all(&self, epoch: u64) {
+        let is_done = async {
+            loop {
+                if self.stored().await.iter().all(|message| message.is_done) {
+                    break;
+                }
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        let node = self.node();
+        tokio::select! {
+            () = node.run(fence(epoch)) => panic!("the node has the duty"),
+            done = tokio::time::timeout(TEST_TIMEOUT, is_done) => done.unwrap(),
+        }
+    }
+
+    pub async fn stored(&self) -> Vec<Versioned<ChatMessage>> {
+        self.services.store.find_all::<ChatMessage>(&Query::all()).await.unwrap()
+    }
+
+    pub async fn texts(&self) -> Vec<String> {
+        self.service.posted(0).await.into_iter().map(|posted| posted.text).collect()
+    }
+}
+
+pub fn fence(epoch: u64) -> Fence {
+    Fence { name: "chatops".to_owned(), epoch }
+}
