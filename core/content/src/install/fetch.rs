@@ -14,7 +14,7 @@ use super::builder::ProcessGroupGuard;
 use super::error::{InstallError, Result, blocking};
 use super::git_login::GitLogin;
 use super::source::{Source, SourceLocation};
-use super::{bounded_reader, bundle, validation};
+use super::{bounded_reader, bundle, foreign_repository, validation};
 
 /// Timeout of a git command that doesn't use the network.
 const GIT_TIMEOUT: Duration = Duration::from_secs(300);
@@ -52,12 +52,13 @@ pub async fn fetch(
             let there = async |name: &str| tokio::fs::try_exists(path.join(name)).await.unwrap_or(false);
             let is_repository = there(".git").await || there("HEAD").await;
             if is_repository {
-                return clone(context, &path.to_string_lossy(), version, target, timeout).await.map(Some);
+                let transfer = foreign_repository::clone_options(path).await;
+                return clone(context, &path.to_string_lossy(), transfer, version, target, timeout).await.map(Some);
             }
             let (from, to) = (path.to_owned(), target.to_owned());
             blocking(move || copy(&from, &to)).await.map(|()| None)
         }
-        SourceLocation::Git(url) => clone(context, url, version, target, timeout).await.map(Some),
+        SourceLocation::Git(url) => clone(context, url, &[], version, target, timeout).await.map(Some),
         SourceLocation::Index(name) => {
             Err(InstallError::refused(format!("No record of the \"{name}\" pack in the index.")))
         }
@@ -69,9 +70,11 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
     bundle::read(&bundle::write(from)?, to)
 }
 
+/// Clones a repository and checks a version out. `transfer` has further options of `git clone`.
 async fn clone(
     context: &InstallContext,
     url: &str,
+    transfer: &[&str],
     version: Option<&str>,
     target: &Path,
     timeout: Duration,
@@ -88,7 +91,7 @@ async fn clone(
     let (address, login) = GitLogin::split(url);
     let options = login.iter().flat_map(GitLogin::options).collect::<Vec<_>>();
     let options: Vec<&str> = options.iter().map(String::as_str).collect();
-    let args = [&["clone", "--no-checkout", "--quiet"], &modes[..], &["--", &address, &directory]].concat();
+    let args = [&["clone", "--no-checkout", "--quiet"], &modes[..], transfer, &["--", &address, &directory]].concat();
     let mut cloning = command(&context.environment, None, &[&options[..], &args[..]].concat());
     cloning.envs(login.iter().flat_map(GitLogin::variables));
     tokio::select! {

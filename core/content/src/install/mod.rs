@@ -17,6 +17,7 @@ pub mod edit;
 pub mod error;
 mod expiry;
 pub mod fetch;
+mod foreign_repository;
 mod git_login;
 pub mod history;
 pub mod index;

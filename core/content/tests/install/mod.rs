@@ -1,5 +1,6 @@
 //! Installation of packs. One that fails or is stopped leaves files, resources, and people's changes as they were.
 
+mod foreign_repositories;
 mod virtualenvs;
 
 use std::os::unix::fs::PermissionsExt;
