@@ -9,6 +9,7 @@ mod golden;
 mod http;
 #[path = "../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
+mod old_kernels;
 mod outside_system;
 mod own_runner;
 mod pool;

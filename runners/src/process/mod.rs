@@ -4,9 +4,11 @@ pub mod capture;
 pub mod cgroup;
 mod cgroup_mounts;
 pub mod orphans;
+mod pidfd;
 pub mod session_signals;
 pub mod spawn;
 mod start;
+mod stat;
 pub mod supervise;
 
 pub use capture::{Capture, CaptureBudget};

@@ -9,6 +9,8 @@ use std::time::Duration;
 use rustix::process::{Pid, WaitId, WaitIdOptions};
 use tokio_util::sync::CancellationToken;
 
+use super::stat::Stat;
+
 /// Interval between checks. The node reaps its own children at once, so one that is still there is an orphan.
 const REAP_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -41,18 +43,11 @@ fn find_orphans(parent: u32, before: &HashSet<i32>) -> HashSet<i32> {
 fn ended_children(parent: u32) -> HashSet<i32> {
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
+    let parent = Pid::from_raw(parent.cast_signed());
     pids.filter(|pid| {
-        let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        is_ended_child(&stat, parent)
+        Pid::from_raw(*pid).and_then(Stat::read).is_some_and(|stat| stat.has_ended && stat.parent == parent)
     })
     .collect()
-}
-
-/// Parses `pid (name) state parent …`, where the name may contain any characters.
-fn is_ended_child(stat: &str, parent: u32) -> bool {
-    let Some((_, rest)) = stat.rsplit_once(") ") else { return false };
-    let mut fields = rest.split(' ');
-    fields.next() == Some("Z") && fields.next().and_then(|field| field.parse().ok()) == Some(parent)
 }
 
 #[cfg(test)]
@@ -75,6 +70,5 @@ mod tests {
         }
         assert!(!find_orphans(me, &seen).contains(&pid));
         assert!(!std::path::Path::new(&format!("/proc/{pid}")).exists());
-        assert!(is_ended_child("7 (a) Z) Z 1 7 7", 1) && !is_ended_child("7 (a) S 1 7 7", 1));
     }
 }

@@ -1,9 +1,9 @@
-//! Processes in sessions of their own, awaited by a pidfd.
+//! Processes in sessions of their own.
 
 use std::collections::BTreeMap;
 use std::ffi::{CString, NulError};
 use std::io;
-use std::os::fd::{AsFd, OwnedFd, RawFd};
+use std::os::fd::{OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
@@ -11,10 +11,9 @@ use async_trait::async_trait;
 use content::SystemUser;
 use content::system_user::CONFIGURATION;
 use parking_lot::Mutex;
-use rustix::process::{Pid, PidfdFlags, WaitId, WaitIdOptions};
-use tokio::io::Interest;
-use tokio::io::unix::AsyncFd;
+use rustix::process::{Pid, WaitId, WaitIdOptions};
 
+pub use super::pidfd::PidFd;
 use super::start::Start;
 
 /// Environment variables, sorted by name.
@@ -123,26 +122,6 @@ impl Command {
     }
 }
 
-/// Handle of a process that stays valid when the process id is reused.
-#[derive(Debug)]
-pub struct PidFd(AsyncFd<OwnedFd>);
-
-impl PidFd {
-    /// Opens a handle. Fails with `ESRCH` if the process no longer exists.
-    pub fn open(pid: i32) -> io::Result<Self> {
-        let pid = Pid::from_raw(pid).ok_or(io::ErrorKind::InvalidInput)?;
-        let fd = rustix::process::pidfd_open(pid, PidfdFlags::NONBLOCK)?;
-        #[expect(deprecated, reason = "the successor is unsafe; an OwnedFd keeps its descriptor as long as it lives")]
-        let handle = AsyncFd::with_interest(fd, Interest::READABLE)?;
-        Ok(Self(handle))
-    }
-
-    /// Waits until the process has ended. Cancel safe.
-    pub async fn ended(&self) -> io::Result<()> {
-        self.0.readable().await.map(drop)
-    }
-}
-
 /// Killed children without a supervisor. They are zombies, whose ids stay in use, until they are reaped.
 static KILLED: Mutex<Vec<Pid>> = Mutex::new(Vec::new());
 
@@ -172,7 +151,8 @@ pub struct Child {
 
 impl Child {
     fn reap(&self) -> io::Result<Option<Exit>> {
-        let id = WaitId::PidFd(self.handle.0.get_ref().as_fd());
+        // The id isn't reused before the child is reaped.
+        let id = WaitId::Pid(Pid::from_raw(self.pid).ok_or(io::ErrorKind::InvalidInput)?);
         let status = rustix::process::waitid(id, WaitIdOptions::EXITED | WaitIdOptions::NOHANG)?;
         Ok(status.map(|status| match (status.exit_status(), status.terminating_signal()) {
             (Some(code), _) => Exit::Code(code),

@@ -1,7 +1,7 @@
 //! Supervision of a process until it has ended: output, timeout, stop requests, and SIGTERM followed by SIGKILL.
 
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -9,14 +9,13 @@ use content::SystemUser;
 use model::OutputType;
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
-use nix::poll::{PollFd, PollFlags, PollTimeout};
-use rustix::process::PidfdFlags;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::capture::Capture;
+use super::pidfd::has_ended;
 use super::session_signals::{Signal, signal_session};
 use super::spawn::{Exit, Process};
 use crate::live_output::LiveOutput;
@@ -236,14 +235,6 @@ async fn signal(pid: i32, signal: Signal) {
         Ok(Err(error)) => tracing::warn!(pid, %error, "could not signal processes of another user"),
         Err(_) => tracing::warn!(pid, "sudo takes too long to signal processes of another user"),
     }
-}
-
-/// Returns `true` if the process has ended, even if it has not been reaped yet.
-fn has_ended(pid: i32) -> bool {
-    let Some(pid) = rustix::process::Pid::from_raw(pid) else { return true };
-    let Ok(handle) = rustix::process::pidfd_open(pid, PidfdFlags::empty()) else { return true };
-    let mut ended = [PollFd::new(handle.as_fd(), PollFlags::POLLIN)];
-    matches!(nix::poll::poll(&mut ended, PollTimeout::ZERO), Ok(1..))
 }
 
 /// Reads what a pipe holds now: at most its capacity, because another process may go on writing.
