@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs missing programs for building (`build`), packages (`dist`, optionally with the processor `x86_64` or `aarch64`),
-# a trial cluster (`cluster`), the fault lab (`jepsen`) or tests (`test`).
+# a trial cluster (`cluster`), the fault lab (`jepsen`), tests (`test`) or those in a virtual machine (`cgroups`).
 # Debian's packages need root or sudo.
 #
 # Tests run against other versions of the servers if variables name them, with the versions of conda-forge:
@@ -55,6 +55,16 @@ if [ "$what" = dist ]; then
     # Root file systems of container images.
     command -v mmdebstrap >/dev/null || packages+=(mmdebstrap)
 fi
+if [ "$what" = cgroups ]; then
+    if [ "$(uname -m)" != x86_64 ]; then
+        echo "the guest runs this machine's programs, which must be for x86_64" >&2
+        exit 1
+    fi
+    command -v qemu-system-x86_64 >/dev/null || packages+=(qemu-system-x86)
+    command -v busybox >/dev/null || packages+=(busybox-static)
+    command -v strip >/dev/null || packages+=(binutils)
+    [ -x /usr/bin/python3 ] || packages+=(python3)
+fi
 # The servers of a cluster, for the tests, the fault lab and `make cluster`.
 if [[ $what =~ ^(cluster|jepsen|test)$ ]]; then
     [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || packages+=(rabbitmq-server)
@@ -85,6 +95,19 @@ if [ ${#packages[@]} -gt 0 ]; then
     fi
     as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends "${packages[@]}"
+fi
+
+# The guest's kernel. Its package is only unpacked, because installing it would change how this machine boots.
+guest=$HOME/.cache/squall/guest
+if [ "$what" = cgroups ] && [ ! -s "$guest/vmlinuz" ]; then
+    as_root apt-get update -q
+    kernel=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: \(linux-image-.*\)/\1/p')
+    rm -rf "$guest"
+    mkdir -p "$guest"
+    (cd "$guest" && apt-get download -q "${kernel:?the kernel of the guest is a package of Debian}")
+    dpkg-deb --fsys-tarfile "$guest"/*.deb | tar -C "$guest" -x ./boot
+    mv "$guest"/boot/vmlinuz-* "$guest/vmlinuz"
+    rm -rf "${guest:?}/boot" "$guest"/*.deb
 fi
 
 # Debian has no MongoDB server. conda-forge has one; if that isn't available, a wheel on PyPI contains a copy.

@@ -44,6 +44,8 @@ pub struct NodeReadiness {
     pub base_packages: OnceLock<BasePackages>,
     /// Tells whether actions are kept from the node's secrets and from each other.
     pub actions: OnceLock<String>,
+    /// Resource limits of actions that this host can't enforce, with the reasons.
+    pub unenforced_limits: OnceLock<String>,
     pub runners: OnceLock<RunnerLoad>,
     /// Time of this node's cordon.
     pub cordon: watch::Sender<Option<Timestamp>>,
@@ -72,6 +74,7 @@ impl NodeReadiness {
             timers: OnceLock::new(),
             base_packages: OnceLock::new(),
             actions: OnceLock::new(),
+            unenforced_limits: OnceLock::new(),
             runners: OnceLock::new(),
             cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
@@ -160,6 +163,9 @@ impl NodeReadiness {
         }
         if let Some(summary) = self.actions.get() {
             note("actions", summary.clone());
+        }
+        if let Some(limits) = self.unenforced_limits.get() {
+            note("limits", limits.clone());
         }
         lines
     }

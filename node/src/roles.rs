@@ -206,6 +206,9 @@ impl Roles {
                     .with(runners::workflows::MISTRAL, Arc::new(WorkflowRunner::Mistral((*workflows).clone()))),
             );
             let _ = readiness.runners.set(pool.load());
+            if let Some(limits) = pool.unenforced_limits() {
+                let _ = readiness.unenforced_limits.set(limits);
+            }
             let cancel = roles.runners.cancel.clone();
             roles.runners.spawn("runners", async move { pool.run(cancel).await.map_err(Into::into) });
         }

@@ -11,7 +11,13 @@ pub struct Node(Child);
 impl Node {
     /// Starts a node and waits until it is ready. Its log goes to a file beside the data directory.
     pub fn start(data_dir: &Path) -> Self {
+        Self::start_with(data_dir, &[])
+    }
+
+    /// Like [`Self::start`], but with further environment variables.
+    fn start_with(data_dir: &Path, variables: &[(&str, &str)]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
+        command.envs(variables.iter().copied());
         command.args(["dev", "--listen", "127.0.0.1:0", "--log-level", "warn", "--data-dir"]).arg(data_dir);
         let log = std::fs::File::create(log_file(data_dir)).unwrap();
         let node = Self(command.stdout(Stdio::null()).stderr(log).spawn().unwrap());
@@ -104,4 +110,25 @@ fn doctor_names_mistakes_and_what_to_do() {
     let (is_well, text) = doctor();
     assert!(is_well && text.contains("ok    nodes"), "{text}");
     assert!(text.contains("WARN  python") && text.contains("set action_executions_ttl"), "{text}");
+}
+
+#[test]
+fn limit_that_is_not_enforced_is_reported_and_actions_run() {
+    let dir = tempfile::tempdir().unwrap();
+    let data = dir.path().join("data");
+    // No kernel accepts a limit above 2^22 processes.
+    let _node = Node::start_with(&data, &[("SQUALL_RUNNERS__ACTION_PROCESSES", "1000000000")]);
+    succeed(&data, &["self-check"]);
+    // The doctor reads the line from the readiness that the node publishes.
+    let began = Instant::now();
+    loop {
+        let text = String::from_utf8_lossy(&squall(&data, &["doctor"]).stdout).into_owned();
+        let is_warning =
+            |line: &str| line.starts_with("WARN  limits") && line.contains("action_processes is not enforced");
+        if text.lines().any(is_warning) && !text.contains("FAIL") {
+            break;
+        }
+        assert!(began.elapsed() < TEST_TIMEOUT, "{text}");
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }

@@ -177,19 +177,19 @@ pub struct Host {
     pub python: PythonHost,
     pub http: Connector,
     pub host_keys: HostKeys,
-    groups: Option<Arc<CgroupParent>>,
+    pub(crate) groups: Arc<CgroupParent>,
 }
 
 impl Host {
     /// Prepares control groups, users and clients. Errors in the configuration of control groups or users are logged, not
     /// returned.
     pub fn new(options: RunnerOptions, tokens: ActionTokens, settings: &Settings) -> Self {
-        let groups = CgroupParent::prepare(options.groups).unwrap_or_else(|error| {
-            tracing::error!(error, "the configured resource limits are not applied to actions");
-            None
-        });
+        let groups = CgroupParent::prepare(options.groups);
+        if let Some(error) = groups.unenforced() {
+            tracing::error!(error, "actions run without some of the configured resource limits");
+        }
         Self {
-            groups: groups.map(Arc::new),
+            groups: Arc::new(groups),
             users: RunAs::find(&settings.system_user, options.system_user_required, options.isolate),
             environment: own_environment(),
             python: PythonHost::new(options.python.clone(), options.api.common_variables(settings)),
@@ -202,7 +202,10 @@ impl Host {
 
     /// Creates a control group for an attempt, or returns `None` if attempts are not limited.
     pub async fn group(&self, name: String) -> std::io::Result<Option<AttemptCgroup>> {
-        let Some(groups) = self.groups.clone() else { return Ok(None) };
+        if !self.groups.is_limiting() {
+            return Ok(None);
+        }
+        let groups = self.groups.clone();
         let made = tokio::task::spawn_blocking(move || groups.make(&name));
         made.await.map_err(std::io::Error::other)?.map(Some)
     }

@@ -215,8 +215,8 @@ const LIMITS: GroupLimits = GroupLimits { memory: Some(64 << 20), processes: Som
 
 /// Starts a pool with limits. Returns `None` and prints the reason if this process can't create control groups.
 async fn bounded(limits: GroupLimits) -> Option<Bed> {
-    if let Err(error) = CgroupParent::prepare(limits) {
-        eprintln!("SKIPPED: {error}");
+    if let Some(reason) = CgroupParent::prepare(limits).unenforced() {
+        eprintln!("SKIPPED: {reason}");
         return None;
     }
     bed_of("no-such-user", |options| options.groups = limits).await

@@ -98,6 +98,11 @@ impl RunnerPool {
         }
     }
 
+    /// Names the configured resource limits that this host can't enforce, with the reasons.
+    pub fn unenforced_limits(&self) -> Option<String> {
+        self.shared.host.groups.unenforced()
+    }
+
     /// Runs actions until `cancel`. Then it waits up to `drain_limit` for running attempts, and abandons the rest.
     ///
     /// Returns early only if the bus is closed.

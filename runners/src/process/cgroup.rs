@@ -3,6 +3,7 @@
 //!
 //! An attempt's first process joins the group before it does anything else, so that none of its descendants is outside.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,11 +12,17 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::cgroup_mounts::{Version, find};
+use super::cgroup_subtree;
 
-/// Subgroups of the node's own group. `NODE` holds the node's process where a group with subgroups must not contain
-/// processes. `RUNS`, followed by the node's process id, holds the groups of attempts.
-const NODE: &str = "squall-node";
+/// Subgroup of the node's own group, followed by the node's process id, that holds the groups of attempts.
 const RUNS: &str = "squall-runs-";
+
+/// Group in which the node tries each limit when it starts.
+const TRIAL: &str = "trial";
+
+/// Files that limit swap.
+const SWAP_V1: &str = "memory.memsw.limit_in_bytes";
+const SWAP_V2: &str = "memory.swap.max";
 
 /// Period of the processor time quota, in microseconds.
 const PERIOD: u64 = 100_000;
@@ -34,36 +41,94 @@ pub struct GroupLimits {
     pub cpus: Option<f64>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Limit {
+    Memory(u64),
+    Processes(u64),
+    Cpus(f64),
+}
+
 impl GroupLimits {
-    fn controllers(&self) -> Vec<&'static str> {
-        let wanted =
-            [(self.memory.is_some(), "memory"), (self.processes.is_some(), "pids"), (self.cpus.is_some(), "cpu")];
-        wanted.into_iter().filter_map(|(is_wanted, controller)| is_wanted.then_some(controller)).collect()
+    fn iter(&self) -> impl Iterator<Item = Limit> {
+        [self.memory.map(Limit::Memory), self.processes.map(Limit::Processes), self.cpus.map(Limit::Cpus)]
+            .into_iter()
+            .flatten()
+    }
+}
+
+impl Limit {
+    /// Returns the key in the node's configuration.
+    const fn key(self) -> &'static str {
+        match self {
+            Self::Memory(_) => "runners.action_memory",
+            Self::Processes(_) => "runners.action_processes",
+            Self::Cpus(_) => "runners.action_cpus",
+        }
     }
 
-    /// Returns the files of a group and their contents, in the order of writing, for a controller that is limited.
-    fn settings(&self, controller: &str, version: Version) -> Vec<(&'static str, String)> {
-        let memory = self.memory.unwrap_or_default().to_string();
-        let quota = (self.cpus.unwrap_or_default() * PERIOD as f64).max(1000.0) as u64;
-        match (controller, version) {
-            ("memory", Version::Two) => vec![("memory.max", memory), ("memory.swap.max", "0".to_owned())],
-            ("memory", Version::One) => {
-                vec![("memory.limit_in_bytes", memory.clone()), ("memory.memsw.limit_in_bytes", memory)]
+    const fn controller(self) -> &'static str {
+        match self {
+            Self::Memory(_) => "memory",
+            Self::Processes(_) => "pids",
+            Self::Cpus(_) => "cpu",
+        }
+    }
+
+    /// Returns the files of a group and their contents, in the order of writing.
+    fn settings(self, version: Version) -> Vec<(&'static str, String)> {
+        let quota = |cpus: f64| (cpus * PERIOD as f64).max(1000.0) as u64;
+        match (self, version) {
+            (Self::Memory(bytes), Version::Two) => vec![("memory.max", bytes.to_string()), (SWAP_V2, "0".to_owned())],
+            (Self::Memory(bytes), Version::One) => {
+                vec![("memory.limit_in_bytes", bytes.to_string()), (SWAP_V1, bytes.to_string())]
             }
-            ("pids", _) => vec![("pids.max", self.processes.unwrap_or_default().to_string())],
-            (_, Version::Two) => vec![("cpu.max", format!("{quota} {PERIOD}"))],
-            (_, Version::One) => {
-                vec![("cpu.cfs_period_us", PERIOD.to_string()), ("cpu.cfs_quota_us", quota.to_string())]
+            (Self::Processes(count), _) => vec![("pids.max", count.to_string())],
+            (Self::Cpus(cpus), Version::Two) => vec![("cpu.max", format!("{} {PERIOD}", quota(cpus)))],
+            (Self::Cpus(cpus), Version::One) => {
+                vec![("cpu.cfs_period_us", PERIOD.to_string()), ("cpu.cfs_quota_us", quota(cpus).to_string())]
             }
         }
+    }
+
+    /// Sets the limit in a group. The error names the file.
+    fn apply(self, group: &Path, version: Version) -> io::Result<()> {
+        for (file, value) in self.settings(version) {
+            let path = group.join(file);
+            match fs::write(&path, &value) {
+                Ok(()) => {}
+                // Some systems don't account for swap. The kernel answers EACCES for a file that a group doesn't have.
+                Err(error) if file == SWAP_V1 || (file == SWAP_V2 && !path.exists()) => {
+                    tracing::debug!(file, %error, "swap is not limited");
+                }
+                Err(error) => {
+                    return Err(io::Error::new(error.kind(), format!("can't set {file} to {value}: {error}")));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that the kernel accepts the limit for subgroups of `runs`, which is a subgroup of `own`.
+    fn try_in(self, own: &Path, runs: &Path, version: Version) -> io::Result<()> {
+        if version == Version::Two {
+            cgroup_subtree::enable(own, self.controller())?;
+            cgroup_subtree::enable(runs, self.controller())?;
+        }
+        let trial = runs.join(TRIAL);
+        fs::create_dir_all(&trial)?;
+        let applied = self.apply(&trial, version);
+        is_removed(&trial);
+        applied
     }
 }
 
 /// Creates control groups for attempts.
 pub struct CgroupParent {
     limits: GroupLimits,
-    /// Parent directories of attempts' groups, each with its controllers.
-    parents: Vec<(PathBuf, Version, Vec<&'static str>)>,
+    /// Parent directories of attempts' groups, each with the limits that its hierarchy enforces.
+    parents: Vec<(PathBuf, Version, Vec<Limit>)>,
+    /// Limits that can't be enforced, with the reasons.
+    unenforced: Vec<(Limit, String)>,
     left: Mutex<Vec<PathBuf>>,
 }
 
@@ -73,42 +138,72 @@ pub struct AttemptCgroup {
 }
 
 impl CgroupParent {
-    /// Creates the parent groups, or returns `None` if nothing is limited. Fails if the system lacks a controller, or
-    /// this process may not change its groups.
-    pub fn prepare(limits: GroupLimits) -> Result<Option<Self>, String> {
-        let controllers = limits.controllers();
-        if controllers.is_empty() {
-            return Ok(None);
+    /// Creates the parent groups, and tries each limit. One that can't be enforced, because the system lacks its
+    /// controller or this process may not change its groups, is left out: see [`Self::unenforced`].
+    pub fn prepare(limits: GroupLimits) -> Self {
+        let mut this = Self { limits, parents: Vec::new(), unenforced: Vec::new(), left: Mutex::default() };
+        // All groups are located first, because this process may move to another one.
+        let mut hierarchies: BTreeMap<PathBuf, (Version, Vec<Limit>)> = BTreeMap::new();
+        for limit in limits.iter() {
+            match own_group(limit.controller()) {
+                Ok((own, version)) => hierarchies.entry(own).or_insert((version, Vec::new())).1.push(limit),
+                Err(reason) => this.unenforced.push((limit, reason)),
+            }
         }
-        let read = |file: &str| fs::read_to_string(file).map_err(|error| format!("{file}: {error}"));
-        let own = find(&read("/proc/self/cgroup")?, &read("/proc/self/mountinfo")?, &controllers)?;
-        let mut parents = Vec::new();
-        for (directory, version, controllers) in own {
-            let parent = parent(&directory, version, &controllers)
-                .map_err(|error| format!("control group {}: {error}", directory.display()))?;
-            parents.push((parent, version, controllers));
+        for (own, (version, wanted)) in hierarchies {
+            this.add_parent(&own, version, wanted);
         }
-        Ok(Some(Self { limits, parents, left: Mutex::default() }))
+        this
+    }
+
+    fn add_parent(&mut self, own: &Path, version: Version, wanted: Vec<Limit>) {
+        let reason = |error: &io::Error| format!("control group {}: {error}", own.display());
+        let runs = match parent(own, version) {
+            Ok(runs) => runs,
+            Err(error) => return self.unenforced.extend(wanted.into_iter().map(|limit| (limit, reason(&error)))),
+        };
+        let mut enforced = Vec::new();
+        for limit in wanted {
+            match limit.try_in(own, &runs, version) {
+                Ok(()) => enforced.push(limit),
+                Err(error) => self.unenforced.push((limit, reason(&error))),
+            }
+        }
+        if enforced.is_empty() {
+            is_removed(&runs);
+        } else {
+            self.parents.push((runs, version, enforced));
+        }
+    }
+
+    /// Returns `true` if attempts need groups, because at least one limit is enforced.
+    pub fn is_limiting(&self) -> bool {
+        !self.parents.is_empty()
+    }
+
+    /// Names the limits that are not enforced, with the reasons. Returns `None` if there are none.
+    pub fn unenforced(&self) -> Option<String> {
+        let each = self.unenforced.iter().map(|(limit, reason)| format!("{} is not enforced ({reason})", limit.key()));
+        Some(each.collect::<Vec<_>>().join("; ")).filter(|text| !text.is_empty())
     }
 
     pub fn make(self: &Arc<Self>, name: &str) -> io::Result<AttemptCgroup> {
         self.left.lock().retain(|directory| !is_removed(directory));
         let mut group = AttemptCgroup { groups: self.clone(), directories: Vec::new() };
-        for (parent, version, controllers) in &self.parents {
+        for (parent, version, limits) in &self.parents {
             let directory = parent.join(name);
             fs::create_dir_all(&directory)?;
             group.directories.push(directory.clone());
-            for (file, value) in controllers.iter().flat_map(|one| self.limits.settings(one, *version)) {
-                match fs::write(directory.join(file), value) {
-                    // Some systems don't account for swap.
-                    Err(error) if error.kind() == io::ErrorKind::NotFound && file.contains("sw") => {}
-                    Err(error) if file.contains("memsw") => tracing::debug!(file, %error, "swap is not limited"),
-                    other => other?,
-                }
-            }
+            limits.iter().try_for_each(|limit| limit.apply(&directory, *version))?;
         }
         Ok(group)
     }
+}
+
+fn own_group(controller: &str) -> Result<(PathBuf, Version), String> {
+    let read = |file: &str| fs::read_to_string(file).map_err(|error| format!("{file}: {error}"));
+    find(&read("/proc/self/cgroup")?, &read("/proc/self/mountinfo")?, controller)
+        .ok_or_else(|| format!("the controller {controller} is not available in the node's control group"))
 }
 
 fn is_removed(directory: &Path) -> bool {
@@ -116,10 +211,12 @@ fn is_removed(directory: &Path) -> bool {
 }
 
 /// Returns the directory for this process's attempts below its own group. Removes those of ended processes.
-fn parent(own: &Path, version: Version, controllers: &[&str]) -> io::Result<PathBuf> {
+fn parent(own: &Path, version: Version) -> io::Result<PathBuf> {
+    let mut has_had_node = false;
     for old in fs::read_dir(own)?.filter_map(Result::ok) {
         let name = old.file_name();
         let pid = name.to_str().and_then(|name| name.strip_prefix(RUNS));
+        has_had_node |= pid.is_some();
         if pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists()) {
             for run in fs::read_dir(old.path())?.filter_map(Result::ok).filter(|entry| entry.path().is_dir()) {
                 is_removed(&run.path());
@@ -127,24 +224,15 @@ fn parent(own: &Path, version: Version, controllers: &[&str]) -> io::Result<Path
             is_removed(&old.path());
         }
     }
+    if version == Version::Two {
+        if has_had_node {
+            cgroup_subtree::reset_if_threaded(own)?;
+        }
+        cgroup_subtree::vacate(own)?;
+    }
     let runs = own.join(format!("{RUNS}{}", std::process::id()));
     fs::create_dir_all(&runs)?;
-    if version == Version::Two {
-        // Only the root group can contain processes and also enable controllers for its subgroups.
-        if enable(own, controllers).is_err() {
-            let node = own.join(NODE);
-            fs::create_dir_all(&node)?;
-            fs::write(node.join("cgroup.procs"), "0")?;
-            enable(own, controllers)?;
-        }
-        enable(&runs, controllers)?;
-    }
     Ok(runs)
-}
-
-fn enable(directory: &Path, controllers: &[&str]) -> io::Result<()> {
-    let all: Vec<String> = controllers.iter().map(|controller| format!("+{controller}")).collect();
-    fs::write(directory.join("cgroup.subtree_control"), all.join(" "))
 }
 
 impl AttemptCgroup {
@@ -235,9 +323,7 @@ mod tests {
     #[test]
     fn cgroup_limits_are_written() {
         let limits = GroupLimits { memory: Some(1 << 20), processes: Some(5), cpus: Some(0.5) };
-        let all = |version| -> Vec<_> {
-            limits.controllers().into_iter().flat_map(|one| limits.settings(one, version)).collect()
-        };
+        let all = |version| -> Vec<_> { limits.iter().flat_map(|limit| limit.settings(version)).collect() };
         let text = |settings: Vec<(&str, String)>| {
             settings.iter().map(|(file, value)| format!("{file}={value}")).collect::<Vec<_>>().join(" ")
         };
@@ -247,7 +333,8 @@ mod tests {
             "memory.limit_in_bytes=1048576 memory.memsw.limit_in_bytes=1048576 pids.max=5 cpu.cfs_period_us=100000 \
              cpu.cfs_quota_us=50000"
         );
-        assert!(CgroupParent::prepare(GroupLimits::default()).unwrap().is_none());
+        let unlimited = CgroupParent::prepare(GroupLimits::default());
+        assert!(!unlimited.is_limiting() && unlimited.unenforced().is_none());
     }
 
     /// Uses plain directories in place of the kernel's.
@@ -258,13 +345,11 @@ mod tests {
         // No process has this id.
         let old = own.join(format!("{RUNS}99999999"));
         fs::create_dir_all(old.join("run")).unwrap();
-        let runs = parent(own, Version::Two, &["memory", "pids"]).unwrap();
+        let runs = parent(own, Version::Two).unwrap();
         assert!(!old.exists());
-        assert_eq!(fs::read_to_string(own.join("cgroup.subtree_control")).unwrap(), "+memory +pids");
-        assert_eq!(fs::read_to_string(runs.join("cgroup.subtree_control")).unwrap(), "+memory +pids");
         let limits = GroupLimits { memory: Some(4096), ..GroupLimits::default() };
-        let parents = vec![(runs.clone(), Version::Two, vec!["memory"])];
-        let groups = Arc::new(CgroupParent { limits, parents, left: Mutex::default() });
+        let parents = vec![(runs.clone(), Version::Two, limits.iter().collect())];
+        let groups = Arc::new(CgroupParent { limits, parents, unenforced: Vec::new(), left: Mutex::default() });
         let group = groups.make("one").unwrap();
         assert_eq!(group.join_files(), [runs.join("one/cgroup.procs")]);
         assert_eq!(fs::read_to_string(runs.join("one/memory.max")).unwrap(), "4096");

@@ -9,36 +9,24 @@ pub enum Version {
     Two,
 }
 
-/// This process's group in a hierarchy, with those of the wanted controllers (`memory`, `pids`, `cpu`) that it has.
-pub type Hierarchy = (PathBuf, Version, Vec<&'static str>);
-
-/// Finds the groups for all wanted controllers. The error names one that the system lacks.
-pub fn find(own: &str, mounts: &str, wanted: &[&'static str]) -> Result<Vec<Hierarchy>, String> {
-    let mut places: Vec<Hierarchy> = Vec::new();
-    for name in wanted.iter().copied() {
-        // Lines are `id:controllers:path`; those of version 2 are `0::path`.
-        let path_of = |is_it: &dyn Fn(&str) -> bool| {
-            own.lines().find_map(|line| {
-                let mut parts = line.splitn(3, ':').skip(1);
-                let (controllers, path) = (parts.next()?, parts.next()?);
-                is_it(controllers).then(|| path.to_owned())
-            })
-        };
-        let first = path_of(&|controllers| controllers.split(',').any(|one| one == name));
-        let place = match first {
-            Some(path) => mounted(mounts, "cgroup", Some(name), &path).map(|directory| (directory, Version::One)),
-            None => path_of(&str::is_empty)
-                .and_then(|path| mounted(mounts, "cgroup2", None, &path))
-                .filter(|directory| has(directory, name))
-                .map(|directory| (directory, Version::Two)),
-        };
-        let (directory, version) = place.ok_or_else(|| format!("the system has no control groups for {name} here"))?;
-        match places.iter_mut().find(|(known, ..)| *known == directory) {
-            Some((.., controllers)) => controllers.push(name),
-            None => places.push((directory, version, vec![name])),
-        }
+/// Returns the directory of this process's group for a controller (`memory`, `pids`, `cpu`), or `None` if the system
+/// lacks the controller or doesn't pass it on to the group.
+pub fn find(own: &str, mounts: &str, controller: &str) -> Option<(PathBuf, Version)> {
+    // Lines are `id:controllers:path`; those of version 2 are `0::path`.
+    let path_of = |matches: &dyn Fn(&str) -> bool| {
+        own.lines().find_map(|line| {
+            let mut parts = line.splitn(3, ':').skip(1);
+            let (controllers, path) = (parts.next()?, parts.next()?);
+            matches(controllers).then_some(path)
+        })
+    };
+    match path_of(&|controllers| controllers.split(',').any(|one| one == controller)) {
+        Some(path) => mounted(mounts, "cgroup", Some(controller), path).map(|directory| (directory, Version::One)),
+        None => path_of(&str::is_empty)
+            .and_then(|path| mounted(mounts, "cgroup2", None, path))
+            .filter(|directory| has(directory, controller))
+            .map(|directory| (directory, Version::Two)),
     }
-    Ok(places)
 }
 
 /// Returns the directory of a group, from the first mount of its hierarchy.
@@ -73,10 +61,9 @@ mod tests {
         let own = "8:pids:/\n4:memory:/jobs/a\n1:cpu,cpuacct:/x\n0::/\n";
         let mounts = "30 24 0:26 / /cg/memory rw - cgroup cgroup rw,memory\n31 24 0:27 / /cg/cpu rw - cgroup cgroup rw,cpu,cpuacct\n\
                       32 24 0:28 / /cg/pids rw - cgroup cgroup rw,pids\n33 24 0:29 / /cg/unified rw - cgroup2 cgroup2 rw\n";
-        let places = find(own, mounts, &["memory", "pids", "cpu"]).unwrap();
-        let paths: Vec<_> = places.iter().map(|(path, ..)| path.to_str().unwrap()).collect();
-        assert_eq!(paths, ["/cg/memory/jobs/a", "/cg/pids/", "/cg/cpu/x"]);
-        assert!(places.iter().all(|(_, version, _)| *version == Version::One));
+        for (controller, path) in [("memory", "/cg/memory/jobs/a"), ("pids", "/cg/pids"), ("cpu", "/cg/cpu/x")] {
+            assert_eq!(find(own, mounts, controller), Some((path.into(), Version::One)));
+        }
     }
 
     #[test]
@@ -86,9 +73,10 @@ mod tests {
         std::fs::write(directory.path().join("squall.service/cgroup.controllers"), "memory pids\n").unwrap();
         let own = "0::/system.slice/squall.service\n";
         let mounts = format!("30 24 0:26 /system.slice {} rw - cgroup2 cgroup2 rw\n", directory.path().display());
-        let places = find(own, &mounts, &["memory", "pids"]).unwrap();
-        assert_eq!(places, [(directory.path().join("squall.service"), Version::Two, vec!["memory", "pids"])]);
-        assert!(find(own, &mounts, &["cpu"]).unwrap_err().contains("cpu"));
-        assert!(find(own, "", &["memory"]).is_err());
+        for controller in ["memory", "pids"] {
+            assert_eq!(find(own, &mounts, controller), Some((directory.path().join("squall.service"), Version::Two)));
+        }
+        assert_eq!(find(own, &mounts, "cpu"), None);
+        assert_eq!(find(own, "", "memory"), None);
     }
 }

@@ -3,6 +3,7 @@
 pub mod capture;
 pub mod cgroup;
 mod cgroup_mounts;
+mod cgroup_subtree;
 pub mod orphans;
 mod pidfd;
 pub mod session_signals;

@@ -74,6 +74,10 @@ fn judge_node(node: &Node, now: Timestamp) -> Vec<Finding> {
             findings.push(Finding::failure("nodes", text, "See docs/operations/recovery.md."));
         } else if dependency.name == "python" {
             findings.push(Finding::warning("python", text, "Install Python there, and restart the node."));
+        } else if dependency.name == "limits" {
+            let advice =
+                "See \"Resource limits need control groups\" in docs/reference/configuration.md, and restart the node.";
+            findings.push(Finding::warning("limits", format!("{name}: {}", dependency.detail), advice));
         }
     }
     let is_ahead = state.reported_at.saturating_duration_since(now) > MAX_CLOCK_DIFFERENCE;
