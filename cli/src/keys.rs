@@ -155,6 +155,9 @@ fn body(item: &Value, convert: bool) -> Result<Value> {
     let Some(name) = item.get("name").and_then(Value::as_str) else {
         return Err(Error::failed("a key needs a \"name\" that is a string"));
     };
+    if name.is_empty() {
+        return Err(Error::failed("the key's \"name\" is empty"));
+    }
     let value = match item.get("value") {
         Some(Value::String(text)) => text.clone(),
         Some(other) if convert => pycompat::json::dumps(other),
@@ -189,5 +192,6 @@ mod tests {
             json!({"name": "k", "value": "{\"a\": [1, \"\\u00e9\"]}", "scope": "system", "secret": true, "ttl": 5})
         );
         assert!(body(&json!({"value": "x"}), true).is_err());
+        assert!(body(&json!({"name": "", "value": "x"}), true).unwrap_err().to_string().contains("is empty"));
     }
 }

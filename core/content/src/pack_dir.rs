@@ -127,7 +127,10 @@ pub fn read_metadata(path: &Path) -> Result<(Object, Option<String>), String> {
     match value {
         Value::Object(object) => Ok((object, duplicate.map(|error| error.to_string()))),
         Value::Null => Err("the file is empty".to_owned()),
-        other => Err(format!("the file contains {}, not a mapping", kind_of(&other))),
+        other => {
+            let hint = pycompat::invisible::in_value(&other).map(|hint| format!(" ({hint})")).unwrap_or_default();
+            Err(format!("the file contains {}, not a mapping{hint}", kind_of(&other)))
+        }
     }
 }
 

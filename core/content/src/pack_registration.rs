@@ -107,7 +107,7 @@ impl PackRegistration<'_> {
                     Ok(()) => done += 1,
                     Err(error) => {
                         let what = format!("{} \"{}\" from pack \"{}\"", kind.name(), file.path, self.name());
-                        self.skip(&what, error, skipped)?;
+                        self.skip(&what, file.explain(error), skipped)?;
                     }
                 }
             }
@@ -143,7 +143,7 @@ impl PackRegistration<'_> {
     pub fn pack(&self) -> Result<Pack> {
         let manifest = self.files.manifest.content.clone().map_err(DomainError::Invalid)?;
         let pack = checks::pack(&manifest, &self.files.dir, self.files.files.clone(), self.services.now());
-        pack.map_err(|error| match error {
+        pack.map_err(|error| match self.files.manifest.explain(error) {
             DomainError::Invalid(text) | DomainError::InvalidField { text, .. } => {
                 DomainError::Invalid(format!("{}: {text}", self.files.manifest.path))
             }

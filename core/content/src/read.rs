@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use domain::Result;
+use domain::{DomainError, Result};
 use model::Object;
 
 use crate::install::error::blocking;
@@ -27,6 +27,16 @@ impl Metadata {
             Ok((content, duplicate)) => Self { path, content: Ok(content), duplicate },
             Err(error) => Self { path, content: Err(error), duplicate: None },
         }
+    }
+
+    /// Adds an invisible character in a key to an error about the file's content, which it has probably caused.
+    pub fn explain(&self, mut error: DomainError) -> DomainError {
+        if let DomainError::Invalid(text) | DomainError::InvalidField { text, .. } = &mut error
+            && let Some(hint) = self.content.as_ref().ok().and_then(pycompat::invisible::in_keys)
+        {
+            *text = format!("{text} ({hint})");
+        }
+        error
     }
 }
 

@@ -416,6 +416,25 @@ async fn duplicate_keys_do_not_break_what_is_registered() {
 }
 
 #[tokio::test]
+async fn errors_name_the_invisible_character_that_caused_them() {
+    let bench = Bench::bootstrapped().await;
+    for (text, character) in [
+        ("name:\u{a0}a\nrunner_type: noop\n", "line 1 has a no-break space (U+00A0)"),
+        ("name: a\nrunner_type:\u{a0}noop\nenabled: true\n", "line 2 has a no-break space (U+00A0)"),
+        ("name:\u{a0}a\n", "the key 'name' has a no-break space (U+00A0)"),
+        ("name\u{a0}: a\nrunner_type: noop\n", "has a no-break space (U+00A0)"),
+        ("name: a\n\u{200b}runner_type: noop\n", "has a zero-width space (U+200B)"),
+        ("name: a\nrunner_type: noop\nparameters:\n  p:\n    type:\u{a0}string\n", "the key 'type' has a no-break"),
+    ] {
+        bench.pack("p", &[("actions/a.yaml", text)]);
+        let error = bench.register(&["p"]).await.unwrap_err().to_string();
+        assert!(error.contains(character), "{text:?}: {error}");
+    }
+    bench.pack("p", &[("actions/a.yaml", "name: a\nrunner_type: noop\ndescription: 10\u{a0}kB\n")]);
+    bench.register(&["p"]).await.unwrap();
+}
+
+#[tokio::test]
 async fn hidden_files_and_unknown_fields_of_trigger_types_are_skipped() {
     let bench = Bench::bootstrapped().await;
     let sensor =

@@ -5,6 +5,7 @@
 //! * [`dates`] reads dates as people write them, [`ini`] reads and rewrites INI files,
 //! * [`regex`] matches patterns of Python's `re`, [`shell`] quotes as `shlex` does,
 //! * [`strings`] and [`textwrap`] have methods of `str` and of the module `textwrap`,
+//! * [`invisible`] names characters that cause errors in pasted text,
 //! * [`TextCache`] keeps patterns and templates in their compiled form.
 //!
 //! This crate does no I/O.
@@ -12,6 +13,7 @@
 pub mod dates;
 mod escapes;
 pub mod ini;
+pub mod invisible;
 pub mod json;
 pub mod literal;
 mod numbers;

@@ -92,7 +92,9 @@ fn with_secrets(given: Figment, variables: impl Iterator<Item = (String, String)
 fn unreadable(path: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
     let line = before.matches('\n').count() + 1;
-    ConfigError::Message(format!("{}, line {line}: {}", path.display(), error.message()))
+    let suspect = text.lines().nth(line - 1).and_then(pycompat::invisible::first);
+    let hint = suspect.map(|character| format!(" (the line has {character}; replace it with a plain space)"));
+    ConfigError::Message(format!("{}, line {line}: {}{}", path.display(), error.message(), hint.unwrap_or_default()))
 }
 
 fn explain(errors: &figment::Error, sources: &Sources) -> ConfigError {
@@ -249,6 +251,12 @@ mod tests {
     fn broken_files_are_not_repeated() {
         let error = load_text("[store]\npassword = 'geheim\n").unwrap_err().to_string();
         assert!(error.contains("line 2") && !error.contains("geheim"), "{error}");
+    }
+
+    #[test]
+    fn invisible_characters_are_named() {
+        let error = load_text("[node]\nname\u{a0}= 'a'\n").unwrap_err().to_string();
+        assert!(error.contains("line 2") && error.contains("a no-break space (U+00A0)"), "{error}");
     }
 
     #[test]
