@@ -68,6 +68,8 @@ fn printed(state: &mut State<'_, '_>, format: &str, args: Vec<Value>, all: bool)
         match letter {
             "s" => out.push_str(&aligned(&input(&arg)?, options)?),
             "r" => out.push_str(&aligned(&repr(defined(&arg)?), options)?),
+            // MiniJinja panics on a key that isn't ASCII.
+            _ if !options.is_ascii() => return Err(failed("unsupported format character")),
             _ => {
                 let number = Value::from(format!("%{options}{letter}"));
                 check_printable(&arg)?;

@@ -80,6 +80,7 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
         // `pycompat` does the formatting, but accepts any width.
         "format" => {
             check_widths(text)?;
+            check_keys(text)?;
             // Any field may repeat the longest argument.
             let longest = args.iter().try_fold(0, |longest, arg| check_printable(arg).map(|size| size.max(longest)))?;
             budget::transient(|| charge(longest.saturating_mul(text.matches('{').count())))?;
@@ -259,6 +260,24 @@ pub(super) fn check_lines(text: &str) -> Result<(), Error> {
 
 pub(super) fn check_length(bytes: usize) -> Result<(), Error> {
     if bytes > MAX_TEXT { Err(failed(format!("the text is longer than {MAX_TEXT} bytes"))) } else { Ok(()) }
+}
+
+/// Rejects a field such as `{0[é]}`, on which MiniJinja panics.
+fn check_keys(format: &str) -> Result<(), Error> {
+    let (mut in_field, mut in_key) = (false, false);
+    for character in format.chars() {
+        match character {
+            ']' => in_key = false,
+            _ if in_key && !character.is_ascii() => return Err(failed("a key in a format field must be ASCII")),
+            _ if in_key => {}
+            // A second brace makes both literal.
+            '{' => in_field = !in_field,
+            '}' => in_field = false,
+            '[' => in_key = in_field,
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 /// Returns an error if the widths and precisions in a format exceed [`MAX_FORMATTED`] in total.

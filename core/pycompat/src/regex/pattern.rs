@@ -163,6 +163,9 @@ pub(super) fn translated(pattern: &str, flags: Flags) -> Result<(String, Anchors
 
 /// Compiles a pattern in the engine's dialect.
 fn build(pattern: &str) -> Result<Regex, RegexError> {
+    if super::size::overflows(pattern) {
+        return Err(RegexError("the pattern's repetitions are too large".to_owned()));
+    }
     let mut builder = RegexBuilder::new(pattern);
     builder.backtrack_limit(BACKTRACK_LIMIT).delegate_size_limit(SIZE_LIMIT);
     builder.build().map_err(|error| RegexError(error.to_string()))

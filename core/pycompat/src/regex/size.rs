@@ -14,6 +14,11 @@ pub(super) fn estimated_bytes(pattern: &str) -> usize {
     automata + if pattern.contains("\\p{") { ONE_PASS_BYTES } else { 0 }
 }
 
+/// Returns `true` if nested repetitions multiply to more than the engine can count.
+pub(super) fn overflows(pattern: &str) -> bool {
+    pattern.contains('{') && Expr::parse_tree(pattern).is_ok_and(|tree| automata_bytes(&tree.expr) == usize::MAX)
+}
+
 fn automata_bytes(expression: &Expr) -> usize {
     let own = match expression {
         Expr::Delegate { inner, .. } if inner.contains("\\p{") => 32 << 10,
