@@ -83,13 +83,9 @@ pub async fn create(ctx: RequestContext) -> Result<Reply> {
     Reply::created(&rules::to_api(ctx.services(), &rule, true).await?)
 }
 
-/// `PUT /rules/{id}`: replaces the rule; accepts no ref, only the id.
+/// `PUT /rules/{id}`: replaces the rule with this id or ref.
 pub async fn update(ctx: RequestContext) -> Result<Reply> {
-    let text = ctx.params.get("id");
     let old = ctx.check_preconditions(ctx.by_ref::<Rule>().await?)?;
-    if text.parse::<Id>().is_err() {
-        return Err(ApiError::bad_request(format!("ValidationError (RuleDB:{text}) (Invalid ObjectID: ['id'])")));
-    }
     let input = input(&ctx, &ctx.object()?, &old.pack)?;
     // The route's permission covers the stored rule; what it becomes needs the permission as well.
     require(&ctx, Permission::RuleModify, &input)?;

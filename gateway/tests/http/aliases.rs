@@ -147,8 +147,8 @@ async fn the_command_finds_its_alias() {
     assert_eq!(server.get("/v1/actionalias/help?filter=(").await.status, 400);
     let off =
         json!({"pack": "acme", "name": "ack", "action_ref": "acme.run", "formats": ["ack {{who}}"], "enabled": false});
-    let id = found["actionalias"]["id"].as_str().unwrap();
-    assert_eq!(server.call(Method::PUT, &format!("/v1/actionalias/{id}"), Some(off)).await.status, 200);
+    let changed = server.call(Method::PUT, "/v1/actionalias/acme.ack", Some(off)).await;
+    assert_eq!((changed.status, &changed.json()["id"]), (200, &found["actionalias"]["id"]));
     let refused = server.post("/v1/actionalias/match", json!({"command": "ack me"})).await;
     assert_eq!((refused.status, refused.fault().as_str()), (400, "Command 'ack me' matched no patterns"));
 }

@@ -171,3 +171,21 @@ async fn without_a_version_nobody_is_refused() {
         assert_eq!(changed.status, 200, "{}", changed.text);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rule_is_replaced_by_its_ref() {
+    let server = Server::start().await;
+    server.action("acme", "noop", "noop", json!({})).await;
+    for trigger_type in content::builtin::trigger_types(server.now()) {
+        server.insert(&trigger_type).await;
+    }
+    let trigger = json!({"type": "core.st2.webhook", "parameters": {"url": "hook"}});
+    let mut rule =
+        json!({"pack": "acme", "name": "r", "enabled": true, "trigger": trigger, "action": {"ref": "acme.noop"}});
+    let created = server.post("/v1/rules", rule.clone()).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+    rule["enabled"] = json!(false);
+    let changed = server.call(Method::PUT, "/v1/rules/acme.r", Some(rule)).await;
+    assert_eq!((changed.status, &changed.json()["id"]), (200, &created.json()["id"]));
+    assert_eq!(server.get("/v1/rules/acme.r").await.json()["enabled"], false);
+}

@@ -8,7 +8,7 @@ use auth::{Permission, Target};
 use bus::{Change, Event};
 use content::checks;
 use domain::aliases::{keep_secrets, masked};
-use model::{ActionAlias, Id, Object, Versioned};
+use model::{ActionAlias, Object, Versioned};
 
 use crate::http::{ApiError, List, Reply, RequestContext, Result, View};
 
@@ -56,15 +56,9 @@ fn nameless(error: store::StoreError) -> ApiError {
     error
 }
 
-/// `PUT /actionalias/{id}`: replaces the whole alias; accepts no ref, only the id.
+/// `PUT /actionalias/{id}`: replaces the whole alias with this id or ref.
 pub async fn update(ctx: RequestContext) -> Result<Reply> {
-    let text = ctx.params.get("id");
-    let old = ctx.by_ref::<ActionAlias>().await?;
-    if text.parse::<Id>().is_err() {
-        let fault = format!("ValidationError (ActionAliasDB:{text}) (Invalid ObjectID: ['id'])");
-        return Err(ApiError::bad_request(fault));
-    }
-    let old = ctx.check_preconditions(old)?;
+    let old = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
     let mut doc = ActionAlias { id: old.id, ..parse(&ctx)? };
     // The route's permission covers the stored alias; its new name needs the permission as well.
     ctx.require(Permission::ActionAliasModify, target(&doc))?;
