@@ -320,9 +320,15 @@ impl List {
     }
 }
 
+/// Sets `X-Total-Count`.
+pub fn with_total(reply: Reply, total: u64) -> Reply {
+    let name = HeaderName::from_static("x-total-count");
+    reply.without_header(&name).header(name, &total.to_string())
+}
+
 /// Adds `X-Total-Count`, and `X-Limit` unless the list is unlimited.
 pub fn count_headers(reply: Reply, total: u64, limit: Option<u64>) -> Reply {
-    let reply = reply.header(HeaderName::from_static("x-total-count"), &total.to_string());
+    let reply = with_total(reply, total);
     match limit {
         Some(limit) => reply.header(HeaderName::from_static("x-limit"), &limit.to_string()),
         None => reply,

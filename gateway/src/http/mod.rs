@@ -22,7 +22,7 @@ pub mod search;
 pub use body::TakeField;
 pub use context::RequestContext;
 pub use error::{ApiError, Result};
-pub use list::{List, Page, Projection, count_headers, too_long};
+pub use list::{List, Page, Projection, count_headers, too_long, with_total};
 pub use list_reply::{View, list_all, list_matching};
 pub use pages::{DocumentPages, continue_after, find_all};
 pub use query::{Query, timestamp};

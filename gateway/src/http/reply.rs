@@ -74,6 +74,12 @@ impl Reply {
         self
     }
 
+    #[must_use]
+    pub fn without_header(mut self, name: &HeaderName) -> Self {
+        self.headers.retain(|(other, _)| other != name);
+        self
+    }
+
     /// Keeps browsers from running anything in the body with the API's rights, for content that others wrote.
     #[must_use]
     pub fn sandboxed(self) -> Self {

@@ -96,3 +96,51 @@ async fn executions_are_found_by_the_beginning_of_their_id() {
         assert_eq!(server.get(&format!("/v1/executions?id={prefix}*")).await.status, 400, "{prefix}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advanced_filter_selects_by_any_field() {
+    let server = Server::start_with(|limits| limits.max_rows = 6).await;
+    let parameters = json!({"host": {"type": "string"}, "ports": {"type": "array"}, "pin": {"secret": true}});
+    server.action("acme", "noop", "noop", parameters).await;
+    server.action("acme", "other", "noop", json!({})).await;
+    let run = async |action: &str, parameters: serde_json::Value| {
+        let made = server.post("/v1/executions", json!({"action": action, "parameters": parameters})).await;
+        assert_eq!(made.status, 201, "{}", made.text);
+        made.json()["id"].as_str().unwrap().to_owned()
+    };
+    let first = run("acme.noop", json!({"host": "h1", "ports": [22, 80], "pin": "secret-pin"})).await;
+    let mut second = Vec::new();
+    for _ in 0..3 {
+        second.push(run("acme.noop", json!({"host": "h2:80"})).await);
+    }
+    let other = run("acme.other", json!({})).await;
+
+    let all = ids(&server, "filter=parameters.host:h2:80").await;
+    assert!(all.len() == 3 && second.iter().all(|id| all.contains(id)), "{all:?}");
+    let page = server.get("/v1/executions?filter=parameters.host:h2:80&limit=1&offset=1").await;
+    assert_eq!((page.json()[0]["id"].as_str(), page.header("x-total-count")), (Some(all[1].as_str()), Some("3")));
+    for filter in ["parameters.ports:80", "parameters.ports.0:22", "parameters.host:h1+action.pack:acme"] {
+        assert_eq!(ids(&server, &format!("filter={filter}")).await, [first.as_str()], "{filter}");
+    }
+    for filter in ["parameters.ports.1:22", "parameters.host:h1+status:failed", "parameters.pin:secret-pin"] {
+        assert!(ids(&server, &format!("filter={filter}")).await.is_empty(), "{filter}");
+    }
+    assert_eq!(ids(&server, "action=acme.noop&filter=action.ref:acme.other").await, [other.as_str()]);
+    assert_eq!(ids(&server, "filter=").await.len(), 5);
+    for (filter, fault) in [
+        ("h2", "invalid format for filter \"h2\""),
+        ("host:h2", "Cannot resolve field \"host\""),
+        ("status.code:1", "Cannot resolve field \"code\""),
+    ] {
+        let refused = server.get(&format!("/v1/executions?filter={filter}")).await;
+        assert!(refused.status == 400 && refused.fault().starts_with(fault), "{}", refused.text);
+    }
+
+    // A search that can't see all executions says so, instead of returning too few.
+    for _ in 0..2 {
+        run("acme.other", json!({})).await;
+    }
+    let refused = server.get("/v1/executions?filter=parameters.host:h1").await;
+    assert!(refused.status == 400 && refused.fault().contains("narrow the search"), "{}", refused.text);
+    assert_eq!(ids(&server, "filter=parameters.host:h1&action=acme.noop").await, [first]);
+}

@@ -4,6 +4,7 @@ pub mod bulk;
 pub mod change;
 pub mod definition;
 mod fault;
+mod field_filter;
 pub mod histogram;
 mod outage;
 pub mod output_lines;

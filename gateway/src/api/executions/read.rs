@@ -11,10 +11,13 @@ use model::{Execution, Id, Key, Object, Versioned};
 use serde_json::{Map, Value};
 use store::{Condition, Order, Query as Find, StoreExt};
 
+use super::field_filter::FieldFilter;
 use super::search::{Search, apply_order};
 use super::{find, row, visibility};
 use crate::api::texts;
-use crate::http::{ApiError, List, Projection, Reply, RequestContext, Result, View, continue_after, list_found};
+use crate::http::{
+    ApiError, List, Projection, Reply, RequestContext, Result, View, continue_after, list_found, with_total,
+};
 
 /// Adds what masking needs of action and runner where only parts of them are requested.
 fn add_masking_keys(projection: &mut Projection) {
@@ -31,9 +34,19 @@ fn add_masking_keys(projection: &mut Projection) {
 
 pub async fn list(ctx: RequestContext) -> Result<Reply> {
     let mut list = List::parse(&ctx)?;
+    let filter = FieldFilter::parse(&ctx, &mut list)?;
     apply_order(&ctx.query, &mut list);
     list.find.conds.extend(visibility::conditions(&ctx).await?);
     continue_after(&ctx, &mut list, "execution", |last| visibility::shows(&ctx, last)).await?;
+    let Some(filter) = filter else { return answer(ctx, list).await };
+    if Search::parse(&ctx)?.is_some() {
+        return Err(ApiError::bad_request("\"filter\" can't be combined with \"contains\" or \"min_seconds\"."));
+    }
+    let total = filter.apply(&ctx, &mut list).await?;
+    Ok(with_total(answer(ctx, list).await?, total))
+}
+
+async fn answer(ctx: RequestContext, mut list: List) -> Result<Reply> {
     if ctx.query.text("view") == Some("row") {
         return match Search::parse(&ctx)? {
             Some(search) => {

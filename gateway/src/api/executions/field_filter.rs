@@ -1,0 +1,140 @@
+//! StackStorm's advanced filter of executions: `filter=parameters.host:web1 status:failed`.
+
+use std::time::{Duration, Instant};
+
+use domain::execution_view::{self, ViewOptions};
+use model::{Execution, Id, Versioned};
+use serde_json::Value;
+use store::Condition;
+
+use crate::http::{ApiError, DocumentPages, List, RequestContext, Result};
+
+/// Paths that have a field in the store.
+const INDEXED: [(&str, &str); 10] = [
+    ("action.ref", "action"),
+    ("context.user", "user"),
+    ("liveaction.id", "liveaction"),
+    ("parent", "parent"),
+    ("rule.name", "rule"),
+    ("runner.name", "runner"),
+    ("status", "status"),
+    ("trigger.name", "trigger"),
+    ("trigger_instance.id", "trigger_instance"),
+    ("trigger_type.name", "trigger_type"),
+];
+/// Attributes that a path can lead into.
+const OBJECTS: &str =
+    "action runner liveaction parameters result context trigger trigger_type trigger_instance rule log";
+/// Time in which a page must be found.
+const MAX_SEARCH_TIME: Duration = Duration::from_secs(10);
+/// Time after which matches beyond the page are no longer counted.
+const MAX_COUNTING_TIME: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+struct Term {
+    attribute: String,
+    path: Vec<String>,
+    value: String,
+}
+
+/// Terms that only the executions themselves can answer.
+#[derive(Debug)]
+pub struct FieldFilter(Vec<Term>);
+
+impl FieldFilter {
+    /// Parses the request's filter. Terms with an index replace the list's conditions on the same field; the others are
+    /// returned.
+    pub fn parse(ctx: &RequestContext, list: &mut List) -> Result<Option<Self>> {
+        let known = ctx.list_spec()?.attributes.known;
+        let mut terms = Vec::new();
+        for text in ctx.query.text("filter").unwrap_or_default().split_whitespace() {
+            let (path, value) = text.split_once(':').ok_or_else(|| {
+                ApiError::bad_request(format!("invalid format for filter \"{text}\" (expected FIELD:VALUE)"))
+            })?;
+            if let Some((_, field)) = INDEXED.into_iter().find(|(indexed, _)| *indexed == path) {
+                list.find.conds.retain(|condition| condition.field() != Some(field));
+                list.find.conds.push(Condition::Eq(field, value.into()));
+                continue;
+            }
+            let mut names = path.split('.').map(str::to_owned);
+            let term = Term { attribute: names.next().unwrap_or_default(), path: names.collect(), value: value.into() };
+            let is_among = |names: &str| names.split(' ').any(|name| name == term.attribute);
+            let unknown = if is_among(known) { term.path.first() } else { Some(&term.attribute) };
+            if let Some(name) = unknown.filter(|_| !is_among(OBJECTS)) {
+                return Err(ApiError::bad_request(format!("Cannot resolve field \"{name}\"")));
+            }
+            terms.push(term);
+        }
+        Ok((!terms.is_empty()).then_some(Self(terms)))
+    }
+
+    /// Limits the list to the matches on its page, and returns the number of all matches that were seen.
+    pub async fn apply(&self, ctx: &RequestContext, list: &mut List) -> Result<u64> {
+        let (begun, most) = (Instant::now(), ctx.gateway.options.limits.max_rows);
+        let mut find = list.find.clone().limit(most);
+        // With `after`, the offset skips stored executions. Otherwise it skips matches.
+        let skipped = if ctx.query.text("after").is_some() { 0 } else { std::mem::take(&mut find.offset) };
+        let end = list.page.limit.map_or(u64::MAX, |limit| skipped.saturating_add(limit));
+        let mut pages = DocumentPages::find::<Execution>(ctx, &find).await?;
+        let (mut read, mut total, mut page): (u64, u64, Vec<Id>) = (0, 0, Vec::new());
+        while let Some(execution) = budget::unit(pages.next_row::<Execution>()).await? {
+            if total < end && begun.elapsed() > MAX_SEARCH_TIME {
+                return Err(too_many(read));
+            }
+            if total >= end && begun.elapsed() > MAX_COUNTING_TIME {
+                break;
+            }
+            read += 1;
+            match budget::unit(self.matches(ctx, &execution)).await {
+                Ok(true) => {
+                    page.extend((skipped..end).contains(&total).then_some(execution.id));
+                    total += 1;
+                }
+                Err(error) if !error.is_unreadable => return Err(error),
+                Ok(false) | Err(_) => {}
+            }
+        }
+        if total < end && pages.count == most {
+            return Err(too_many(read));
+        }
+        list.find.conds.push(Condition::IdIn(page));
+        (list.find.offset, list.page.offset) = (0, 0);
+        Ok(total)
+    }
+
+    async fn matches(&self, ctx: &RequestContext, execution: &Versioned<Execution>) -> Result<bool> {
+        // Secrets are masked here, so nobody can guess them by filtering.
+        let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
+        let wants = |name: &str| self.0.iter().any(|term| term.attribute == name);
+        let shown = execution_view::execution_parts(ctx.services(), execution, options, &wants).await?;
+        let holds = |term: &Term| shown.get(&term.attribute).is_some_and(|value| has(value, &term.path, &term.value));
+        Ok(self.0.iter().all(holds))
+    }
+}
+
+fn too_many(read: u64) -> ApiError {
+    ApiError::bad_request(format!(
+        "The filter didn't fill the page within {read} executions, and there are more: narrow the search with \
+         \"action\", \"status\" or \"timestamp_gt\"."
+    ))
+}
+
+/// Returns `true` if the value at the path is spelled like `wanted`. In an array, any element may match, or the one
+/// that the path numbers.
+fn has(value: &Value, path: &[String], wanted: &str) -> bool {
+    match (value, path) {
+        (Value::Array(items), _) => {
+            let numbered =
+                path.split_first().and_then(|(index, rest)| Some((items.get(index.parse::<usize>().ok()?)?, rest)));
+            numbered.is_some_and(|(item, rest)| has(item, rest, wanted))
+                || items.iter().any(|item| has(item, path, wanted))
+        }
+        (Value::Object(members), [name, rest @ ..]) => {
+            members.get(name).is_some_and(|member| has(member, rest, wanted))
+        }
+        (Value::String(text), []) => text == wanted,
+        (Value::Number(number), []) => wanted.parse().is_ok_and(|parsed: serde_json::Number| parsed == *number),
+        (Value::Bool(flag), []) => wanted.parse() == Ok(*flag),
+        _ => false,
+    }
+}
