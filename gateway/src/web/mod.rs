@@ -31,6 +31,8 @@ const SECURITY_POLICY: &str = include_str!("security-policy.txt");
 pub(crate) fn answer(path: &str, headers: &HeaderMap) -> Option<Reply> {
     let path = path.trim_matches('/');
     match path.split('/').next().unwrap_or_default() {
+        // Uptime checks and `curl` request the root without asking for HTML.
+        "" => Some(page(headers)),
         "assets" => file(path, headers),
         first if SERVICE_SEGMENTS.contains(&first) => None,
         // Programs that request an unknown path get the API's 404. The page itself shows what its address names.
@@ -94,7 +96,7 @@ mod tests {
         let expected = if find("index.html").is_some() { StatusCode::OK } else { StatusCode::NOT_FOUND };
         for path in ["/", "/executions", "/executions/6553f1000000000000000000"] {
             assert_eq!(status(path, "text/html,application/xhtml+xml,*/*;q=0.8"), Some(expected), "{path}");
-            assert_eq!(status(path, "*/*"), None, "{path}");
+            assert_eq!(status(path, "*/*"), (path == "/").then_some(expected), "{path}");
         }
         for path in ["/api/v1/nothing", "/v1/actions", "/auth/v1/nothing", "/metrics", "/assets/nothing.js"] {
             assert_eq!(status(path, "text/html"), None, "{path}");
