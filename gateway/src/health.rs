@@ -37,6 +37,9 @@ pub async fn serving(State(readiness): State<Arc<dyn Readiness>>) -> Result<Repl
         None if readiness.is_cut_off() => {
             Err(ApiError::unavailable("The node is cut off from the cluster. Try again later."))
         }
+        None if readiness.is_losing_store() => {
+            Err(ApiError::unavailable("The store is slow to answer this node. Try again later."))
+        }
         None => Ok(Reply::text("ok\n")),
     }
 }

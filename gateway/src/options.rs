@@ -141,6 +141,12 @@ pub trait Readiness: Debug + Send + Sync {
         false
     }
 
+    /// Returns `true` if the node is about to refuse requests because its store doesn't answer. Load balancers need this
+    /// head start to stop sending any.
+    fn is_losing_store(&self) -> bool {
+        false
+    }
+
     /// Returns `true` if the node is about to stop: clients are told to use another connection for their next request.
     fn is_stopping(&self) -> bool {
         false

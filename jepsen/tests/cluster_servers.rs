@@ -135,3 +135,24 @@ async fn node_without_its_network_stops_serving_early_and_others_report_it_brief
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_without_its_store_leaves_the_load_balancer_before_it_refuses_calls() -> Result<()> {
+    let Some(lab) = TestCluster::start(TestClusterOptions::default()).await? else { return Ok(()) };
+    let (api, link) = (lab.admin(0).await, lab.network.link(0));
+    // A busy machine can miss the second between the two, or lose the group as well.
+    let end = Instant::now() + TEST_TIMEOUT * 3;
+    loop {
+        link.drop_incoming(&[lab.network.servers()])?;
+        let refusal = first_refusal(&api).await;
+        link.heal();
+        eventually("the node serves again", TEST_TIMEOUT, || async {
+            (api.health("serving").await.ok()?.status == 200).then_some(())
+        })
+        .await;
+        if refusal.contains("slow to answer") {
+            return Ok(());
+        }
+        assert!(Instant::now() < end, "the node refuses calls without notice: {refusal}");
+    }
+}

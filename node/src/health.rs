@@ -53,6 +53,8 @@ pub struct NodeReadiness {
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
     is_store_away: AtomicBool,
+    /// The store counts as unavailable if it is late once more.
+    is_losing_store: AtomicBool,
     /// Neither the store nor the node's group answers.
     is_cut_off: AtomicBool,
     last: tokio::sync::Mutex<Option<(Instant, Vec<Dependency>)>>,
@@ -80,6 +82,7 @@ impl NodeReadiness {
             fenced_off: Arc::default(),
             stopping: AtomicBool::new(false),
             is_store_away: AtomicBool::new(false),
+            is_losing_store: AtomicBool::new(false),
             is_cut_off: AtomicBool::new(false),
             last: tokio::sync::Mutex::default(),
         }
@@ -94,7 +97,7 @@ impl NodeReadiness {
     /// unavailable.
     ///
     /// A store that reports an error is unavailable at once. One that is late is unavailable only after several times in a
-    /// row, because a busy machine is slow, too.
+    /// row, because a busy machine is slow, too. The node leaves the load balancer one check earlier.
     pub async fn watch(self: Arc<Self>) {
         let mut late = 0_u8;
         loop {
@@ -106,6 +109,7 @@ impl NodeReadiness {
             };
             late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
             self.is_cut_off.fetch_and(late > 0, Ordering::Relaxed);
+            self.is_losing_store.store(late >= MAX_CONSECUTIVE_TIMEOUTS - 1, Ordering::Relaxed);
             let is_away = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
             match (self.is_store_away.swap(is_away, Ordering::Relaxed), is_away) {
                 (false, true) => tracing::warn!(away = "store", "the API returns 503 until the dependency recovers"),
@@ -214,6 +218,10 @@ impl Readiness for NodeReadiness {
 
     fn is_cut_off(&self) -> bool {
         self.is_cut_off.load(Ordering::Relaxed)
+    }
+
+    fn is_losing_store(&self) -> bool {
+        self.is_losing_store.load(Ordering::Relaxed)
     }
 
     fn is_stopping(&self) -> bool {
