@@ -28,7 +28,7 @@ impl ActionUsers {
     }
 
     /// Like [`find`](Self::find), but blocks. The default is the system user, if it exists and the node runs as root.
-    fn new(config: &Config) -> Result<Self> {
+    pub fn new(config: &Config) -> Result<Self> {
         if !config.node.has(Role::Runner) && !config.node.has(Role::Sensors) {
             return Ok(Self::default());
         }
@@ -58,8 +58,8 @@ impl ActionUsers {
                 ensure!(
                     user.is_some(),
                     "with RBAC, actions and sensors need a user of their own, who can't read this node's secrets, \
-                     and \"{}\" (`{key}`) is not such a user. Create it (`useradd --system --create-home {system}`) \
-                     or name another one; or permit the node's own user with `system.user_required = false`",
+                     and \"{}\" (`{key}`) is not such a user. Name one that exists and isn't root \
+                     (`useradd --system --create-home NAME` creates one), or permit the node's own user with `system.user_required = false`",
                     name.unwrap_or(system)
                 );
             }

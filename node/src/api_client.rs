@@ -29,12 +29,24 @@ impl ApiClient {
 
     /// Returns the response's body. An error contains the response's message.
     pub async fn call(&self, method: Method, path: &[&str], body: Option<Value>) -> Result<Value> {
+        self.send(method, path, &[], body).await
+    }
+
+    /// Returns the first entries of a list.
+    pub async fn list(&self, path: &[&str], limit: &str) -> Result<Value> {
+        self.send(Method::GET, path, &[("limit", limit)], None).await
+    }
+
+    async fn send(&self, method: Method, path: &[&str], query: &[(&str, &str)], body: Option<Value>) -> Result<Value> {
         // The address may contain a password, so messages show it masked.
         let shown = ServerUrl::new(self.base.as_str());
         let mut url = reqwest::Url::parse(&self.base).with_context(|| format!("'{shown}' is not a URL"))?;
         match url.path_segments_mut() {
             Ok(mut segments) => drop(segments.extend(path)),
             Err(()) => bail!("'{shown}' is not the URL of an API"),
+        }
+        for (name, value) in query {
+            url.query_pairs_mut().append_pair(name, value);
         }
         let mut request = self.client.request(method, url).header("X-Auth-Token", &self.token);
         if let Some(body) = body {

@@ -98,7 +98,12 @@ impl DataDir {
         self.root.join("imported-with-rbac")
     }
 
-    fn key_file(&self) -> PathBuf {
+    /// The file that exists while `squall import` writes.
+    pub fn incomplete_import_mark(&self) -> PathBuf {
+        self.root.join("import-incomplete")
+    }
+
+    pub fn key_file(&self) -> PathBuf {
         self.root.join("datastore-key.json")
     }
 
@@ -152,6 +157,16 @@ impl DataDir {
         self.root.join("admin-password")
     }
 
+    /// Deletes that file if the administrator has another password by now.
+    pub fn drop_outdated_admin_password(&self) -> Result<()> {
+        let file = self.admin_password();
+        let (Some(password), Some(hash)) = (read_if_present(&file)?, self.admin_hash()?) else { return Ok(()) };
+        if !bcrypt::verify(password.trim_end(), &hash).unwrap_or(false) {
+            std::fs::remove_file(&file).with_context(|| format!("can't delete {}", file.display()))?;
+        }
+        Ok(())
+    }
+
     /// Adds the cluster's administrator to this node, unless the node has one.
     pub fn adopt_admin(&self, hash: &str, password: Option<&str>) -> Result<AdminPassword> {
         if self.admin_hash()?.is_some() {
@@ -162,16 +177,16 @@ impl DataDir {
         Ok(generated.unwrap_or(AdminPassword::Existing))
     }
 
-    /// Returns `true` if a node has run on this directory, or on the one that was restored here.
-    fn has_run(&self) -> bool {
-        self.action_token_secret().exists()
+    /// Returns `true` if a node or an import has used this directory, or the one that was restored here.
+    fn is_used(&self) -> bool {
+        self.action_token_secret().exists() || self.imported_config().exists()
     }
 
     /// Reads the datastore's key. The first start creates it.
     pub fn crypto(&self, configured: Option<&Path>) -> Result<Crypto> {
         let own = self.key_file();
         if configured.is_none() && self.own_key()?.is_none() {
-            if self.has_run() {
+            if self.is_used() {
                 tracing::warn!(
                     key = %own.display(),
                     "the datastore's key is missing, so a new one is being generated: stop the node and restore the \

@@ -26,6 +26,7 @@ mod run;
 mod secrets;
 mod servers;
 mod signals;
+mod start_guards;
 mod startup;
 mod system_packs;
 mod telemetry;

@@ -36,7 +36,7 @@ use crate::servers::{self, Opened};
 use crate::startup::{StartupStatus, retry_until_ready};
 use crate::telemetry::Telemetry;
 use crate::web_url::web_url;
-use crate::{console, signals, system_packs};
+use crate::{console, signals, start_guards, system_packs};
 
 /// Options of a command that aren't part of the configuration.
 #[derive(Debug, Clone, Copy, Default)]
@@ -166,13 +166,12 @@ struct NodeResources {
 /// long as the slowest. `web_url` is the base of links to the web UI.
 async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Result<NodeResources> {
     let data = DataDir::open(&config.node.data_dir)?;
-    let is_half_restored = tokio::fs::try_exists(data.root.join(backup::INCOMPLETE)).await?;
-    ensure!(
-        !is_half_restored,
-        "`squall restore` hasn't finished in {}. Wait for it, or run it again.",
-        data.root.display()
-    );
-    check_imported_roles(config, &data).await?;
+    let (own_config, own_data) = (config.clone(), data.clone());
+    tokio::task::spawn_blocking(move || {
+        start_guards::ensure_complete(&own_data)?;
+        start_guards::ensure_roles_apply(&own_config, &own_data)
+    })
+    .await??;
     let name = config.node_name();
 
     let own = (!config.cluster.is_on()).then(|| {
@@ -235,19 +234,6 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     let read_cordon = || cordon::read(&*services.store, &name);
     let cordoned_at = retry_until_ready(board, "store", StoreError::is_retryable, read_cordon).await?;
     Ok(NodeResources { services, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk })
-}
-
-/// Refuses to serve imported users and API keys without the roles that have restricted them.
-async fn check_imported_roles(config: &Config, data: &DataDir) -> Result<()> {
-    let is_decided = config.rbac.enable || config.rbac.ignore_imported_roles;
-    ensure!(
-        is_decided || !tokio::fs::try_exists(data.rbac_mark()).await?,
-        "this node's data was imported from a StackStorm with RBAC. Without RBAC, every user and API key could do \
-         everything, including reading secrets. Set `rbac.enable = true`, as in {}, or accept that with \
-         `rbac.ignore_imported_roles = true`",
-        data.imported_config().display()
-    );
-    Ok(())
 }
 
 /// Registers the system packs. If the store becomes unavailable meanwhile, waits for it.

@@ -234,3 +234,33 @@ async fn files_of_operators_stay_where_they_are() {
     succeed(&bench.path("new"), &["restore", &second, "--key", &key]);
     assert_eq!(names(&bench.path("new/own")), ["notes"]);
 }
+
+#[tokio::test]
+async fn secrets_of_a_lost_key_are_named_everywhere() {
+    let (bench, node) = Bench::start().await;
+    let Bench { data, archive, .. } = &bench;
+    let said = |arguments: &[&str]| {
+        let output = squall(data, arguments);
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    assert!(said(&["doctor"]).contains("ok    secrets"));
+    assert!(!said(&["backup", archive]).contains("can't read"));
+    drop(node);
+    fs::remove_file(bench.key()).unwrap();
+    let _node = Node::start(data);
+    let doctor = said(&["doctor"]);
+    assert!(doctor.contains("FAIL  secrets") && doctor.contains("can't decrypt password"), "{doctor}");
+    for arguments in [&["backup", archive][..], &["restore", archive, "--dry-run"]] {
+        let text = said(arguments);
+        assert!(text.contains("can't read these secrets") && text.contains("again: password"), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn a_private_directory_of_configurations_stays_private() {
+    let (bench, _node) = Bench::start().await;
+    fs::set_permissions(bench.data.join("configs"), fs::Permissions::from_mode(0o700)).unwrap();
+    succeed(&bench.data, &["backup", &bench.archive, "--with-key"]);
+    succeed(&bench.path("new"), &["restore", &bench.archive]);
+    assert_eq!(fs::metadata(bench.path("new/configs")).unwrap().permissions().mode() & 0o777, 0o700);
+}

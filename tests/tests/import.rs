@@ -4,6 +4,7 @@ mod access;
 mod command;
 mod content;
 mod old;
+mod report;
 mod settings;
 
 use std::collections::BTreeMap;

@@ -222,7 +222,10 @@ pub fn decrypt_value(services: &Services, pair: &KeyValue) -> Result<String> {
     if !pair.secret {
         return Ok(pair.value.clone());
     }
-    crypto(services, &pair.name)?.decrypt(&pair.value).map_err(|error| DomainError::Invalid(error.to_string()))
+    crypto(services, &pair.name)?.decrypt(&pair.value).map_err(|error| {
+        let name = &pair.name;
+        DomainError::Invalid(format!("The secret \"{name}\" was encrypted with another key, or is damaged: {error}"))
+    })
 }
 
 fn crypto<'a>(services: &'a Services, name: &str) -> Result<&'a Crypto> {

@@ -27,6 +27,8 @@ pub struct Created {
     pub links: Vec<PathBuf>,
     /// Copies of keys, which were left out.
     pub keys: Vec<PathBuf>,
+    /// Names of the datastore's secrets that the installation's key can't read.
+    pub lost_secrets: Vec<String>,
 }
 
 /// Paths of one backup.
@@ -57,8 +59,9 @@ pub async fn create(installation: &Installation, file: &Path, with_key: bool, pr
     let mut secrets = blocking(move || Secrets::of_files(&own.data_dir, &own.entries(Kind::Secret)?)).await?;
     let store = servers::open_store(&work.copies()).await?;
     let taken = secrets.take_configs(&store).await;
+    let lost_secrets = keys::lost_secrets(&store, Some(&key)).await;
     store.close().await;
-    taken?;
+    let lost_secrets = taken.and(lost_secrets)?;
 
     // A key that was rotated meanwhile doesn't fit all of the copy.
     let is_same_key = keys::read(&key_path).await?.is_some_and(|now| now.key_file() == key.key_file());
@@ -73,7 +76,7 @@ pub async fn create(installation: &Installation, file: &Path, with_key: bool, pr
         if is_diverged {
             fs::write(extra.join(DIVERGED), DIVERGED_TEXT)?;
         }
-        Ok(Created { unreadable, ..work.pack(&progress)? })
+        Ok(Created { unreadable, lost_secrets, ..work.pack(&progress)? })
     })
     .await
 }
@@ -176,7 +179,7 @@ impl Work {
         archive::write(&draft, &members, progress).with_context(|| format!("can't write {}", self.file.display()))?;
         fs::rename(&draft, &self.file).with_context(|| format!("can't write {}", self.file.display()))?;
         File::open(self.file.parent().unwrap_or(Path::new("/")))?.sync_all()?;
-        Ok(Created { size: fs::metadata(&self.file)?.len(), unreadable: 0, links, keys })
+        Ok(Created { size: fs::metadata(&self.file)?.len(), unreadable: 0, links, keys, lost_secrets: Vec::new() })
     }
 }
 

@@ -54,6 +54,16 @@ pub async fn samples(store: &dyn Store) -> Result<Vec<String>> {
     Ok(samples)
 }
 
+/// Returns the names of the datastore's secrets that the key can't decrypt: all of them without a key.
+pub async fn lost_secrets(store: &dyn Store, key: Option<&Crypto>) -> Result<Vec<String>> {
+    let is_lost = |pair: &KeyValue| pair.secret && key.is_none_or(|key| key.decrypt(&pair.value).is_err());
+    let (mut names, mut after) = (Vec::new(), None);
+    while let Some(page) = store.next_page::<KeyValue>(Query::all().limit(500), &mut after).await? {
+        names.extend(page.into_iter().map(|pair| pair.doc).filter(is_lost).map(|pair| pair.name));
+    }
+    Ok(names)
+}
+
 /// Encrypts the secrets in a store with the key `to` instead of `from`, as a rotation does.
 pub async fn reencrypt(store: Arc<dyn Store>, from: &Crypto, to: &Crypto, progress: &Progress) -> Result<()> {
     progress.step("Re-encrypting secrets", None)?;

@@ -39,7 +39,8 @@ pub enum Kind {
 pub fn kind(name: &str) -> Kind {
     let is_below = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     match name {
-        "packs" | "virtualenvs" | "overrides" | "rbac" | "htpasswd" | "imported-with-rbac" | DIVERGED => Kind::Plain,
+        "packs" | "virtualenvs" | "overrides" | "rbac" | "htpasswd" | DIVERGED => Kind::Plain,
+        "imported-with-rbac" | "import-incomplete" => Kind::Plain,
         "admin-password" | "action-token-secret" | "configs" => Kind::Secret,
         "pki" | "cluster.json" | "store-client.pem" | "api.sock" | "addresses.json" | "lost+found" => Kind::Local,
         RAFT | STAGING | SAVING | INCOMPLETE => Kind::Local,

@@ -27,7 +27,7 @@ use workflow_state::WorkflowState;
 pub use create::{Created, create};
 pub use layout::{DIVERGED, INCOMPLETE};
 pub use progress::Progress;
-pub use restore::{RestoreOptions, Restored, Staged, stage};
+pub use restore::{Losses, RestoreOptions, Restored, Staged, stage};
 
 /// Places where an installation has its data.
 #[derive(Debug, Clone)]

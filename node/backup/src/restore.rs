@@ -29,7 +29,16 @@ pub struct RestoreOptions {
 #[derive(Debug)]
 pub struct Staged {
     scratch: Scratch,
-    lacks_key: bool,
+    pub losses: Losses,
+}
+
+/// Secrets of an archive that can't be read.
+#[derive(Debug, Clone)]
+pub struct Losses {
+    /// No key for the archive was found, so the packs' configurations are lost.
+    pub lacks_key: bool,
+    /// Names of the datastore's secrets.
+    pub secrets: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -38,8 +47,6 @@ pub struct Restored {
     pub previous: Option<PathBuf>,
     /// Number of documents that were left out because they can't be read.
     pub unreadable: u64,
-    /// No key for the archive's secrets was found.
-    pub lacks_key: bool,
 }
 
 /// Unpacks an archive into the data directory, checks it, and makes its secrets readable for the installation. The node
@@ -56,12 +63,12 @@ pub async fn stage(
     // A newer format shows only when the databases are opened.
     servers::open_workflows(dir).await?.close().await;
     let store = Arc::new(servers::open_store(dir).await?);
-    let has_key = prepare_secrets(installation, dir, &store, options, progress).await;
+    let losses = prepare_secrets(installation, dir, &store, options, progress).await;
     store.close().await;
-    let lacks_key = !has_key?;
+    let losses = losses?;
     let (dir, own) = (dir.to_owned(), installation.clone());
     blocking(move || swap::prepare(&dir, &own)).await?;
-    Ok(Staged { scratch, lacks_key })
+    Ok(Staged { scratch, losses })
 }
 
 fn unpack(file: &Path, data_dir: &Path, progress: &Progress) -> Result<Scratch> {
@@ -80,15 +87,14 @@ fn unpack(file: &Path, data_dir: &Path, progress: &Progress) -> Result<Scratch> 
     Ok(scratch)
 }
 
-/// Decrypts the encrypted part of the archive, and leaves the key in `dir` that the installation is to use. Returns
-/// `false` if no key for the secrets was found.
+/// Decrypts the encrypted part of the archive, and leaves the key in `dir` that the installation is to use.
 async fn prepare_secrets(
     installation: &Installation,
     dir: &Path,
     store: &Arc<SqliteStore>,
     options: &RestoreOptions,
     progress: &Progress,
-) -> Result<bool> {
+) -> Result<Losses> {
     let sealed = keys::read_text(&dir.join(SEALED)).await?;
     let samples = match &sealed {
         Some(sealed) => vec![sealed.clone()],
@@ -130,6 +136,7 @@ async fn prepare_secrets(
     if let Some((from, to)) = key.zip(kept).filter(|(from, to)| from.key_file() != to.key_file()) {
         keys::reencrypt(store.clone() as Arc<dyn Store>, from, to, progress).await?;
     }
+    let losses = Losses { lacks_key: !has_key, secrets: keys::lost_secrets(&**store, kept).await? };
     let kept = kept.filter(|_| installation.key_file.is_none()).map(Crypto::key_file);
     let dir = dir.to_owned();
     blocking(move || {
@@ -140,7 +147,7 @@ async fn prepare_secrets(
         secrets.put_files(&dir)
     })
     .await?;
-    Ok(has_key)
+    Ok(losses)
 }
 
 impl Staged {
@@ -177,7 +184,7 @@ impl Staged {
         };
         let unreadable = replaced.context("the restore is incomplete, and nodes won't start until you repeat it")?;
         let has_previous = tokio::fs::remove_dir(&previous).await.is_err();
-        Ok(Restored { previous: has_previous.then_some(previous), unreadable, lacks_key: self.lacks_key })
+        Ok(Restored { previous: has_previous.then_some(previous), unreadable })
     }
 
     async fn replace(&self, installation: &Installation, journal: Journal, progress: &Progress) -> Result<u64> {

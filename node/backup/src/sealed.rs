@@ -1,5 +1,6 @@
 //! The part of an archive that is encrypted with the datastore's key: files with secrets, and the packs' configurations.
 
+use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
@@ -20,6 +21,9 @@ const MAX_FILE_BYTES: u64 = 64 << 20;
 pub struct Secrets {
     files: Vec<SecretFile>,
     configs: Vec<Config>,
+    /// Modes of the directories, which may be all that protects the files.
+    #[serde(default)]
+    directories: BTreeMap<PathBuf, u32>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -33,11 +37,17 @@ struct SecretFile {
 impl Secrets {
     /// Reads the files at and below these entries of the data directory. Links are followed. Blocks.
     pub fn of_files(data_dir: &Path, entries: &[PathBuf]) -> Result<Self> {
-        let (mut files, mut size) = (Vec::new(), 0);
+        let (mut files, mut directories, mut size) = (Vec::new(), BTreeMap::new(), 0);
         for found in entries.iter().flat_map(|entry| WalkDir::new(data_dir.join(entry))) {
             let path = found?.into_path();
             // A link may point to nothing.
-            let Some(metadata) = fs::metadata(&path).ok().filter(fs::Metadata::is_file) else { continue };
+            let Ok(metadata) = fs::metadata(&path) else { continue };
+            if metadata.is_dir() {
+                directories.insert(path.strip_prefix(data_dir)?.to_owned(), metadata.mode() & 0o777);
+            }
+            if !metadata.is_file() {
+                continue;
+            }
             size += metadata.len();
             ensure!(
                 size <= MAX_FILE_BYTES,
@@ -52,7 +62,7 @@ impl Secrets {
                 hex,
             });
         }
-        Ok(Self { files, configs: Vec::new() })
+        Ok(Self { files, configs: Vec::new(), directories })
     }
 
     /// Moves the configurations out of a copy of the store.
@@ -70,12 +80,20 @@ impl Secrets {
 
     /// Blocks.
     pub fn put_files(&self, dir: &Path) -> Result<()> {
-        for SecretFile { path, mode, hex } in &self.files {
+        let inside = |path: &Path| {
             let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
             ensure!(is_inside, "{} is outside of the data directory", path.display());
-            let path = dir.join(path);
+            Ok(dir.join(path))
+        };
+        for SecretFile { path, mode, hex } in &self.files {
+            let path = inside(path)?;
             fs::create_dir_all(path.parent().unwrap_or(dir))?;
             fs::write(&path, hex::decode(hex)?)?;
+            fs::set_permissions(&path, Permissions::from_mode(*mode))?;
+        }
+        for (path, mode) in &self.directories {
+            let path = inside(path)?;
+            fs::create_dir_all(&path)?;
             fs::set_permissions(&path, Permissions::from_mode(*mode))?;
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! The old installation's packs, configurations, role definitions and password hashes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -31,8 +31,9 @@ pub fn is_system_pack(name: &str) -> bool {
     SYSTEM_PACKS.contains(&name)
 }
 
-/// Copies everything that is new or has changed. Blocks.
-pub fn copy_all(from: &Installation, to: &Destination, dry_run: bool, report: &mut Report) -> Result<()> {
+/// Copies everything that is new or has changed. Returns the names of the packs that have a directory on either side.
+/// Blocks.
+pub fn copy_all(from: &Installation, to: &Destination, dry_run: bool, report: &mut Report) -> Result<HashSet<String>> {
     report.begin(PACKS);
     // The first directory with a pack counts.
     let mut packs = BTreeMap::new();
@@ -44,6 +45,10 @@ pub fn copy_all(from: &Installation, to: &Destination, dry_run: bool, report: &m
         for (name, path) in directories(&directory)? {
             packs.entry(name).or_insert(path);
         }
+    }
+    let mut with_files: HashSet<String> = packs.keys().cloned().collect();
+    if to.packs.is_dir() {
+        with_files.extend(directories(&to.packs)?.into_iter().map(|(name, _)| name));
     }
     for (name, path) in packs {
         let target = to.packs.join(&name);
@@ -57,6 +62,7 @@ pub fn copy_all(from: &Installation, to: &Destination, dry_run: bool, report: &m
             report.leave_out(PACKS, name, "it has been installed here");
         } else {
             report.count(PACKS, copy(&path, &target, dry_run)?, 1);
+            name_other_files(&path, &target, report)?;
         }
     }
     for (kind, name) in [("configurations", "configs"), ("overrides", "overrides"), ("role definitions", "rbac")] {
@@ -67,10 +73,29 @@ pub fn copy_all(from: &Installation, to: &Destination, dry_run: bool, report: &m
     }
     match from.htpasswd() {
         Some(file) if file.is_file() => {
-            report.count("password files", merge_users(&file, &to.htpasswd, dry_run)?, 1);
+            let outcome = merge_users(&file, &to.htpasswd, dry_run, report)?;
+            report.count("password files", outcome, 1);
         }
         Some(file) => report.leave_out("password files", file.to_string_lossy(), MISSING),
         None => {}
+    }
+    Ok(with_files)
+}
+
+/// Names what only the copy of a pack has. A registration would bring the resources in such files back.
+fn name_other_files(original: &Path, copy: &Path, report: &mut Report) -> io::Result<()> {
+    let Ok(entries) = fs::read_dir(copy) else { return Ok(()) };
+    for entry in entries {
+        let entry = entry?;
+        let (name, path) = (entry.file_name(), entry.path());
+        if name == "__pycache__" || name == ".git" {
+            continue;
+        }
+        if fs::symlink_metadata(original.join(&name)).is_err() {
+            report.name_other("files of packs", path.display().to_string());
+        } else if entry.file_type()?.is_dir() {
+            name_other_files(&original.join(&name), &path, report)?;
+        }
     }
     Ok(())
 }
@@ -102,7 +127,7 @@ fn copy(from: &Path, to: &Path, dry_run: bool) -> Result<Outcome> {
 }
 
 /// Returns `true` if a file was missing or different.
-fn copy_changed(from: &Path, to: &Path, dry_run: bool) -> io::Result<bool> {
+fn copy_changed(from: &Path, to: &Path, dry_run: bool) -> Result<bool> {
     if !dry_run {
         fs::create_dir_all(to)?;
     }
@@ -123,7 +148,7 @@ fn copy_changed(from: &Path, to: &Path, dry_run: bool) -> io::Result<bool> {
         } else if kind.is_file() && !is_equal(&source, &target)? {
             has_changed = true;
             if !dry_run {
-                fs::copy(&source, &target)?;
+                fs::copy(&source, &target).with_context(|| source.display().to_string())?;
             }
         }
     }
@@ -135,14 +160,31 @@ fn is_equal(source: &Path, target: &Path) -> io::Result<bool> {
     Ok(there.len() == fs::metadata(source)?.len() && fs::read(source)? == fs::read(target)?)
 }
 
+fn user_and_hash(line: &str) -> Option<(&str, &str)> {
+    line.trim().split_once(':').filter(|_| !line.starts_with('#'))
+}
+
 /// Takes the users of a password file over. They replace users of the same name.
-fn merge_users(from: &Path, to: &Path, dry_run: bool) -> Result<Outcome> {
+fn merge_users(from: &Path, to: &Path, dry_run: bool, report: &mut Report) -> Result<Outcome> {
     let read = |path: &Path| fs::read_to_string(path).with_context(|| format!("can't read {}", path.display()));
     let theirs = read(from)?;
     let ours = if to.is_file() { read(to)? } else { String::new() };
     let name = |line: &str| line.split(':').next().unwrap_or_default().to_owned();
     let names: Vec<String> = theirs.lines().map(name).collect();
     let others = ours.lines().filter(|line| !names.contains(&name(line)));
+    for (user, _) in others.clone().filter_map(user_and_hash) {
+        let advice =
+            format!("these users can log in: if you have removed them there, remove them from {}", to.display());
+        report.list("only here", "passwords", user.to_owned(), advice);
+    }
+    for (user, _) in theirs.lines().filter_map(user_and_hash).filter(|(_, hash)| !auth::backend::is_known_hash(hash)) {
+        report.list(
+            "unusable",
+            "passwords",
+            user.to_owned(),
+            "DES crypt and plain text are rejected: set new ones".to_owned(),
+        );
+    }
     let merged: String = others.chain(theirs.lines()).flat_map(|line| [line, "\n"]).collect();
     if merged == ours {
         return Ok(Outcome::Present);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use domain::Services;
 use domain::crypto::Crypto;
 use model::{Collection, Config, ConfigDuration, Id, Key, Object, Resource, Timestamp};
@@ -52,15 +52,18 @@ pub async fn import(target: Target, installation: Installation, source: Source) 
     let mut report = Report::default();
     (target.progress)("files");
     let (files, dry_run) = (target.files.clone(), target.dry_run);
-    let (installation, report) = tokio::task::spawn_blocking(move || {
-        copy_all(&installation, &files, dry_run, &mut report)?;
-        Ok::<_, anyhow::Error>((installation, report))
+    for collection in source.missing_collections().await? {
+        report.list("missing", "collections", collection.to_owned(), "the dump has no file for them".to_owned());
+    }
+    let (installation, crypto, packs, report) = tokio::task::spawn_blocking(move || {
+        let crypto = installation.crypto()?;
+        let packs = copy_all(&installation, &files, dry_run, &mut report)?;
+        Ok::<_, anyhow::Error>((installation, crypto, packs, report))
     })
     .await??;
-    let crypto = read_crypto(&installation).await?;
     let (known, left_out) = (BTreeSet::new(), BTreeSet::new());
     let mut importer = Importer { target, source, crypto, report, known, left_out };
-    importer.resources().await?;
+    importer.resources(&packs).await?;
     importer.keys().await?;
     importer.people().await?;
     importer.roles().await?;
@@ -71,12 +74,6 @@ pub async fn import(target: Target, installation: Installation, source: Source) 
     importer.workflows().await?;
     Settings::of(&installation).report(&mut importer.report);
     Ok(importer.report)
-}
-
-async fn read_crypto(installation: &Installation) -> Result<Option<Crypto>> {
-    let Some(path) = installation.crypto_key() else { return Ok(None) };
-    let text = tokio::fs::read_to_string(&path).await.with_context(|| format!("can't read {}", path.display()))?;
-    Ok(Some(Crypto::from_key_file(&text).with_context(|| path.display().to_string())?))
 }
 
 pub(crate) struct Importer {
@@ -187,11 +184,17 @@ impl Importer {
     pub async fn name_others<T: Resource>(&mut self, kind: &'static str) -> Result<()> {
         let others = self.store().find_all::<T>(&Query::all()).await?;
         for other in others.iter().filter(|other| !self.known.contains(&other.doc.id())) {
-            let name = other.doc.keys().into_iter().find_map(|(field, key)| match key {
-                Key::Text(text) if ["ref", "name"].contains(&field) => Some(text),
-                _ => None,
-            });
-            self.report.name_other(kind, name.unwrap_or_else(|| other.doc.id().to_string()));
+            let keys = other.doc.keys();
+            let text = |wanted: &str| {
+                keys.iter().find_map(|(field, key)| match key {
+                    Key::Text(text) if *field == wanted => Some(text.clone()),
+                    _ => None,
+                })
+            };
+            if !text("pack").is_some_and(|pack| is_system_pack(&pack)) {
+                let name = text("ref").or_else(|| text("name")).unwrap_or_else(|| other.doc.id().to_string());
+                self.report.name_other(kind, name);
+            }
         }
         Ok(())
     }

@@ -51,7 +51,7 @@ impl Report {
 
     /// Notes that the old installation doesn't have something that is here.
     pub fn name_other(&mut self, kind: &'static str, name: String) {
-        self.note("only here", kind, name, "delete them if you have deleted them there".to_owned());
+        self.list("only here", kind, name, "delete them if you have deleted them there".to_owned());
     }
 
     /// Notes that this installation deletes something as soon as it runs, because of its age.

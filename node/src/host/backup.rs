@@ -66,6 +66,7 @@ pub async fn backup(arguments: &BackupArguments) -> Result<()> {
     for path in &created.keys {
         warn(&format!("{} is a key, and was left out", path.display()));
     }
+    warn_of_lost_secrets(&created.lost_secrets);
     warn_of_unreadable(created.unreadable);
     Ok(())
 }
@@ -86,14 +87,20 @@ pub async fn restore(arguments: &RestoreArguments) -> Result<()> {
     let progress = Progress::new(stop);
     let restore = async {
         let staged = backup::stage(&installation, &arguments.file, &options, &progress).await?;
+        let losses = staged.losses.clone();
         if arguments.dry_run {
-            return Ok(None);
+            return Ok((None, losses));
         }
-        apply(staged, &installation, is_service, &progress).await.map(Some)
+        anyhow::Ok((Some(apply(staged, &installation, is_service, &progress).await?), losses))
     };
     let restored = restore.await;
     progress.finish();
-    match restored? {
+    let (restored, losses) = restored?;
+    if losses.lacks_key {
+        warn("the configurations of packs can't be read: set them again");
+    }
+    warn_of_lost_secrets(&losses.secrets);
+    match restored {
         Some(restored) => report(&restored, arguments, &installation),
         None => print(&format!("{} can be restored here. Nothing was changed.", arguments.file.display())),
     }
@@ -126,11 +133,15 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
         ))?,
         false => print(&format!("{dir} has the data of {file}."))?,
     }
-    if restored.lacks_key {
-        warn("the backup's secrets can't be read: set the secret keys and the configurations of packs again");
-    }
     warn_of_unreadable(restored.unreadable);
     Ok(())
+}
+
+fn warn_of_lost_secrets(names: &[String]) {
+    if !names.is_empty() {
+        let advice = "find the datastore-key.json that encrypted them, or set them again";
+        warn(&format!("the key can't read these secrets; {advice}: {}", names.join(", ")));
+    }
 }
 
 fn warn_of_unreadable(count: u64) {

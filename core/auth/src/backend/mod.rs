@@ -10,6 +10,7 @@ use std::fmt::Debug;
 
 use async_trait::async_trait;
 
+pub use hashes::is_known as is_known_hash;
 pub use htpasswd::HtpasswdBackend;
 pub use ldap::{LdapBackend, LdapOptions};
 pub use program::{HelperBackend, HelperOptions};

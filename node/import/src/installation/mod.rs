@@ -5,6 +5,7 @@ pub(crate) mod oslo;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
+use domain::crypto::Crypto;
 use serde_json::Value;
 
 use self::oslo::{DEFAULT_BASE_PATH, OsloConfig};
@@ -40,8 +41,15 @@ impl Installation {
         self.settings.get("rbac", "enable").is_some() && self.settings.flag("rbac", "enable") != Some(false)
     }
 
-    /// Returns the file with the key of the datastore's secrets, if there is one.
-    pub fn crypto_key(&self) -> Option<PathBuf> {
+    /// Reads the key of the datastore's secrets, if there is one. Blocks.
+    pub fn crypto(&self) -> Result<Option<Crypto>> {
+        let Some(path) = self.crypto_key() else { return Ok(None) };
+        let unread = || format!("can't read the datastore's key {}: copy it next to st2.conf", path.display());
+        let text = std::fs::read_to_string(&path).with_context(unread)?;
+        Ok(Some(Crypto::from_key_file(&text).with_context(|| path.display().to_string())?))
+    }
+
+    fn crypto_key(&self) -> Option<PathBuf> {
         self.settings.get("keyvalue", "encryption_key_path").map(|path| self.locate(Path::new(path)))
     }
 

@@ -22,7 +22,8 @@ const TRIGGERS: &str = "triggers";
 const RULES: &str = "rules";
 
 impl Importer {
-    pub async fn resources(&mut self) -> Result<()> {
+    /// `with_files` names the packs whose directories are here.
+    pub async fn resources(&mut self, with_files: &HashSet<String>) -> Result<()> {
         self.runner_types().await?;
         let packs = self.target.files.packs.clone();
         let complete = |row: &mut Object| {
@@ -33,6 +34,7 @@ impl Importer {
             }
         };
         self.put_all::<Pack>("packs", "pack_d_b", complete).await?;
+        self.name_packs_without_files(with_files).await?;
         self.put_all::<ConfigSchema>("config schemas", "config_schema_d_b", |_| {}).await?;
         self.put_all::<Config>("configs", "config_d_b", |_| {}).await?;
         self.put_all::<SensorType>("sensors", "sensor_type_d_b", |_| {}).await?;
@@ -53,9 +55,24 @@ impl Importer {
             row.extend(trigger);
         })
         .await?;
+        self.name_others::<SensorType>("sensors").await?;
+        self.name_others::<Action>("actions").await?;
+        self.name_others::<ActionAlias>("aliases").await?;
+        self.name_others::<Policy>("policies").await?;
         self.name_others::<Rule>(RULES).await?;
         self.keep_disabled().await?;
         self.count_rules().await
+    }
+
+    async fn name_packs_without_files(&mut self, with_files: &HashSet<String>) -> Result<()> {
+        for row in self.source.all("pack_d_b").await? {
+            let name = row.get("ref").and_then(Value::as_str).unwrap_or_default();
+            if !(is_system_pack(name) || name == "default" || with_files.contains(name)) {
+                let effect = "their directories weren't found, so their scripts, workflows and sensors can't run";
+                self.report.list("missing", "packs", name.to_owned(), effect.to_owned());
+            }
+        }
+        Ok(())
     }
 
     async fn runner_types(&mut self) -> Result<()> {

@@ -1,5 +1,6 @@
 //! The old installation's database: a server, or a directory with the files that `mongodump` has written.
 
+mod dump_check;
 mod old_server;
 mod older_rows;
 
@@ -14,6 +15,7 @@ use futures::TryStreamExt;
 use model::{Id, Object};
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{Document, doc};
+use mongodb::error::ErrorKind;
 use mongodb::options::ClientOptions;
 use mongodb::{Client, Collection, Database};
 
@@ -41,26 +43,38 @@ impl Source {
         if !place.starts_with("mongodb://") && !place.starts_with("mongodb+srv://") {
             let directory = PathBuf::from(place);
             let candidates = [directory.clone(), directory.join(name)];
-            let is_compressed = candidates.iter().any(|directory| directory.join(format!("{PACKS}.bson.gz")).is_file());
-            let found = candidates.into_iter().find(|directory| file_of(directory, PACKS).is_file());
-            ensure!(found.is_some() || !is_compressed, "{place}: the files are compressed: unpack them with gunzip -r");
-            return found.map(Self::Dump).with_context(|| {
+            let has_packs = |suffix: &str, directory: &Path| directory.join(format!("{PACKS}.{suffix}")).is_file();
+            let found = candidates.into_iter().find(|one| has_packs("bson", one) || has_packs("bson.gz", one));
+            let found = found.with_context(|| {
                 format!("{place}: neither a MongoDB URL nor a directory with {PACKS}.bson, as mongodump writes it")
-            });
+            })?;
+            return blocking(move || dump_check::check_files(&found).map(|()| Self::Dump(found))).await;
         }
         let options = client_options(place, password).await?;
         let name = options.default_database.clone().unwrap_or_else(|| name.to_owned());
         let advice = old_server::advice(&options, &name);
         let database = Client::with_options(options)?.database(&name);
         let collections = read(database.list_collection_names().into_future()).await;
-        let collections =
-            collections.map_err(|error| if old_server::is_refused(&error) { anyhow!(advice) } else { error })?;
+        let collections = collections.map_err(|error| match error {
+            error if old_server::is_refused(&error) => anyhow!(advice),
+            error if is_denied(&error) => anyhow!(
+                "MongoDB refused the login, or access to the database {name}. Check the user and its password, and end \
+                 the URL with the database that has the user, usually /{name}"
+            ),
+            error => error,
+        })?;
         // A wrong name would look like an empty installation.
         ensure!(
             collections.iter().any(|collection| collection == PACKS),
             "the database {name} isn't StackStorm's: it has no collection {PACKS}"
         );
         Ok(Self::Server(database))
+    }
+
+    /// Returns the collections that every installation has, but this dump doesn't.
+    pub async fn missing_collections(&self) -> Result<Vec<&'static str>> {
+        let Self::Dump(directory) = self.clone() else { return Ok(Vec::new()) };
+        blocking(move || Ok(dump_check::missing_collections(&directory))).await
     }
 
     /// Reads a collection page by page.
@@ -112,6 +126,14 @@ impl Source {
     }
 }
 
+fn is_denied(error: &anyhow::Error) -> bool {
+    const UNAUTHORIZED: i32 = 13;
+    error.downcast_ref::<mongodb::error::Error>().is_some_and(|error| match &*error.kind {
+        ErrorKind::Command(refusal) => refusal.code == UNAUTHORIZED,
+        kind => matches!(kind, ErrorKind::Authentication { .. }),
+    })
+}
+
 async fn client_options(url: &str, password: Option<&str>) -> Result<ClientOptions> {
     // The driver's text may quote the URL with its password.
     let mut options = ClientOptions::parse(url).await.map_err(|_| anyhow!("the MongoDB URL is invalid"))?;
@@ -142,13 +164,14 @@ impl Pages {
                 *after = ids.last().and_then(|last| last.get_object_id("_id").ok()).or(*after);
                 ids.iter().map(id_of).collect()
             }
-            Self::Dump { reader, page, .. } => {
+            Self::Dump { name, reader, page } => {
                 let Some(mut open) = reader.take() else { return Ok(None) };
                 let (open, documents) = blocking(move || {
                     let documents = read_page(&mut open)?;
                     Ok((open, documents))
                 })
-                .await?;
+                .await
+                .with_context(|| format!("{name}.bson in the dump is damaged"))?;
                 *reader = Some(open);
                 *page = documents;
                 page.iter().map(id_of).collect()
@@ -256,7 +279,7 @@ fn open(directory: &Path, collection: &str) -> Result<Option<BufReader<File>>> {
 fn read_page(reader: &mut BufReader<File>) -> Result<Vec<Document>> {
     let mut page = Vec::new();
     while page.len() < PAGE && !reader.fill_buf()?.is_empty() {
-        page.push(Document::from_reader(&mut *reader).context("a file in the dump is corrupt")?);
+        page.push(Document::from_reader(&mut *reader)?);
     }
     Ok(page)
 }

@@ -11,7 +11,7 @@ use crate::action_users::ActionUsers;
 use crate::cluster::store_owner::refusal_file;
 use crate::config::{Config, Role};
 use crate::data_dir::DataDir;
-use crate::membership;
+use crate::{membership, start_guards};
 
 /// Free space in MiB below which a warning is due, and a failure.
 const LOW_DISK_MIB: u64 = 1_024;
@@ -23,7 +23,9 @@ pub(super) fn check_data_dir(dir: &Path) -> Vec<Finding> {
         Ok(disk) => judge_disk(disk.blocks_available().saturating_mul(disk.fragment_size()) >> 20),
         Err(error) => Finding::failure("disk", format!("{}: {}", dir.display(), error.desc()), "Check node.data_dir."),
     }];
-    if refusal_file(&DataDir { root: dir.to_owned() }.raft()).exists() {
+    let data = DataDir { root: dir.to_owned() };
+    findings.extend(start_guards::ensure_complete(&data).err().map(|error| obstacle("data", &error)));
+    if refusal_file(&data.raft()).exists() {
         findings.push(Finding::failure(
             "group",
             "the node was refused, because its store belongs to another Raft group",
@@ -31,6 +33,10 @@ pub(super) fn check_data_dir(dir: &Path) -> Vec<Finding> {
         ));
     }
     findings
+}
+
+fn obstacle(topic: &'static str, error: &anyhow::Error) -> Finding {
+    Finding::failure(topic, format!("{error:#}"), "The node doesn't start until this is fixed.")
 }
 
 fn judge_disk(free_mib: u64) -> Finding {
@@ -44,6 +50,8 @@ fn judge_disk(free_mib: u64) -> Finding {
 
 pub(super) async fn check_config(config: &Config) -> Vec<Finding> {
     let mut findings = vec![check_history(config)];
+    let data = DataDir { root: config.node.data_dir.clone() };
+    findings.extend(start_guards::ensure_roles_apply(config, &data).err().map(|error| obstacle("roles", &error)));
     if config.node.has(Role::Runner) || config.node.has(Role::Sensors) {
         findings.push(match interpreter::resolve(config.runners.python.as_deref()).await {
             Ok(path) => Finding::ok("python", path.display().to_string()),
@@ -82,12 +90,10 @@ async fn check_users(config: &Config) -> Finding {
         Ok(users) => Finding::warning(
             "users",
             format!("actions and sensors: {}", users.summary.unwrap_or_default()),
-            format!(
-                "Run the node and this command as root, with the user {} and runners.isolate_actions.",
-                config.system.user
-            ),
+            "Run the node and this command as root, set system.user to another user that exists, and keep \
+             runners.isolate_actions on.",
         ),
-        Err(error) => Finding::failure("users", format!("{error:#}"), "The node doesn't start until this is fixed."),
+        Err(error) => obstacle("users", &error),
     }
 }
 

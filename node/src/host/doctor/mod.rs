@@ -3,6 +3,7 @@
 
 mod cluster;
 mod host;
+mod secrets;
 
 use std::fmt;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use anyhow::{Result, ensure};
 use super::{LocalAccess, LocalNode, data_dir};
 use crate::command::print;
 use crate::config;
+use crate::data_dir::DataDir;
 
 const TOKEN_TTL: Duration = Duration::from_secs(600);
 
@@ -63,12 +65,21 @@ impl fmt::Display for Finding {
 pub async fn run(node: &LocalNode) -> Result<()> {
     let dir = data_dir(node)?;
     let mut findings = host::check_data_dir(&dir);
-    match config::load_installed(node.config.as_deref()) {
-        Ok(Some(config)) if config.node.data_dir == dir => findings.extend(host::check_config(&config).await),
-        _ => findings.push(Finding::warning("configuration", "not checked", "Pass --config to check it too.")),
+    let config = config::load_installed(node.config.as_deref()).ok().flatten();
+    let config = config.filter(|config| config.node.data_dir == dir);
+    match &config {
+        Some(config) => findings.extend(host::check_config(config).await),
+        None => findings.push(Finding::warning("configuration", "not checked", "Pass --config to check it too.")),
     }
+    let key_file = config.and_then(|config| config.keyvalue.encryption_key_path);
+    let key_file = key_file.unwrap_or_else(|| DataDir { root: dir.clone() }.key_file());
     findings.extend(match LocalAccess::find(&dir, TOKEN_TTL) {
-        Ok(Some(access)) => cluster::check(&access.client()?).await,
+        Ok(Some(access)) => {
+            let api = access.client()?;
+            let mut findings = cluster::check(&api).await;
+            findings.push(secrets::check(&api, &key_file).await);
+            findings
+        }
         Ok(None) => vec![Finding::failure(
             "node",
             format!("no node on {} has finished starting", dir.display()),

@@ -4,6 +4,7 @@ mod configuration;
 mod scratch;
 
 use std::io::Write;
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -15,14 +16,16 @@ use coordinator::LocalCoordinator;
 use domain::Services;
 use import::{Destination, Installation, Report, Retention, Settings, Source, Target};
 use model::SystemClock;
+use nix::unistd::geteuid;
 
+use self::configuration::Proposal;
 use self::scratch::Scratch;
 use crate::command::print;
 use crate::config::{self, Config};
 use crate::data_dir::{DataDir, write_private};
 use crate::listen::Addresses;
 use crate::startup::StartupStatus;
-use crate::{run, servers};
+use crate::{run, servers, start_guards};
 
 const RBAC_NOTE: &str = "RBAC: StackStorm restricts its users, so the node starts only with rbac.enable = true, or with \
                          rbac.ignore_imported_roles = true, which lets every user and API key do everything";
@@ -60,7 +63,17 @@ pub async fn run(arguments: &ImportArguments) -> Result<()> {
     })
     .await?;
     let prepared = prepared?;
-    let report = import_into(&config, &prepared, installation, source).await?;
+    let report = import_into(&config, &prepared, installation, source).await;
+    if dry_run {
+        return print(&format!("{}\n{}", report?, prepared.notes));
+    }
+    let report = report.context("the import is incomplete, and the node won't start until you repeat it")?;
+    let node = prepared.node.clone();
+    tokio::task::spawn_blocking(move || {
+        node.drop_outdated_admin_password()?;
+        anyhow::Ok(std::fs::remove_file(node.incomplete_import_mark())?)
+    })
+    .await??;
     print(&format!("{report}\n{}", prepared.notes))
 }
 
@@ -71,6 +84,8 @@ struct Prepared {
     scratch: Option<Scratch>,
     /// Lines for the report.
     notes: String,
+    /// The configuration that the node is to start with, unless it needs a correction.
+    proposed: Option<Config>,
 }
 
 impl Prepared {
@@ -83,6 +98,8 @@ impl Prepared {
 /// Checks the node, and writes the files that must exist before any data does. Blocks.
 fn prepare(config: &Config, installation: &Installation, dry_run: bool) -> Result<Prepared> {
     let dir = &config.node.data_dir;
+    // Fails before anything is written.
+    installation.crypto()?;
     let node = if dry_run {
         DataDir { root: dir.canonicalize().or_else(|_| std::path::absolute(dir))? }
     } else {
@@ -95,14 +112,23 @@ fn prepare(config: &Config, installation: &Installation, dry_run: bool) -> Resul
         !(config.cluster.is_on() && lacks_key),
         "start the node once before the import: the cluster hasn't agreed on a key for secrets"
     );
+    start_guards::ensure_restored(&node)?;
     let scratch = dry_run.then(|| Scratch::copy_of(&node)).transpose()?;
-    let mut prepared = Prepared { node, scratch, notes: String::new() };
-    prepared.notes = configuration::write(config, &Settings::of(installation), &prepared.node, prepared.writable())?;
+    let writable = scratch.as_ref().map_or(&node, |scratch| &scratch.data);
+    // The first import creates the key. After one, a missing key is a loss.
+    writable.crypto(config.keyvalue.encryption_key_path.as_deref())?;
+    let Proposal { config: proposed, mut notes } =
+        configuration::write(config, &Settings::of(installation), &node, writable)?;
     if installation.uses_rbac() {
-        write_private(&prepared.writable().rbac_mark(), "")?;
-        prepared.notes.extend(["\n", RBAC_NOTE]);
+        write_private(&writable.rbac_mark(), "")?;
+        notes.extend(["\n", RBAC_NOTE]);
     }
-    Ok(prepared)
+    write_private(&writable.incomplete_import_mark(), "")?;
+    if let Some(owner) = node.root.metadata().ok().map(|dir| dir.uid()).filter(|owner| *owner != geteuid().as_raw()) {
+        let dir = node.root.display();
+        notes.push_str(&format!("\nowner: if the node runs as the owner of {dir}, run `chown -R {owner} {dir}` first"));
+    }
+    Ok(Prepared { node, scratch, notes, proposed })
 }
 
 async fn import_into(
@@ -125,7 +151,7 @@ async fn import_into(
     };
     let (bus, coordinator) = (Arc::new(LocalBus::default()), Arc::new(LocalCoordinator::new()));
     let services = Services::new(store.port.clone(), bus, coordinator, Arc::new(SystemClock), settings, Some(crypto));
-    let history = config.garbage_collector.of_history().into_iter();
+    let history = prepared.proposed.as_ref().unwrap_or(config).garbage_collector.of_history().into_iter();
     let retentions = history
         .filter_map(|(setting, ttl, (collection, field))| Some(Retention { collection, field, ttl: ttl?, setting }));
     let retentions = retentions.collect();

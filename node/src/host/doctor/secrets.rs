@@ -1,0 +1,45 @@
+//! Checks that the node's key can read the secrets in the datastore.
+
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use domain::crypto::Crypto;
+use serde::Deserialize;
+
+use super::Finding;
+use crate::api_client::ApiClient;
+
+/// Number of keys that are checked.
+const MAX_KEYS: &str = "1000";
+
+#[derive(Deserialize)]
+struct Pair {
+    name: String,
+    value: String,
+    #[serde(default)]
+    secret: bool,
+}
+
+pub(super) async fn check(api: &ApiClient, key_file: &Path) -> Finding {
+    match unreadable(api, key_file).await {
+        Ok(names) if names.is_empty() => Finding::ok("secrets", "the datastore's key can read them"),
+        Ok(names) => Finding::failure(
+            "secrets",
+            format!("{} can't decrypt {}", key_file.display(), names.join(", ")),
+            "Stop the node and put the previous key file back, or set these keys again.",
+        ),
+        Err(error) => {
+            Finding::warning("secrets", format!("not checked: {error:#}"), "Try again when the node is ready.")
+        }
+    }
+}
+
+/// Decrypts here, so that no secret leaves the node in plaintext.
+async fn unreadable(api: &ApiClient, key_file: &Path) -> Result<Vec<String>> {
+    let text =
+        tokio::fs::read_to_string(key_file).await.with_context(|| format!("can't read {}", key_file.display()))?;
+    let key = Crypto::from_key_file(&text)?;
+    let pairs: Vec<Pair> = serde_json::from_value(api.list(&["keys"], MAX_KEYS).await?)?;
+    let is_lost = |pair: &Pair| pair.secret && key.decrypt(&pair.value).is_err();
+    Ok(pairs.into_iter().filter(is_lost).map(|pair| pair.name).collect())
+}
