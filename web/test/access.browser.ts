@@ -23,13 +23,13 @@ async function statusFor(headers: Record<string, string>): Promise<number> {
 it("ends the session of a program", async () => {
   const { token } = await login(api.base, inject("password"));
   const { context, page, faults } = await visit(browser, "/access", signedIn);
-  await page.getByText("Roles are off").waitFor();
+  await page.getByText("RBAC is disabled").waitFor();
   await checkAccessibility(page);
   await picture(page, "users");
   await page.getByRole("table", { name: "Users" }).getByRole("link", { name: "st2admin" }).click();
   // The one that ends last comes first.
-  const program = page.getByRole("row", { name: /^A program/ }).first();
-  await program.getByRole("button", { name: "End" }).click();
+  const program = page.getByRole("row", { name: /^API client/ }).first();
+  await program.getByRole("button", { name: "Revoke" }).click();
   await expect.poll(() => statusFor({ "X-Auth-Token": token }), { timeout: TIMEOUT }).toBe(401);
   expect(await statusFor({ "X-Auth-Token": api.token })).toBe(200);
   expect(faults).toEqual([]);
@@ -42,12 +42,12 @@ it("makes an API key, shows it once, and deletes it", async () => {
   await page.getByLabel("Used by").fill("backup");
   await checkAccessibility(page);
   await page.getByRole("button", { name: "Create" }).click();
-  await page.getByText("it isn't shown again").waitFor();
+  await page.getByText("You won't be able to see it again").waitFor();
   const key = await page.getByRole("region", { name: "New API key" }).locator("code").textContent();
   expect(await statusFor({ "St2-Api-Key": key ?? "" })).toBe(200);
   await checkAccessibility(page);
   await picture(page, "api-key");
-  await page.getByRole("button", { name: "I have it" }).click();
+  await page.getByRole("button", { name: "Done" }).click();
   const row = page.getByRole("row", { name: /backup/ });
   await row.getByRole("switch").click();
   await row.getByRole("button", { name: "Delete" }).click();
@@ -70,16 +70,16 @@ it("checks roles before it applies them, and says what they allow", async () => 
   const { context, page, faults } = await visit(browser, "/access/definitions", signedIn);
   const text = page.getByLabel("Definitions as YAML");
   await text.fill(ROLES.replace("action_execute", "action_explode"));
-  await page.getByRole("button", { name: "Check the changes" }).click();
+  await page.getByRole("button", { name: "Review changes" }).click();
   await page
     .getByRole("alert")
     .getByText(/action_explode/)
     .waitFor();
   await text.fill(ROLES);
-  await page.getByRole("button", { name: "Check the changes" }).click();
+  await page.getByRole("button", { name: "Review changes" }).click();
   await page.getByText("New or changed roles: 1.").waitFor();
   await page.getByText("New assignments: 1.").waitFor();
-  await page.getByText("You won't be an administrator any more").waitFor();
+  await page.getByText("You will no longer be an administrator").waitFor();
   await checkAccessibility(page);
   await picture(page, "definitions");
   await page.getByRole("button", { name: "Apply" }).click();
@@ -93,7 +93,7 @@ it("checks roles before it applies them, and says what they allow", async () => 
   await role.getByRole("link", { name: "kim" }).click();
   await page.getByLabel("Name", { exact: true }).fill("acme.probe");
   const permission = page.getByRole("row", { name: /action_execute/ });
-  await permission.getByText(/the role operators/).waitFor();
+  await permission.getByText(/Role operators/).waitFor();
   await checkAccessibility(page);
   await picture(page, "user");
   expect(faults).toEqual([]);
@@ -106,10 +106,10 @@ it("says who changed what, and leads there", async () => {
   // The log is written a moment later.
   await expect.poll(() => call(api, "GET", path), { timeout: TIMEOUT }).toHaveLength(1);
   const { context, page, faults } = await visit(browser, "/audit?event=change", signedIn);
-  await page.getByLabel("Name of what was changed").fill("ui_audited");
+  await page.getByLabel("Resource name").fill("ui_audited");
   // The rows from before, which other tests have caused, stay until the answer comes.
   await expect.poll(() => page.locator("tr[data-index]").count()).toBe(1);
-  const row = page.getByRole("row", { name: /st2admin.*changed key ui_audited/ });
+  const row = page.getByRole("row", { name: /st2admin.*updated key ui_audited/ });
   await row.getByText("Succeeded").waitFor();
   await checkAccessibility(page);
   await picture(page, "audit");

@@ -81,7 +81,7 @@ it("runs an action that was found by a part of its name, by keyboard alone", asy
 it("lists the actions first that the user has run last", async () => {
   await finished(api, (await start(api, "acme.probe", { health: "fine" })).id);
   const { context, page, faults } = await visit(browser, "/actions", signedIn);
-  const recent = page.getByRole("region", { name: "Your last ones" });
+  const recent = page.getByRole("region", { name: "Recently used" });
   await recent.getByRole("link", { name: "acme.probe" }).waitFor();
   const bars = recent.locator("li", { hasText: "acme.probe" }).getByRole("img");
   expect(await bars.getAttribute("aria-label")).toMatch(/^\d+ executions? in 7 days, \d+ failed$/);
@@ -97,11 +97,11 @@ it("lists the actions first that the user has run last", async () => {
 
 it("lists favourites first", async () => {
   const { context, page, faults } = await visit(browser, "/actions/acme.hold", signedIn);
-  const favourite = page.getByRole("button", { name: "Favourite" });
+  const favourite = page.getByRole("button", { name: "Favorite" });
   const actions = page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Actions" });
   await favourite.click();
   await actions.click();
-  const favourites = page.getByRole("region", { name: "Favourites" });
+  const favourites = page.getByRole("region", { name: "Favorites" });
   await favourites.getByRole("link", { name: "acme.hold" }).click();
   await favourite.click();
   await actions.click();
@@ -120,12 +120,12 @@ it("names what uses an action, and shows its source", async () => {
   const { context, page, faults } = await visit(browser, "/actions/acme.probe", signedIn);
   const users = page.getByRole("region", { name: "Used by" });
   await users.getByRole("link", { name: "acme.probe_after" }).waitFor();
-  await users.getByRole("button", { name: "Find workflows that use it" }).click();
+  await users.getByRole("button", { name: "Search workflows" }).click();
   await users.getByRole("link", { name: "acme.deploy" }).waitFor();
   const commands = page.getByRole("region", { name: "Chat commands" });
-  await commands.getByLabel("Command to try").fill("probe fine");
+  await commands.getByLabel("Command to test").fill("probe fine");
   await page.keyboard.press("Enter");
-  await commands.getByText("It would run this action").waitFor();
+  await commands.getByText("Would run this action").waitFor();
   await page.getByText("Source", { exact: true }).click();
   await page.getByText("GET http://web1/health").waitFor();
   await checkAccessibility(page);
@@ -181,7 +181,7 @@ it("begins with an empty form for another action", async () => {
   const { context, page } = await visit(browser, "/actions/core.local_sudo", signedIn);
   const go = async (name: string): Promise<void> => {
     await page.keyboard.press("Control+k");
-    await page.getByLabel("Action, page or id").fill(name);
+    await page.getByLabel("Action, page or ID").fill(name);
     await page.getByRole("option", { name }).first().click();
     await page.getByRole("heading", { name, exact: true }).waitFor();
   };
@@ -196,7 +196,7 @@ it("begins with an empty form for another action", async () => {
 it("says at the field what is wrong", async () => {
   const { context, page } = await visit(browser, "/actions/core.local", signedIn);
   await page.getByRole("button", { name: "Run" }).click();
-  await page.getByText("This is required.").waitFor();
+  await page.getByText("This field is required.").waitFor();
   expect(await page.evaluate(() => document.activeElement?.getAttribute("name"))).toBe("cmd");
   await context.close();
 });
@@ -204,13 +204,14 @@ it("says at the field what is wrong", async () => {
 it("runs a workflow again from the task that failed, or with other parameters", async () => {
   const { id } = await finished(api, (await start(api, "acme.release", { version: "2.0" })).id);
   const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
-  await page.getByRole("button", { name: "Run again from here" }).click();
-  await page.getByText("Runs again").waitFor();
+  await page.getByRole("button", { name: "Re-run from here" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Re-run" }).click();
+  await page.getByText("Re-run of").waitFor();
   const again = idOf(page.url());
   expect(again).not.toBe(id);
   expect((await finished(api, again)).status).toBe("failed");
   await page.goto(`/executions/${id}`);
-  await page.getByRole("link", { name: "Change and run", exact: true }).click();
+  await page.getByRole("link", { name: "Re-run with changes", exact: true }).click();
   await page.getByLabel("health").fill("fine");
   expect(await page.getByLabel("version").inputValue()).toBe("2.0");
   await page.getByRole("button", { name: "Run", exact: true }).dblclick();
@@ -222,13 +223,13 @@ it("runs a workflow again from the task that failed, or with other parameters", 
 it("runs a workflow again from a task with other values", async () => {
   const { id } = await finished(api, (await start(api, "acme.release", { version: "2.0" })).id);
   const { context, page, faults } = await visit(browser, `/executions/${id}`, signedIn);
-  await page.getByRole("link", { name: "Change and run from here" }).click();
-  await page.getByRole("heading", { name: "Run again from deploy › verify" }).waitFor();
-  await page.getByText("these can run again: announce").waitFor();
+  await page.getByRole("link", { name: "Edit input and re-run" }).click();
+  await page.getByRole("heading", { name: "Re-run from deploy › verify" }).waitFor();
+  await page.getByText("may also run after deploy: announce").waitFor();
   await page.getByLabel("health").fill("fine");
   // A script can do the same as the form.
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
-  await page.getByRole("button", { name: "Copy as a command" }).click();
+  await page.getByRole("button", { name: "Copy as command" }).click();
   const copied = (): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
   await expect.poll(copied, { timeout: TIMEOUT }).toContain('"tasks":["deploy.verify"]');
   // What was typed survives a reload.
@@ -254,9 +255,10 @@ it("runs a workflow that has succeeded again from any task", async () => {
     .click();
   await page
     .getByRole("region", { name: "deploy" })
-    .getByRole("button", { name: "Run again from here" })
+    .getByRole("button", { name: "Re-run from here" })
     .click();
-  await page.getByText("Runs again").waitFor();
+  await page.getByRole("dialog").getByRole("button", { name: "Re-run" }).click();
+  await page.getByText("Re-run of").waitFor();
   expect((await finished(api, idOf(page.url()))).status).toBe("succeeded");
   expect(faults).toEqual([]);
   await context.close();
@@ -271,7 +273,7 @@ it("pauses a workflow, which goes on later", async () => {
   await page.getByRole("button", { name: "Pause", exact: true }).click();
   await page.getByText("Pausing").first().waitFor();
   writeFileSync(signal, "");
-  await page.getByText("It was paused by st2admin").waitFor();
+  await page.getByText("Paused by st2admin").waitFor();
   await page.getByRole("button", { name: "Resume", exact: true }).click();
   expect((await finished(api, id)).status).toBe("succeeded");
   expect(faults).toEqual([]);
@@ -287,7 +289,7 @@ it("takes the answer to an inquiry on a phone", async () => {
   await checkAccessibility(page);
   await picture(page, "inquiry-320");
   await page.getByRole("button", { name: "Yes" }).tap();
-  await page.getByText("Sent.").waitFor();
+  await page.getByText("Response submitted.").waitFor();
   await finished(api, id);
   expect(await get(api, id)).toMatchObject({ status: "succeeded", result: { response: { go: true } } });
   expect(faults).toEqual([]);
@@ -300,9 +302,9 @@ it("says who was faster with the answer to an inquiry", async () => {
   const { context, page, faults } = await visit(browser, "/inquiries", signedIn);
   await page.getByText("Which rack is too hot?").waitFor();
   await call(api, "PUT", `/inquiries/${id}`, { id, response: { rack: "12" } });
-  await page.getByText("st2admin has answered.").waitFor();
+  await page.getByText("st2admin has already responded.").waitFor();
   await checkAccessibility(page);
-  await page.getByRole("link", { name: "Show what was asked" }).click();
+  await page.getByRole("link", { name: "View inquiry" }).click();
   await page.getByText("Answered by st2admin").waitFor();
   expect(faults).toEqual([]);
   await context.close();
@@ -310,7 +312,7 @@ it("says who was faster with the answer to an inquiry", async () => {
 
 it("counts an inquiry as soon as it is asked", async () => {
   const { context, page } = await visit(browser, "/executions", signedIn);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   const link = page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Inquiries/ });
   const count = async (): Promise<number> => Number((await link.textContent())?.replace(/\D/g, ""));
   const path = "/inquiries?view=row&limit=100";
@@ -326,9 +328,9 @@ it("counts an inquiry as soon as it is asked", async () => {
 it("says whom an inquiry is for", async () => {
   const { id } = await start(api, "core.ask", { users: ["ana"] });
   const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
-  await page.getByText("Asks ana").waitFor();
-  await page.getByText("You are not among those who are asked.").waitFor();
-  expect(await page.getByRole("button", { name: "Send" }).count()).toBe(0);
+  await page.getByText("Assigned to ana").waitFor();
+  await page.getByText("You aren't allowed to respond to this inquiry.").waitFor();
+  expect(await page.getByRole("button", { name: "Submit" }).count()).toBe(0);
   await context.close();
 });
 
@@ -337,10 +339,10 @@ it("names the policy, the place in its line and who is in the way", async () => 
   const ids: string[] = [];
   for (let count = 0; count < 3; count++) ids.push((await start(api, "acme.hold", {})).id);
   const { context, page, faults } = await visit(browser, "/executions?action=acme.hold", signedIn);
-  await page.getByText("1st in line for policy acme.one-hold").waitFor();
+  await page.getByText("1st in queue for policy acme.one-hold").waitFor();
   await checkAccessibility(page);
   await picture(page, "waiting");
-  await page.getByText("2nd in line for policy acme.one-hold").click();
+  await page.getByText("2nd in queue for policy acme.one-hold").click();
   await page.waitForURL(/\/executions\/[0-9a-f]{24}$/);
   expect(await get(api, idOf(page.url()))).toMatchObject({ status: "running" });
   expect(faults).toEqual([]);

@@ -109,7 +109,7 @@ export async function openWhole(page: Page, path: string): Promise<void> {
 }
 
 export async function signIn(page: Page, user = "st2admin", password = inject("password")): Promise<void> {
-  await page.getByLabel("Name", { exact: true }).fill(user);
+  await page.getByLabel("Username", { exact: true }).fill(user);
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByRole("navigation", { name: "Pages" }).waitFor();

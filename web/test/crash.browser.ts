@@ -32,18 +32,18 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("a node that crashes", () => {
     const { context, page } = await visit(browser, "/executions", { baseURL: pages?.base ?? "" });
     await signIn(page);
     await page.getByRole("row", { name: /echo before/ }).waitFor();
-    await page.getByText("All is well").waitFor();
+    await page.getByText("Healthy").waitFor();
     // A page that is loaded again forgets this.
     await page.evaluate(() => Object.assign(globalThis, { isSame: true }));
     await node.crash();
-    await page.getByText(/^Reconnecting: as of \d/).waitFor();
+    await page.getByText(/^Reconnecting\. Last updated \d/).waitFor();
     expect(await page.getByRole("row", { name: /echo before/ }).count()).toBe(1);
     await picture(page, "reconnecting");
 
     node = await startNode(data, {}, new URL(node.base).host);
     await run(await login(node.base, PASSWORD), "core.local", { cmd: "echo after" });
     await page.getByRole("row", { name: /echo after/ }).waitFor();
-    await page.getByText("All is well").waitFor();
+    await page.getByText("Healthy").waitFor();
     expect(await page.evaluate(() => "isSame" in globalThis)).toBe(true);
     await context.close();
   });

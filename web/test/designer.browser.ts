@@ -44,10 +44,10 @@ afterAll(() => browser?.close());
 const node = (page: Page, task: string): Locator =>
   page.getByRole("region", { name: "Graph" }).getByRole("button", { name: new RegExp(`^${task}\\b`) });
 const panel = (page: Page, task: string): Locator => page.getByRole("region", { name: `Task ${task}` });
-const editor = (page: Page): Locator => page.getByRole("textbox", { name: `Text of ${name}` });
+const editor = (page: Page): Locator => page.getByRole("textbox", { name: `Source of ${name}` });
 
 async function save(page: Page): Promise<string> {
-  await page.getByRole("status").getByText("Not saved").waitFor();
+  await page.getByRole("status").getByText("Unsaved changes").waitFor();
   await page.keyboard.press("Control+s");
   await page.getByRole("status").getByText("Saved", { exact: true }).waitFor();
   return definitionOf(api, name);
@@ -57,13 +57,13 @@ it("changes the text where the graph is changed, and nowhere else", async () => 
   const { context, page, faults } = await visit(browser, "/workflows?q=designed", signedIn);
   await page.getByRole("link", { name, exact: true }).click();
   await node(page, "deploy").click();
-  await panel(page, "deploy").getByRole("button", { name: "Add a task after it" }).click();
+  await panel(page, "deploy").getByRole("button", { name: "Add next task" }).click();
   await page.getByRole("dialog").getByLabel("Action").fill("core.noop");
   await page.keyboard.press("Enter");
   await panel(page, "noop_2").getByLabel("Name").fill("look");
   await page.keyboard.press("Enter");
   await node(page, "look").waitFor();
-  await page.getByText("No faults").waitFor();
+  await page.getByText("No problems").waitFor();
   await checkAccessibility(page);
   await picture(page, "designer");
   const changed = before
@@ -85,9 +85,9 @@ it("runs a text that isn't saved, which is still there afterwards", async () => 
   const { context, page, faults } = await visit(browser, `/workflows/${name}?task=build`, signedIn);
   await panel(page, "build").getByLabel("Action", { exact: true }).fill('core.local cmd="echo a draft"');
   await page.keyboard.press("Enter");
-  await page.getByRole("status").getByText("Not saved").waitFor();
+  await page.getByRole("status").getByText("Unsaved changes").waitFor();
   await page.keyboard.press("Control+Enter");
-  const dialog = page.getByRole("dialog", { name: `Try ${name} without saving it` });
+  const dialog = page.getByRole("dialog", { name: `Run ${name} without saving` });
   await dialog.getByLabel("version").fill("1.0");
   await dialog.getByLabel("health").fill("fine");
   await dialog.getByRole("button", { name: "Run" }).click();
@@ -97,13 +97,13 @@ it("runs a text that isn't saved, which is still there afterwards", async () => 
   expect(await definitionOf(api, name)).toBe(before);
 
   await page.getByRole("link", { name: "Edit", exact: true }).click();
-  await page.getByText("These changes weren't saved").waitFor();
+  await page.getByText("Your edits from last time were restored").waitFor();
   await node(page, "build").click();
   const action = panel(page, "build").getByLabel("Action", { exact: true });
   await expect.poll(() => action.inputValue()).toBe('core.local cmd="echo a draft"');
   await node(page, "deploy").click();
-  await page.getByRole("region", { name: "Values in the chosen run" }).getByText('"1.0"').waitFor();
-  await page.getByRole("button", { name: "Discard them" }).click();
+  await page.getByRole("region", { name: "Values from the selected execution" }).getByText('"1.0"').waitFor();
+  await page.getByRole("button", { name: "Discard edits" }).click();
   await page.getByRole("status").getByText("Saved", { exact: true }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
@@ -115,13 +115,13 @@ it("keeps what was typed just before the page is loaded again", async () => {
   await page.keyboard.press("Control+End");
   await page.keyboard.type("  # typed last");
   await page.reload();
-  await page.getByText("These changes weren't saved").waitFor();
+  await page.getByText("Your edits from last time were restored").waitFor();
   expect(await save(page)).toBe(`${before}  # typed last`);
   // What is saved isn't kept any more.
   await page.reload();
   await node(page, "build").waitFor();
   await page.getByRole("status").getByText("Saved", { exact: true }).waitFor();
-  expect(await page.getByText("These changes weren't saved").count()).toBe(0);
+  expect(await page.getByText("Your edits from last time were restored").count()).toBe(0);
   expect(faults).toEqual([]);
   await context.close();
 });
@@ -133,7 +133,7 @@ it("declares input, for which a run then asks", async () => {
   const dialog = page.getByRole("dialog", { name: `Input of ${name}` });
   await dialog.locator('[name="name"]').fill("version");
   await dialog.getByRole("button", { name: "Add", exact: true }).click();
-  await dialog.getByText("There is a parameter “version” already.").waitFor();
+  await dialog.getByText("Parameter “version” already exists.").waitFor();
   await dialog.locator('[name="name"]').fill("region");
   await dialog.locator('[name="required"]').check();
   await dialog.getByRole("button", { name: "Add", exact: true }).click();
@@ -171,11 +171,11 @@ it("says what is wrong, and locks the graph but never the text", async () => {
   await editor(page).click();
   await page.keyboard.press("Control+End");
   await page.keyboard.type("x: @");
-  const list = page.getByRole("region", { name: "Faults" });
+  const list = page.getByRole("region", { name: "Problems" });
   await list.getByRole("button").first().waitFor();
   await picture(page, "designer-fault");
   await checkAccessibility(page);
-  expect(await page.getByRole("button", { name: "Add a task", exact: true }).isDisabled()).toBe(true);
+  expect(await page.getByRole("button", { name: "Add task", exact: true }).isDisabled()).toBe(true);
   for (let typed = 0; typed < 4; typed++) await page.keyboard.press("Backspace");
   await page.keyboard.type("  unknown:\n    action: acme.nothing");
   await list.getByText('"acme.nothing" is not registered').waitFor();
@@ -193,13 +193,13 @@ it("shows what somebody else has saved meanwhile", async () => {
   ] as const) {
     await panel(page, "announce").getByLabel("Action", { exact: true }).fill(action);
     await page.keyboard.press("Enter");
-    await page.getByRole("status").getByText("Not saved").waitFor();
+    await page.getByRole("status").getByText("Unsaved changes").waitFor();
   }
   const theirs = await save(one.page);
   await two.page.keyboard.press("Control+s");
-  await two.page.getByText("Somebody else has saved this workflow meanwhile.").waitFor();
+  await two.page.getByText("Someone else changed this workflow").waitFor();
   await picture(two.page, "designer-conflict");
-  await two.page.getByRole("button", { name: "Save mine" }).click();
+  await two.page.getByRole("button", { name: "Overwrite" }).click();
   await two.page.getByRole("status").getByText("Saved", { exact: true }).waitFor();
   expect(await definitionOf(api, name)).toBe(theirs.replace("message=one", "message=two"));
   expect([...one.faults, ...two.faults]).toEqual([]);
@@ -267,11 +267,11 @@ it("draws a Mistral workflow, which is changed in the text only", async () => {
   await page.getByRole("link", { name: flow, exact: true }).click();
   await page.getByRole("button", { name: "left leads to meet" }).click();
   await page.getByRole("button", { name: "right leads to meet" }).waitFor();
-  await page.getByText("Action chains and Mistral workflows are changed in the text.").waitFor();
-  await page.getByText("No faults").waitFor();
+  await page.getByText("Action chains and Mistral workflows can only be edited as YAML.").waitFor();
+  await page.getByText("No problems").waitFor();
   await checkAccessibility(page);
   await picture(page, "designer-mistral");
-  expect(await page.getByRole("button", { name: "Add a task" }).count()).toBe(0);
+  expect(await page.getByRole("button", { name: "Add task" }).count()).toBe(0);
   expect(await panel(page, "left").count()).toBe(0);
   expect(await definitionOf(api, flow)).toBe(definition);
   expect(faults).toEqual([]);

@@ -29,10 +29,10 @@ afterAll(() => browser?.close());
 describe("signing in", () => {
   it("leads back to the address that was asked for, after a wrong password too", async () => {
     const { context, page, faults } = await visit(browser, "/executions?status=failed");
-    await page.getByLabel("Name").fill("st2admin");
+    await page.getByLabel("Username").fill("st2admin");
     await page.getByLabel("Password").fill("wrong");
     await page.keyboard.press("Enter");
-    await page.getByText("Name or password is wrong.").waitFor();
+    await page.getByText("Incorrect username or password.").waitFor();
     await checkAccessibility(page);
     await picture(page, "sign-in");
     await signIn(page);
@@ -61,7 +61,7 @@ describe("a session", () => {
       await context.addCookies(cookies);
       expect((await context.request.get("/api/v1/user")).status()).toBe(401);
       await page.getByRole("button", { name: "Run", exact: true }).click();
-      await page.getByRole("heading", { name: "Your session has ended" }).waitFor();
+      await page.getByRole("heading", { name: "Your session has expired" }).waitFor();
       await signIn(page);
       expect(await page.getByLabel("cmd").inputValue()).toBe("echo half written");
       expect(faults).toEqual([]);
@@ -111,8 +111,8 @@ describe("from a failure to its cause", () => {
 
   it("shows the tasks in time: their items, a part of the time, and the next failed one", async () => {
     const { context, page, faults } = await visit(browser, `/executions/${failed}`, signedIn);
-    await page.getByRole("button", { name: "Tasks of install" }).click();
-    await page.getByRole("link", { name: "Item 2" }).click();
+    await page.getByRole("button", { name: "Expand install" }).click();
+    await page.getByRole("link", { name: "web3", exact: true }).click();
     await page.getByRole("region", { name: "Log" }).getByText("installing 1.4.2 on web3").waitFor();
     await page.keyboard.press("n");
     await page.getByRole("region", { name: "verify" }).waitFor();
@@ -126,9 +126,9 @@ describe("from a failure to its cause", () => {
     await page.getByRole("region", { name: "build" }).waitFor();
     await page.keyboard.press("j");
     await page.getByRole("region", { name: "deploy", exact: true }).waitFor();
-    await page.getByRole("button", { name: "Show less time" }).click();
+    await page.getByRole("button", { name: "Zoom in" }).click();
     await page.waitForURL(/zoom=\d+-\d+/);
-    await page.getByRole("button", { name: "Whole time" }).click();
+    await page.getByRole("button", { name: "Reset zoom" }).click();
     await page.waitForURL(url => !url.searchParams.has("zoom"));
     await checkAccessibility(page);
     expect(faults).toEqual([]);
@@ -185,7 +185,7 @@ it("finds executions by a text in their errors and by how long they took", async
     .first()
     .waitFor();
   await page.goto("/executions?over=30d");
-  await page.getByText("Nothing matches").waitFor();
+  await page.getByText("No results").waitFor();
   await context.close();
 });
 
@@ -196,18 +196,18 @@ it("exports the list, and hides columns for good", async () => {
   await page.getByRole("button", { name: "CSV" }).click();
   const text = readFileSync(await (await download).path(), "utf8");
   expect(text).toContain(`\n${failed},failed,acme.release,`);
-  await page.getByRole("checkbox", { name: "Took" }).uncheck();
-  await page.getByRole("columnheader", { name: "Took" }).waitFor({ state: "hidden" });
+  await page.getByRole("checkbox", { name: "Duration" }).uncheck();
+  await page.getByRole("columnheader", { name: "Duration" }).waitFor({ state: "hidden" });
   await checkAccessibility(page);
   await page.reload();
   await page.getByRole("columnheader", { name: "Started" }).waitFor();
-  expect(await page.getByRole("columnheader", { name: "Took" }).count()).toBe(0);
+  expect(await page.getByRole("columnheader", { name: "Duration" }).count()).toBe(0);
   // The setting is the user's, whose other tests need all columns.
   const isSaved = (response: Response): boolean =>
     response.request().method() === "PUT" && response.url().includes("/keys/squall.ui");
   const saved = page.waitForResponse(isSaved);
   await page.getByRole("button", { name: "Columns and export" }).click();
-  await page.getByRole("checkbox", { name: "Took" }).check();
+  await page.getByRole("checkbox", { name: "Duration" }).check();
   await saved;
   expect(faults).toEqual([]);
   await context.close();
@@ -220,7 +220,7 @@ describe("a running execution", () => {
     const { id } = await start(api, "core.local", { cmd });
     const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
     await page.getByText("line-10", { exact: true }).waitFor();
-    await page.getByText("Follows the output").waitFor();
+    await page.getByText("Streaming output").waitFor();
     await page.reload();
     await page.getByText("line-10", { exact: true }).waitFor();
     writeFileSync(signal, "");
@@ -233,7 +233,7 @@ describe("a running execution", () => {
 
   it("appears in the list by itself, and can be canceled", async () => {
     const { context, page } = await visit(browser, "/executions", signedIn);
-    await page.getByText("All is well").waitFor();
+    await page.getByText("Healthy").waitFor();
     const { id } = await start(api, "core.local", { cmd: "sleep 600" });
     const row = page.getByRole("row", { name: /sleep 600/ });
     await row.getByText("Running").waitFor();

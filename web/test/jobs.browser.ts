@@ -64,7 +64,8 @@ async function within(
 }
 
 const log = (page: Page): Locator => page.getByRole("region", { name: "Log" });
-const button = (page: Page, name: string): Locator => page.getByRole("button", { name, exact: true });
+const button = (page: Page | Locator, name: string): Locator =>
+  page.getByRole("button", { name, exact: true });
 const idOf = (url: URL): string | undefined => /executions\/([0-9a-f]{24})$/.exec(url.pathname)?.[1];
 
 /** Waits until the page of another execution than this one is open, and returns its id. */
@@ -109,12 +110,13 @@ it("2 and 4: run an action by hand, and see how it gets on", async () => {
 it("3: run it again, as it was or with other values", async () => {
   const id = await release("7.3");
   await within(2, `/executions/${id}`, async (user, page) => {
-    await user.click(button(page, "Run again from here"));
+    await user.click(button(page, "Re-run from here"));
+    await user.click(button(page.getByRole("dialog"), "Re-run"));
     expect((await finished(api, await another(page, id))).status).toBe("failed");
   });
   const next = await release("7.4");
   await within(3, `/executions/${next}`, async (user, page) => {
-    await user.click(page.getByRole("link", { name: "Change and run from here" }));
+    await user.click(page.getByRole("link", { name: "Edit input and re-run" }));
     await user.write(page.getByLabel("health"), "fine");
     await user.click(button(page, "Run"));
     expect((await finished(api, await another(page, next))).status).toBe("succeeded");
@@ -127,7 +129,7 @@ it("5: why does it wait?", async () => {
   const ids: string[] = [];
   for (let count = 0; count < 2; count++) ids.push((await start(api, "acme.queue", {})).id);
   await within(1, "/executions?action=acme.queue", async (user, page) => {
-    const reason = page.getByText("1st in line for policy acme.one-queue");
+    const reason = page.getByText("1st in queue for policy acme.one-queue");
     await reason.waitFor();
     await user.click(reason);
     expect(await get(api, await another(page))).toMatchObject({ status: "running" });
@@ -162,7 +164,7 @@ it("7: answer a question", async () => {
   const first = await ask("Who sent the link?");
   await within(2, `/executions/${first}`, async (user, page) => {
     await user.write(page.getByRole("textbox", { name: "why" }), "Because");
-    await user.click(button(page, "Send"));
+    await user.click(button(page, "Submit"));
     await answered(first);
   });
   const second = await ask("Who found it?");
@@ -172,7 +174,7 @@ it("7: answer a question", async () => {
     );
     const question = page.getByRole("article").filter({ hasText: "Who found it?" });
     await user.write(question.getByRole("textbox", { name: "why" }), "Because");
-    await user.click(question.getByRole("button", { name: "Send" }));
+    await user.click(question.getByRole("button", { name: "Submit" }));
     await answered(second);
   });
 });
@@ -183,12 +185,12 @@ it("8: change a workflow and try it", async () => {
   await finished(api, id);
   await within(4, `/executions/${id}`, async (user, page) => {
     await user.click(page.getByRole("link", { name: "Edit", exact: true }));
-    await page.getByText("No faults").waitFor();
-    await page.getByRole("textbox", { name: "Text of acme.tried" }).click();
+    await page.getByText("No problems").waitFor();
+    await page.getByRole("textbox", { name: "Source of acme.tried" }).click();
     await page.keyboard.press("Control+End");
     await page.keyboard.type("  # tried");
     user.steps++;
-    await page.getByRole("status").getByText("Not saved").waitFor();
+    await page.getByRole("status").getByText("Unsaved changes").waitFor();
     await user.press("Control+s");
     await page.getByRole("status").getByText("Saved", { exact: true }).waitFor();
     await user.press("Control+Enter");
@@ -222,7 +224,7 @@ it("10: install and set up a pack", async () => {
     await user.click(button(page, "Install lamp"));
     await user.write(page.getByLabel("brightness"), "low");
     await page.getByRole("list", { name: "Nodes" }).getByText("Ready").waitFor();
-    await user.click(button(page, "Save the configuration"));
+    await user.click(button(page, "Save configuration"));
     await page.getByText("Saved.").waitFor();
   });
 });

@@ -30,7 +30,7 @@ it("takes several conditions at once, and shows those that no button has", async
   await filterField(page).fill("status:failed,succeeded action:core.* user:me");
   await page.keyboard.press("Enter");
   await page.waitForURL(/status=failed,succeeded&action=core\.\*&user=st2admin/);
-  await page.getByRole("button", { name: "Drop Status" }).waitFor();
+  await page.getByRole("button", { name: "Remove Status filter" }).waitFor();
   await page.getByRole("row", { name: /exit 4/ }).waitFor();
   await checkAccessibility(page);
   await picture(page, "list-conditions");
@@ -43,7 +43,7 @@ it("previews executions beside the list", async () => {
   const preview = page.getByRole("region", { name: "Preview" });
   await page.getByRole("row", { name: /exit 4/ }).waitFor();
   await page.keyboard.press("p");
-  await preview.getByText("It failed with exit code 4").waitFor();
+  await preview.getByText("core.local failed with exit code 4").waitFor();
   await page.keyboard.press("ArrowDown");
   await preview.getByText("long", { exact: true }).waitFor();
   await checkAccessibility(page);
@@ -78,7 +78,7 @@ it("shows only the preview where there is no room for the list", async () => {
   await picture(page, "preview-320-dark");
   const widest = await page.evaluate(() => document.documentElement.scrollWidth);
   expect(widest).toBeLessThanOrEqual(320);
-  await page.getByRole("button", { name: "Close the preview" }).tap();
+  await page.getByRole("button", { name: "Close preview" }).tap();
   await page.getByRole("row", { name: /sleep 1/ }).waitFor();
   // The conditions take few lines, so that the list has room.
   await page.setViewportSize({ width: 412, height: 800 });
@@ -96,7 +96,7 @@ it("shows only the rows with a cell's value, or all others", async () => {
   const { context, page } = await visit(browser, "/executions?action=core.local", signedIn);
   const failed = page.getByRole("row", { name: /exit 4/ });
   await failed.hover();
-  await failed.getByRole("button", { name: "Not failed" }).click();
+  await failed.getByRole("button", { name: "Filter out failed" }).click();
   await page.waitForURL(/status=!failed/);
   await failed.waitFor({ state: "hidden" });
   await page.getByRole("row", { name: /echo first/ }).waitFor();
@@ -108,7 +108,10 @@ it("draws the outline of the row with the focus above its buttons", async () => 
   await page.getByRole("row", { name: /exit 4/ }).waitFor();
   await page.keyboard.press("j");
   const row = page.locator("tr:has(a:focus)");
-  await row.getByRole("button", { name: /^Only/ }).first().waitFor();
+  await row
+    .getByRole("button", { name: /^Filter for/ })
+    .first()
+    .waitFor();
   const color = await row
     .locator("a:focus")
     .evaluate(link => getComputedStyle(link, "::before").outlineColor);
@@ -129,7 +132,7 @@ it("draws the outline of the row with the focus above its buttons", async () => 
 it("finds an execution by the beginning of its id", async () => {
   const { context, page } = await visit(browser, "/executions", signedIn);
   await filterField(page).fill(long.slice(0, 12));
-  await page.getByRole("option", { name: /^Id/ }).click();
+  await page.getByRole("option", { name: /^ID/ }).click();
   await page.getByRole("row", { name: /sleep 1/ }).waitFor();
   await page.getByRole("row", { name: /echo first/ }).waitFor({ state: "hidden" });
   await context.close();
@@ -137,9 +140,9 @@ it("finds an execution by the beginning of its id", async () => {
 
 it("sorts by duration", async () => {
   const { context, page } = await visit(browser, "/executions?action=core.local", signedIn);
-  await page.getByRole("button", { name: "Took" }).click();
+  await page.getByRole("button", { name: "Duration" }).click();
   await page.waitForURL(/sort=longest/);
-  await page.locator('[aria-sort="descending"]', { hasText: "Took" }).waitFor();
+  await page.locator('[aria-sort="descending"]', { hasText: "Duration" }).waitFor();
   const took = page.locator("tbody td.took");
   await expect
     .poll(async () => Number.parseFloat((await took.first().textContent()) ?? ""))
@@ -149,7 +152,7 @@ it("sorts by duration", async () => {
 
 it("offers to drop the condition that leaves nothing", async () => {
   const { context, page } = await visit(browser, "/executions?action=core.local&user=nobody", signedIn);
-  await page.getByRole("button", { name: "Drop “User: nobody”" }).click();
+  await page.getByRole("button", { name: "Remove filter “User: nobody”" }).click();
   await page.getByRole("row", { name: /exit 4/ }).waitFor();
   expect(new URL(page.url()).search).toBe("?action=core.local");
   await context.close();
@@ -205,9 +208,9 @@ it("cancels everything that matches, also what isn't loaded", async () => {
   await dialog.getByText("130 of 130 canceled").waitFor();
   expect((await get(api, ids[0] ?? "")).status).toBe("canceled");
   expect((await get(api, ids[129] ?? "")).status).toBe("canceled");
-  await dialog.getByRole("link", { name: "Open as a page" }).click();
+  await dialog.getByRole("link", { name: "View details" }).click();
   await page.getByRole("heading", { name: "Cancel: 130 executions" }).waitFor();
-  await page.getByText("By st2admin").waitFor();
+  await page.getByText("Requested by st2admin").waitFor();
   // The audit log is written a moment later.
   const routes = async (): Promise<string[]> => {
     const entries = await call<{ route: string }[]>(api, "GET", "/audit?user=st2admin&event=change&limit=20");
@@ -244,10 +247,10 @@ it("runs again what matches, on a phone", async () => {
     phone,
   );
   await page.getByRole("button", { name: /^Select all/ }).tap();
-  await page.getByRole("button", { name: "Run again", exact: true }).tap();
+  await page.getByRole("button", { name: "Re-run", exact: true }).tap();
   await picture(page, "bulk-320");
   await checkAccessibility(page);
-  await page.getByRole("button", { name: /^Run again \d+/ }).tap();
+  await page.getByRole("button", { name: /^Re-run \d+/ }).tap();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   const widest = await page.evaluate(() => document.documentElement.scrollWidth);
   expect(widest).toBeLessThanOrEqual(320);

@@ -23,7 +23,7 @@ afterAll(() => browser?.close());
 it("shows a hidden tab's list as it is when the tab comes to the front", async () => {
   const { context, page, faults } = await visit(browser, "/executions", signedIn);
   await page.getByRole("row", { name: /echo a first one/ }).waitFor();
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   await setVisible(page, false);
   await run(api, "core.local", { cmd: "echo behind" });
   await setVisible(page, true);
@@ -36,7 +36,7 @@ it("tells in the title of a hidden tab how an execution goes", async () => {
   const { id } = await start(api, "core.local", { cmd: "sleep 611" });
   const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
   await expect.poll(() => page.title(), { timeout: TIMEOUT }).toMatch(/^Running/);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   await setVisible(page, false);
   await cancel(api, id);
   await expect.poll(() => page.title(), { timeout: TIMEOUT }).toMatch(/^Canceled/);
@@ -64,7 +64,7 @@ it("adds an execution to the failed ones although others began later", async () 
   const { context, page } = await visit(browser, "/executions?status=failed", signedIn);
   const rows = page.getByRole("row", { name: /began first|exit 8/ });
   await rows.getByText("exit 8").first().waitFor();
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   writeFileSync(signal, "");
   expect((await finished(api, id)).status).toBe("failed");
   await expect.poll(() => rows.allTextContents(), { timeout: TIMEOUT }).toHaveLength(2);
@@ -87,7 +87,7 @@ it("moves nothing while rows are selected", async () => {
 
 it.each(Object.entries(LIVE_LISTS))("shows what others add to %s", async (path, add) => {
   const { context, page, faults } = await visit(browser, path, signedIn);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   // A page reads its lists once more when the stream has opened, which would show a first one anyway.
   for (const number of [1, 2, 3]) {
     const name = `live_${path.slice(1)}_${number}`;
@@ -101,7 +101,7 @@ it.each(Object.entries(LIVE_LISTS))("shows what others add to %s", async (path, 
 it("opens the right execution after all rows were replaced", async () => {
   await createNoop(api, "replaced");
   const { context, page, faults } = await visit(browser, "/executions?action=acme.replaced", signedIn);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   // More than the page renders, which all come at once.
   const replace = async (message: string): Promise<string> => {
     await setVisible(page, false);

@@ -27,17 +27,17 @@ it("opens a log of 400,000 lines at its end, and finds and links its first ones"
   await checkAccessibility(page);
   await picture(page, "log-long");
 
-  await page.getByLabel("Search in the log").fill("NEEDLE");
+  await page.getByLabel("Search log").fill("NEEDLE");
   await page.getByText("1 found").waitFor();
   await page.keyboard.press("Enter");
   await page.locator('.line[data-marked="true"]').getByText("needle").waitFor();
   const other = await visit(browser, page.url(), signedIn);
   await other.page.locator('.line[data-marked="true"]').getByText("needle").waitFor();
   await other.context.close();
-  await page.getByRole("button", { name: "Go to the end" }).click();
+  await page.getByRole("button", { name: "Jump to end" }).click();
   await log.getByRole("code").getByText("400000", { exact: true }).waitFor();
 
-  await page.getByRole("link", { name: "Errors" }).click();
+  await page.getByRole("link", { name: "stderr" }).click();
   await log.getByText("oops").waitFor();
   expect(await page.locator(".line").count()).toBe(1);
   expect(faults).toEqual([]);
@@ -51,11 +51,11 @@ it("follows all tasks of a workflow in one log, and keeps it as a file", async (
   await log.getByText("building 3.0").waitFor();
   await log.getByText("installing 3.0 on web3").waitFor();
   await finished(api, id);
-  await page.getByText("Follows the output").waitFor({ state: "hidden" });
+  await page.getByText("Streaming output").waitFor({ state: "hidden" });
   const texts = await log.locator(".line code").allTextContents();
   expect(texts.filter(text => text.startsWith("building"))).toEqual(["building 3.0"]);
   const download = page.waitForEvent("download");
-  await page.getByRole("link", { name: "Download the log" }).click();
+  await page.getByRole("link", { name: "Download log" }).click();
   expect(readFileSync(await (await download).path(), "utf8")).toMatch(/^\S+ build {2}building 3\.0$/m);
   await log.getByRole("link", { name: "build" }).first().click();
   await page.locator('.line[data-marked="true"]').getByText("building 3.0").waitFor();

@@ -29,12 +29,12 @@ it("sets keys, and shows a secret for a moment", async () => {
   await page.getByRole("link", { name: "New key" }).click();
   await page.getByLabel("Name", { exact: true }).fill("ui.token");
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("abc123");
-  await page.getByLabel("Secret: stored encrypted").check();
-  await page.getByLabel("Delete it after").fill("15m");
+  await page.getByLabel("Encrypt as a secret").check();
+  await page.getByLabel("Expires after").fill("15m");
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByRole("button", { name: "Show the secret for 30 s" }).click();
+  await page.getByRole("button", { name: "Reveal for 30 seconds" }).click();
   await page.getByText("abc123").waitFor();
-  await page.getByText(/^for 1[45] min/).waitFor();
+  await page.getByText(/^expires in 1[45] min/).waitFor();
   await checkAccessibility(page);
   await picture(page, "datastore");
   await page.getByRole("button", { name: "Hide" }).click();
@@ -68,10 +68,10 @@ it("shows both values if somebody else has changed a key", async () => {
   expect(await page.getByRole("textbox", { name: "Value", exact: true }).inputValue()).toBe("81");
   await setKey(api, "ui_port", "9090");
   await page.getByRole("button", { name: "Save" }).click();
-  const conflict = page.getByRole("alert", { name: "Changed meanwhile" });
+  const conflict = page.getByRole("alert", { name: "Edit conflict" });
   await conflict.getByText("9090").waitFor();
   await checkAccessibility(page);
-  await conflict.getByRole("button", { name: "Save mine" }).click();
+  await conflict.getByRole("button", { name: "Overwrite" }).click();
   await page.getByRole("link", { name: /ui_port\s*81/ }).waitFor();
   await context.close();
 });
@@ -84,7 +84,7 @@ it("takes keys back from the file that it has saved", async () => {
   await page.getByRole("button", { name: "Export" }).click();
   const file = await (await download).path();
   await setKey(api, "ui_moved", "after");
-  await page.getByLabel("File with keys").setInputFiles(file);
+  await page.getByLabel("File to import").setInputFiles(file);
   await page.getByText("1 key imported").waitFor();
   expect(await call(api, "GET", "/keys/ui_moved")).toMatchObject({ value: "before" });
   expect(faults).toEqual([]);
@@ -109,7 +109,7 @@ it("says what a pack has, and names what uses it before it is removed", async ()
   const { context, page, faults } = await visit(browser, "/packs/acme", signedIn);
   await page.getByRole("region", { name: "Triggers" }).getByRole("link", { name: "smoke" }).waitFor();
   await page.getByRole("button", { name: "Remove", exact: true }).click();
-  const dialog = page.getByRole("dialog", { name: "Remove the pack acme?" });
+  const dialog = page.getByRole("dialog", { name: "Remove pack acme?" });
   await dialog.getByText(/^Rules: .*default\.needs-acme/).waitFor();
   await checkAccessibility(page);
   await page.keyboard.press("Escape");
@@ -123,11 +123,11 @@ it("says who runs under a policy and who waits, and changes it", async () => {
   const ids: string[] = [];
   for (let count = 0; count < 2; count++) ids.push((await start(api, "acme.keep", {})).id);
   const { context, page, faults } = await visit(browser, "/policies?q=one-keep", signedIn);
-  await page.getByText("1 at a time, others wait").waitFor();
+  await page.getByText("1 at a time, others are queued").waitFor();
   await checkAccessibility(page);
   await picture(page, "policies");
   await page.getByRole("link", { name: "acme.one-keep" }).click();
-  await page.getByRole("heading", { name: "Running now: 1" }).waitFor();
+  await page.getByRole("heading", { name: "Running: 1" }).waitFor();
   await page.getByRole("heading", { name: "Waiting: 1" }).waitFor();
   await checkAccessibility(page);
   await picture(page, "policy");
@@ -139,10 +139,10 @@ it("says who runs under a policy and who waits, and changes it", async () => {
     return route.abort();
   });
   await expect.poll(() => refused, { timeout: TIMEOUT }).toBeGreaterThan(4);
-  await page.getByRole("heading", { name: "Running now: 1" }).waitFor();
+  await page.getByRole("heading", { name: "Running: 1" }).waitFor();
   await page.unroute("**/permits");
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByRole("heading", { name: "Running now: 2" }).waitFor();
+  await page.getByRole("heading", { name: "Running: 2" }).waitFor();
   expect(faults).toEqual([]);
   for (const id of ids) await cancel(api, id);
   await context.close();
@@ -155,8 +155,8 @@ it("makes a policy for an action", async () => {
   await checkAccessibility(page);
   await page.getByRole("button", { name: "Save" }).click();
   await page.waitForURL(/\/policies\/acme\.again$/);
-  await page.getByText("Up to 2 more tries if it has failed").waitFor();
-  await page.getByRole("button", { name: "Delete the policy" }).click();
+  await page.getByText("Up to 2 retries on failure").waitFor();
+  await page.getByRole("button", { name: "Delete policy" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await page.waitForURL(/\/policies$/);
   await context.close();
@@ -169,7 +169,7 @@ it("restarts a sensor and shows what it prints", async () => {
   await checkAccessibility(page);
   await picture(page, "sensors");
   await row.getByRole("link", { name: "acme.Watch" }).click();
-  const output = page.getByRole("region", { name: "Last lines" });
+  const output = page.getByRole("region", { name: "Recent output" });
   await output
     .getByText(/^watching/)
     .first()
@@ -182,10 +182,10 @@ it("restarts a sensor and shows what it prints", async () => {
     .waitFor();
   await checkAccessibility(page);
   await picture(page, "sensor");
-  await page.getByRole("button", { name: "Switch off" }).click();
-  await page.getByRole("region", { name: "State" }).getByText("Off").waitFor();
-  await page.getByRole("button", { name: "Switch on" }).click();
-  await page.getByRole("region", { name: "State" }).getByText("Running").waitFor();
+  await page.getByRole("button", { name: "Disable" }).click();
+  await page.getByRole("region", { name: "Status" }).getByText("Disabled").waitFor();
+  await page.getByRole("button", { name: "Enable" }).click();
+  await page.getByRole("region", { name: "Status" }).getByText("Running").waitFor();
   // Escape leads back to the row.
   await page.keyboard.press("Escape");
   await page.locator("a:focus", { hasText: "acme.Watch" }).waitFor();
@@ -195,10 +195,10 @@ it("restarts a sensor and shows what it prints", async () => {
 
 it("says that all is well with a single node", async () => {
   const { context, page, faults } = await visit(browser, "/executions", signedIn);
-  await page.getByRole("link", { name: "All is well" }).click();
-  await page.getByText("All is well.").first().waitFor();
-  await page.getByRole("region", { name: "Nodes" }).getByText("Ready, leads").waitFor();
-  await page.getByText("Fires timers").waitFor();
+  await page.getByRole("link", { name: "Healthy" }).click();
+  await page.getByText("The cluster is healthy.").first().waitFor();
+  await page.getByRole("region", { name: "Nodes" }).getByText("Ready (leader)").waitFor();
+  await page.getByRole("region", { name: "Duties" }).getByText("Timers").waitFor();
   await checkAccessibility(page);
   await picture(page, "cluster");
   expect(faults).toEqual([]);
@@ -212,7 +212,7 @@ it("says that no node answers if a load balancer answers in their place", async 
       route.fulfill({ status: 503, json: { faultstring: "No node is ready." } }),
     ),
   );
-  await page.getByRole("list", { name: "Problems" }).getByText("No node answers").waitFor();
+  await page.getByRole("list", { name: "Problems" }).getByText("No node is reachable").waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });
@@ -225,12 +225,12 @@ it("configures a pack and keeps its secret", async () => {
   await page.getByRole("link", { name: "acme" }).click();
   await page.getByRole("link", { name: "Configuration" }).click();
   await page.getByLabel("token").fill("s3cret");
-  await page.getByRole("button", { name: "Save the configuration" }).click();
+  await page.getByRole("button", { name: "Save configuration" }).click();
   await page.getByText("Saved.").waitFor();
-  await page.getByText("Empty: stays as it is.").waitFor();
+  await page.getByText("Leave blank to keep the current value.").waitFor();
   await page.getByLabel("region").fill("south");
   const saved = page.waitForResponse(response => response.request().method() === "PUT");
-  await page.getByRole("button", { name: "Save the configuration" }).click();
+  await page.getByRole("button", { name: "Save configuration" }).click();
   expect((await saved).ok()).toBe(true);
   await page.reload();
   await page.getByLabel("region").waitFor();
@@ -250,35 +250,35 @@ it("installs a pack, changes a file and takes the change back", async () => {
   writeFileSync(join(pack, "config.schema.yaml"), "room: {type: string, required: true}\n");
   const { context, page, faults } = await visit(browser, "/packs?q=tidy", signedIn);
   // No installed pack matches, so the page offers others.
-  await page.getByLabel("Name or address of a repository").fill(`file://${pack}`);
+  await page.getByLabel("Pack name or repository URL").fill(`file://${pack}`);
   await page.getByRole("button", { name: "Install", exact: true }).click();
   await page.waitForURL(/\/packs\/installation\//);
   await page.getByLabel("room").fill("kitchen");
   await picture(page, "installation");
-  await page.getByRole("button", { name: "Save the configuration" }).click();
+  await page.getByRole("button", { name: "Save configuration" }).click();
   await page.getByText("Saved.").waitFor();
 
   await page.goto("/packs/tidy?show=files&file=README.md");
-  await write(page, "Text of README.md", "Second\n");
-  await page.getByText("Saved, and on its way to all nodes").waitFor();
+  await write(page, "Contents of README.md", "Second\n");
+  await page.getByText("Saved. Deploying to all nodes.").waitFor();
   await checkAccessibility(page);
   await picture(page, "pack-files");
   await page.goto("/packs/tidy?show=files&file=aliases/bad.yaml");
-  await write(page, "Text of aliases/bad.yaml", "name: [");
+  await write(page, "Contents of aliases/bad.yaml", "name: [");
   await page
     .getByRole("alert")
     .getByText(/aliases\/bad\.yaml/)
     .waitFor();
 
   await page.getByRole("link", { name: "Revisions" }).click();
-  await page.getByRole("link", { name: "What has changed since" }).click();
-  await page.getByRole("region", { name: "Differences" }).getByText("Second").waitFor();
+  await page.getByRole("link", { name: "Compare with current" }).click();
+  await page.getByRole("region", { name: "Changes" }).getByText("Second").waitFor();
   await checkAccessibility(page);
   await picture(page, "pack-revisions");
-  await page.getByRole("button", { name: "Return to this revision" }).click();
-  await page.getByText("The files are the same now.").waitFor();
+  await page.getByRole("button", { name: "Roll back to this revision" }).click();
+  await page.getByText("No differences from the current revision.").waitFor();
   await page.goto("/packs/tidy?show=files&file=README.md");
-  expect(await page.getByLabel("Text of README.md").inputValue()).toBe("First\n");
+  expect(await page.getByLabel("Contents of README.md").inputValue()).toBe("First\n");
 
   writeFileSync(join(pack, "pack.yaml"), manifest.replace("1.0.0", "1.1.0"));
   await page.getByRole("button", { name: "Update", exact: true }).click();

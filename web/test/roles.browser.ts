@@ -130,7 +130,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   it("says to an observer why a rule didn't fire", async () => {
     await makeWatchedRule("explained", 3);
     const { context, page, faults, refused } = await enter("olga", "/rules/acme.explained");
-    await page.getByText("You may read this rule, but not change it.").waitFor();
+    await page.getByText("You have read-only access to this rule.").waitFor();
     await page.getByRole("region", { name: "Recent events" }).getByText("trigger.level was 3").waitFor();
     expect([...faults, ...refused]).toEqual([]);
     await context.close();
@@ -138,7 +138,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
 
   it("names the permission that somebody without roles lacks", async () => {
     const { context, page } = await enter("nina");
-    await page.getByText("You may not see this").waitFor();
+    await page.getByText("You don't have permission to view this").waitFor();
     await page.getByText("execution_list").waitFor();
     await checkAccessibility(page);
     await picture(page, "not-allowed");
@@ -148,12 +148,12 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   it("offers nobody what the server would refuse", async () => {
     await setKey(api, "port", "80");
     const { context, page } = await enter("olga", "/datastore?key=port");
-    await page.getByText("You may read this key, but not change it.").waitFor();
+    await page.getByText("You have read-only access to this key.").waitFor();
     expect(await page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
     expect(await page.getByRole("button", { name: "Delete" }).count()).toBe(0);
     await page.getByRole("link", { name: "New key" }).click();
     await page.getByLabel("Name", { exact: true }).fill("another");
-    await page.getByText("You may not set a key with this name.").waitFor();
+    await page.getByText("You don't have permission to create a key with this name.").waitFor();
     expect(await page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
     const { id } = await start(api, "acme.hold", {});
     await page.goto("/executions");
@@ -162,7 +162,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
       .getByRole("checkbox")
       .check();
     await page.getByRole("button", { name: "Cancel", exact: true }).click();
-    await page.getByText("For 1 more, you may not do this.").waitFor();
+    await page.getByText("Skipping 1: you don't have permission.").waitFor();
     expect(await page.getByRole("button", { name: "Cancel 0" }).isDisabled()).toBe(true);
     await page.goto(`/executions/${id}`);
     await page.getByRole("heading", { name: "acme.hold", exact: true }).waitFor();
@@ -190,13 +190,13 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
 
   it("shows output and changes to somebody who may not follow the event stream", async () => {
     const { context, page } = await enter("oscar");
-    await page.getByText("All is well").waitFor();
+    await page.getByText("Healthy").waitFor();
     const { id } = await run(api, "acme.probe", { health: "fine" });
     // The list is read again by itself.
     await page.getByRole("table").locator(`a[href*="${id}"]`).first().click();
     await page.waitForURL(new RegExp(id));
     await page.getByRole("region", { name: "Log" }).getByText("try 3").waitFor();
-    await page.getByText("All is well").waitFor();
+    await page.getByText("Healthy").waitFor();
     await context.close();
   });
 });

@@ -68,22 +68,22 @@ const recent = (page: Page) => page.getByRole("region", { name: "Recent events" 
 
 it("makes a rule from an event, and says before what it then does", async () => {
   const { context, page, faults } = await visit(browser, "/events?type=acme.alarm", signedIn);
-  await page.getByText("No rule fired").first().waitFor();
+  await page.getByText("No rules fired").first().waitFor();
   await checkAccessibility(page);
   await picture(page, "events");
   await page.getByRole("table", { name: "Events" }).getByRole("link").first().click();
-  await page.getByText("No rule waits for this trigger.").waitFor();
+  await page.getByText("No rules use this trigger.").waitFor();
   await checkAccessibility(page);
   await page.getByRole("link", { name: "New rule from this event" }).click();
 
-  await page.getByRole("button", { name: "Add a condition" }).click();
-  await page.getByLabel("Field").fill("trigger.level");
+  await page.getByRole("button", { name: "Add condition" }).click();
+  await page.getByLabel("Field", { exact: true }).fill("trigger.level");
   await page.getByLabel("Operator").selectOption("gt");
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("6");
   await page.getByRole("combobox", { name: "Action", exact: true }).fill("core.local");
   await page.getByRole("textbox", { name: /^cmd/ }).fill("echo ");
-  await page.getByLabel("Insert a value of the event into cmd").selectOption("{{ trigger.host }}");
-  await recent(page).getByLabel("Try the last").selectOption("200");
+  await page.getByLabel("Insert event field into cmd").selectOption("{{ trigger.host }}");
+  await recent(page).getByLabel("Test against the last").selectOption("200");
   const said = page
     .locator('.dry-run[aria-busy="false"]')
     .getByText(/Would have fired for \d+ of the last (?!50 )\d+ events/);
@@ -110,7 +110,7 @@ it("makes a rule from an event, and says before what it then does", async () => 
 it("switches a rule off in the list", async () => {
   await makeRule("switched");
   const { context, page, faults } = await visit(browser, "/rules?q=switched", signedIn);
-  const switched = page.getByRole("switch", { name: "acme.switched is on" });
+  const switched = page.getByRole("switch", { name: "Enable acme.switched" });
   await switched.waitFor();
   await checkAccessibility(page);
   await picture(page, "rules");
@@ -119,7 +119,7 @@ it("switches a rule off in the list", async () => {
   expect((await saved).ok()).toBe(true);
   expect((await getRule("acme.switched")).enabled).toBe(false);
   await page.goto("/rules/acme.switched");
-  await recent(page).getByText("The rule is off.").waitFor();
+  await recent(page).getByText("This rule is disabled.").waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });
@@ -145,11 +145,11 @@ it("leads by keyboard from a search to a rule, and back to its row", async () =>
 it("switches all rules off that a search has found", async () => {
   for (const name of ["night-1", "night-2", "night-3"]) await makeRule(name);
   const { context, page, faults } = await visit(browser, "/rules?q=night-", signedIn);
-  await page.getByRole("button", { name: "Switch off 3" }).click();
-  const dialog = page.getByRole("dialog", { name: "Switch off: 3 rules" });
+  await page.getByRole("button", { name: "Disable 3" }).click();
+  const dialog = page.getByRole("dialog", { name: "Disable: 3 rules" });
   await checkAccessibility(page);
-  await dialog.getByRole("button", { name: "Switch off 3" }).click();
-  await page.getByRole("button", { name: "Switch on 3" }).waitFor();
+  await dialog.getByRole("button", { name: "Disable 3" }).click();
+  await page.getByRole("button", { name: "Enable 3" }).waitFor();
   for (const name of ["night-1", "night-2", "night-3"]) {
     expect((await getRule(`acme.${name}`)).enabled).toBe(false);
   }
@@ -164,10 +164,10 @@ it("puts the changes of two people together", async () => {
   const others = { ...(await getRule("acme.shared")), description: "Theirs" };
   await call(api, "PUT", `/rules/${id}`, others);
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByText("Somebody else has changed this rule meanwhile.").waitFor();
+  await page.getByText("Someone else changed this rule").waitFor();
   await checkAccessibility(page);
   await picture(page, "rule-conflict");
-  await page.getByRole("button", { name: "Put both together" }).click();
+  await page.getByRole("button", { name: "Merge changes" }).click();
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText("Saved.").waitFor();
   expect(await getRule("acme.shared")).toMatchObject({
@@ -214,13 +214,13 @@ action: {ref: core.noop}
   await call(api, "PUT", "/packs/acme/files", { files: { "rules/filed.yaml": file } });
   const { context, page, faults } = await visit(browser, "/rules/acme.filed", signedIn);
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("150");
-  const write = page.getByRole("button", { name: "Write it to the file, too" });
+  const write = page.getByRole("button", { name: "Update pack file" });
   expect(await write.isDisabled()).toBe(true);
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText("Saved.").waitFor();
   await checkAccessibility(page);
   await write.click();
-  await page.getByText("The file says the same now.").waitFor();
+  await page.getByText("The pack file is up to date.").waitFor();
   expect(await fileOf(api, "acme", "rules/filed.yaml")).toBe(file.replace("pattern: 100", "pattern: 150"));
   // The page goes on from what the registration of the file has stored.
   await page.getByRole("textbox", { name: "Value", exact: true }).fill("160");
@@ -254,9 +254,9 @@ it("says when a timer fires next, and where a webhook takes its events", async (
   await make("yearly", { type: "core.st2.CronTimer", parameters: { month: 2, day: 29, hour: 3 } }, true);
   await make("hooked", { type: "core.st2.webhook", parameters: { url: "builds" } });
   const { context, page, faults } = await visit(browser, "/rules/acme.hourly", signedIn);
-  await page.getByRole("heading", { name: /^Next, in/ }).waitFor();
+  await page.getByRole("heading", { name: /^Next runs/ }).waitFor();
   expect(await page.locator(".next-times time").count()).toBe(5);
-  await page.getByRole("link", { name: "About this trigger" }).click();
+  await page.getByRole("link", { name: "View trigger" }).click();
   // Triggers have no place of their own in the navigation.
   await page.locator('nav a[aria-current="page"]', { hasText: "Events" }).waitFor();
   const timers = page.getByRole("region", { name: "Parameters" });
@@ -284,10 +284,10 @@ it("finds the events before a time", async () => {
   const table = page.getByRole("table", { name: "Events" });
   await table.locator(`a[href="/events/${id}"]`).waitFor();
   await page.getByLabel("Until").fill("2001-01-01T01:30");
-  await page.getByText("Nothing matches").waitFor();
+  await page.getByText("No results").waitFor();
   expect(new URL(page.url()).searchParams.get("until")).toBe("2001-01-01T00:30:00.000Z");
   await page.reload();
-  await page.getByText("Nothing matches").waitFor();
+  await page.getByText("No results").waitFor();
   expect(await page.getByLabel("Until").inputValue()).toBe("2001-01-01T01:30");
   await page.getByLabel("Until").fill("2099-01-01T00:00");
   await table.locator(`a[href="/events/${id}"]`).waitFor();
@@ -298,8 +298,8 @@ it("finds the events before a time", async () => {
 it("sends an event again", async () => {
   const { id } = await send(2);
   const { context, page, faults } = await visit(browser, `/events/${id}`, signedIn);
-  await page.getByRole("button", { name: "Send it again" }).click();
-  await page.getByText(/^Sent\. It is the first of/).waitFor();
+  await page.getByRole("button", { name: "Replay event" }).click();
+  await page.getByText("Replayed as a new event.").waitFor();
   const [latest] = await call<Sent[]>(api, "GET", "/triggerinstances?trigger=acme.alarm&limit=1");
   expect(latest?.id).not.toBe(id);
   expect(await call(api, "GET", `/triggerinstances/${latest?.id}`)).toMatchObject({ payload: { level: 2 } });

@@ -38,7 +38,7 @@ it("leads to the others from what is gone", async () => {
   const { context, page, faults } = await visit(browser, "/rules/acme.gone", signedIn);
   await page.getByText("It may have been renamed or deleted.").waitFor();
   await checkAccessibility(page);
-  await page.getByRole("link", { name: "Show all rules" }).click();
+  await page.getByRole("link", { name: "View all rules" }).click();
   await page.getByRole("heading", { name: "Rules", exact: true }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
@@ -94,7 +94,7 @@ it("shows a result as a table and as text, and finds a value in it", async () =>
   await picture(page, "result-table");
   await page.getByRole("button", { name: "Text", exact: true }).click();
   await page.getByText('"host": "web1"').waitFor();
-  await page.getByLabel("Search in the values").fill("DB1");
+  await page.getByLabel("Search keys and values").fill("DB1");
   await page.getByText("result().stdout[1].host").waitFor();
   expect(faults).toEqual([]);
   await context.close();
@@ -121,11 +121,11 @@ it("writes times as the user wants them", async () => {
   const time = page.locator("td.started time").first();
   await time.waitFor();
   await page.getByTitle("Settings").click();
-  await page.getByLabel("Times").selectOption("Time of day");
+  await page.getByLabel("Time format").selectOption("Absolute");
   await expect.poll(() => time.textContent(), { timeout: TIMEOUT }).toMatch(/^\d\d:\d\d:\d\d$/);
   // Other tests read how long ago something was.
   const reset = page.waitForResponse(response => /times\W+ago/.test(response.request().postData() ?? ""));
-  await page.getByLabel("Times").selectOption("How long ago");
+  await page.getByLabel("Time format").selectOption("Relative");
   await reset;
   await context.close();
 });
@@ -133,13 +133,13 @@ it("writes times as the user wants them", async () => {
 it("keeps lists under a name, and the theme, in every browser", async () => {
   const { context, page } = await visit(browser, "/executions?action=core.noop", signedIn);
   await page.getByRole("button", { name: "Views" }).click();
-  await page.getByLabel("Name of the view").fill("Nothing done");
+  await page.getByLabel("View name").fill("Nothing done");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("link", { name: "Nothing done" }).waitFor();
   await page.keyboard.press("Escape");
   await page.getByTitle("Settings").click();
   const saved = page.waitForResponse(response => response.request().method() === "PUT");
-  await page.getByLabel("Colours").selectOption("dark");
+  await page.getByLabel("Theme").selectOption("dark");
   expect((await saved).ok()).toBe(true);
   await context.close();
 
@@ -149,13 +149,13 @@ it("keeps lists under a name, and the theme, in every browser", async () => {
   await other.page.getByRole("button", { name: "Views" }).click();
   await other.page.getByRole("link", { name: "Nothing done" }).click();
   await other.page.waitForURL(/action=core\.noop/);
-  await other.page.getByRole("button", { name: "Forget Nothing done" }).click();
+  await other.page.getByRole("button", { name: "Delete Nothing done" }).click();
   await other.page.getByRole("link", { name: "Nothing done" }).waitFor({ state: "detached" });
   // Other tests take pictures.
   await other.page.keyboard.press("Escape");
   await other.page.getByTitle("Settings").click();
   const reset = other.page.waitForResponse(response => response.request().method() === "PUT");
-  await other.page.getByLabel("Colours").selectOption("system");
+  await other.page.getByLabel("Theme").selectOption("system");
   await reset;
   await other.context.close();
 });

@@ -38,8 +38,8 @@ export function DefinitionsPage(): ReactNode {
       <WithoutRoles />
       {stored.isPending && <Skeleton />}
       {stored.error && <Failure error={stored.error} retry={stored.refetch} />}
-      {stored.data === null && <Notice title="This node shows the definitions after its upgrade" />}
-      {isApplied && <p role="status">Applied. All nodes follow within seconds.</p>}
+      {stored.data === null && <Notice title="Upgrade this node to view definitions" />}
+      {isApplied && <p role="status">Applied. The changes reach all nodes within seconds.</p>}
       {stored.data && (
         <Editor key={stored.data.version} stored={stored.data} onApplied={() => setApplied(true)} />
       )}
@@ -73,8 +73,8 @@ function Editor({ stored, onApplied }: { stored: Stored; onApplied: () => void }
   return (
     <section aria-label="Definitions" className="definitions">
       <p className="quiet-text">
-        <code>squall rbac apply</code> replaces all of this by the files on a node's host. If you use it,
-        change the files, too.
+        <code>squall rbac apply</code> overwrites these definitions with the files on a node's host. If you
+        use it, update those files too.
       </p>
       <textarea
         className="input"
@@ -104,12 +104,12 @@ function Editor({ stored, onApplied }: { stored: Stored; onApplied: () => void }
             disabled={!isChanged || checking.isPending}
             onClick={() => checking.mutate()}
           >
-            Check the changes
+            Review changes
           </button>
         )}
         {isChanged && (
           <button type="button" className="button" onClick={forget}>
-            Discard the changes
+            Discard changes
           </button>
         )}
         <button
@@ -117,7 +117,7 @@ function Editor({ stored, onApplied }: { stored: Stored; onApplied: () => void }
           className="button quiet"
           onClick={() => saveFile(new Blob([text], { type: "application/yaml" }), "roles.yaml")}
         >
-          <Icon name="download" /> Save as a file
+          <Icon name="download" /> Download
         </button>
       </div>
       {isOvertaken(applying.error) && (
@@ -138,8 +138,8 @@ const CHANGES: Record<string, string> = {
   roles_removed: "Removed roles",
   assignments_added: "New assignments",
   assignments_removed: "Removed assignments",
-  mappings_changed: "New or changed mappings of groups",
-  mappings_removed: "Removed mappings of groups",
+  mappings_changed: "New or changed group mappings",
+  mappings_removed: "Removed group mappings",
   users_changed: "New or changed users",
 };
 
@@ -157,13 +157,11 @@ function Changes({
     <section aria-label="Changes">
       <p role="status">
         {changes.length === 0
-          ? "Nothing changes."
+          ? "No changes."
           : changes.map(([name, count]) => `${CHANGES[name] ?? name}: ${count}.`).join(" ")}
       </p>
       {!check.keeps_admin && (
-        <p role="alert">
-          You won't be an administrator any more, and can't take this back, once roles are on.
-        </p>
+        <p role="alert">You will no longer be an administrator. With RBAC enabled, you can't undo this.</p>
       )}
       <DiffView before={before} after={after} />
     </section>

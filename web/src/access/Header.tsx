@@ -10,7 +10,7 @@ export function Header({ children }: { children?: ReactNode }): ReactNode {
   return (
     <header>
       <h1>Access</h1>
-      <nav className="tabs" aria-label="Parts of access">
+      <nav className="tabs" aria-label="Access sections">
         {user.isAdmin && (
           <>
             <Link to="/access/users">Users</Link>
@@ -30,11 +30,11 @@ export function WithoutRoles(): ReactNode {
   const { data } = useQuery(hasRolesQuery);
   if (data !== false) return null;
   return (
-    <section className="without-roles" aria-label="Roles are off">
+    <section className="without-roles" aria-label="RBAC is disabled">
       <p>
-        <b>Roles are off:</b> everybody who can sign in may do everything. To turn them on, first make
-        yourself an administrator in the <Link to="/access/definitions">definitions</Link>, and give a role to
-        the system user. Then set this in the configuration of all nodes, and restart them:
+        <b>RBAC is disabled:</b> anyone who can sign in has full access. To enable it, first make yourself an
+        administrator in the <Link to="/access/definitions">definitions</Link>, and assign a role to the
+        system user. Then add this setting on all nodes and restart them:
       </p>
       <pre>{"[rbac]\nenable = true"}</pre>
     </section>

@@ -7,6 +7,7 @@ import { useSession } from "../session.ts";
 import { Time } from "../time/Time.tsx";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Icon } from "../ui/Icon.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { Switch } from "../ui/Switch.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -28,8 +29,8 @@ export function KeysPage(): ReactNode {
     <div className="page">
       <Header>
         {user && (
-          <Link className="button" to="/access/keys" title="Show the keys of all users">
-            Of {user} <Icon name="close" />
+          <Link className="button" to="/access/keys" title="Show keys for all users">
+            User: {user} <Icon name="close" />
           </Link>
         )}
         {canCreate && !add && (
@@ -42,11 +43,12 @@ export function KeysPage(): ReactNode {
         <NewKey owner={user} onClose={() => void navigate({ search: old => ({ ...old, add: undefined }) })} />
       )}
       {keys.isPending && <Skeleton />}
+      <ListLimit list={keys.data} name="API keys" />
       {keys.error && <Failure error={keys.error} retry={keys.refetch} />}
       {keys.data?.length === 0 && (
-        <Notice title={user ? `${user} has no API keys` : "There are no API keys yet"}>
+        <Notice title={user ? `${user} has no API keys` : "No API keys yet"}>
           <p>
-            With an API key, a program uses the API without a password, for as long as nobody takes it away.
+            An API key lets a program use the API without a password until the key is disabled or deleted.
           </p>
           <pre>st2 apikey create -m '{`{"used_by": "backup"}`}'</pre>
         </Notice>
@@ -55,13 +57,13 @@ export function KeysPage(): ReactNode {
         <table className="rows" aria-label="API keys" ref={table}>
           <thead>
             <tr>
-              <th>On</th>
+              <th>Enabled</th>
               <th>Used by</th>
               <th>User</th>
-              <th>May</th>
-              <th>Changed</th>
+              <th>Scope</th>
+              <th>Updated</th>
               <th>
-                <span className="offscreen">Delete it</span>
+                <span className="offscreen">Delete</span>
               </th>
             </tr>
           </thead>
@@ -100,7 +102,7 @@ function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
   const notes = notesOf(apiKey);
   return (
     <tr>
-      <td data-label="On">
+      <td data-label="Enabled">
         <Switch
           name={notes}
           isOn={switching.isPending ? switching.variables : enabled}
@@ -119,10 +121,10 @@ function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
           user
         )}
       </td>
-      <td data-label="May">
-        {webhooks.length > 0 ? `only send to ${webhooks.join(", ")}` : `all that ${user} may`}
+      <td data-label="Scope">
+        {webhooks.length > 0 ? `Webhooks: ${webhooks.join(", ")}` : `All permissions of ${user}`}
       </td>
-      <td data-label="Changed">
+      <td data-label="Updated">
         <Time at={Date.parse(created_at)} />
       </td>
       <td>
@@ -134,7 +136,7 @@ function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
         )}
         {isDeleting && (
           <Confirm
-            title={`Delete the API key "${notes}"?`}
+            title={`Delete API key "${notes}"?`}
             action="Delete"
             isPending={deleting.isPending}
             error={deleting.error}

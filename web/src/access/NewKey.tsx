@@ -36,15 +36,15 @@ export function NewKey({ owner, onClose }: Props): ReactNode {
   if (creating.data) {
     return (
       <section aria-label="New API key" className="new-key">
-        <h2>The new API key</h2>
-        <p>Copy it now: it isn't shown again.</p>
+        <h2>API key created</h2>
+        <p>Copy the key now. You won't be able to see it again.</p>
         <p className="buttons">
           <code>{creating.data}</code>
-          <CopyButton text={creating.data} name="Copy the API key" word="Copy" />
+          <CopyButton text={creating.data} name="Copy API key" word="Copy" />
         </p>
         <div className="buttons">
           <button type="button" className="button" onClick={onClose}>
-            I have it
+            Done
           </button>
         </div>
       </section>
@@ -60,7 +60,7 @@ export function NewKey({ owner, onClose }: Props): ReactNode {
             className="input"
             value={usedBy}
             required
-            placeholder="The program that gets it"
+            placeholder="Application or service"
             onChange={event => setUsedBy(event.target.value)}
           />
         </label>
@@ -68,18 +68,18 @@ export function NewKey({ owner, onClose }: Props): ReactNode {
           <label className="field">
             <span>User</span>
             <input className="input" value={user} required onChange={event => setUser(event.target.value)} />
-            <small>The key has all rights of this user.</small>
+            <small>The key has all of this user's permissions.</small>
           </label>
         )}
         <label className="field">
-          <span>Only for these webhooks</span>
+          <span>Restrict to webhooks</span>
           <input
             className="input"
             value={webhooks}
             placeholder="github ci/deploy"
             onChange={event => setWebhooks(event.target.value)}
           />
-          <small>What follows /webhooks/ in their addresses. With this, the key can do nothing else.</small>
+          <small>The part of each URL after /webhooks/. A restricted key can only call these webhooks.</small>
         </label>
         {creating.error && <p role="alert">{creating.error.message}</p>}
         <div className="buttons">
@@ -87,7 +87,7 @@ export function NewKey({ owner, onClose }: Props): ReactNode {
             Create
           </button>
           <button type="button" className="button" onClick={onClose}>
-            Close
+            Cancel
           </button>
         </div>
       </form>

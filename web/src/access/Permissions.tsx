@@ -26,11 +26,11 @@ export function Permissions({ user }: { user: string }): ReactNode {
   const actions = useQuery({ ...actionsQuery, enabled: kind === "action" });
   const settled = useDeferredValue(name.trim());
   return (
-    <section aria-label={`What may ${user} do?`}>
-      <h2>What may {user} do?</h2>
+    <section aria-label="Check permissions">
+      <h2>Check permissions</h2>
       <div className="may-form">
         <label className="field">
-          <span>With</span>
+          <span>Resource type</span>
           <select
             className="input"
             value={kind}
@@ -63,7 +63,9 @@ export function Permissions({ user }: { user: string }): ReactNode {
       {settled !== "" || SINGLE.has(kind) ? (
         <Answers user={user} kind={kind} name={settled} />
       ) : (
-        <p className="quiet-text">Name one to see the answer, and the role that it comes from.</p>
+        <p className="quiet-text">
+          Enter a name to see the user's permissions and the roles that grant them.
+        </p>
       )}
     </section>
   );
@@ -94,7 +96,7 @@ function Answers({ user, kind, name }: { user: string; kind: ResourceKind; name:
         <tr>
           <th>Permission</th>
           <th>Allowed</th>
-          <th>By</th>
+          <th>Granted by</th>
         </tr>
       </thead>
       <tbody>
@@ -110,7 +112,7 @@ function Answers({ user, kind, name }: { user: string; kind: ResourceKind; name:
                   {decision.allowed ? "Yes" : "No"}
                 </span>
               </td>
-              <td data-label="By">{reasonFor(decision)}</td>
+              <td data-label="Granted by">{reasonFor(decision)}</td>
             </tr>
           );
         })}
@@ -121,7 +123,7 @@ function Answers({ user, kind, name }: { user: string; kind: ResourceKind; name:
 
 function reasonFor({ reason }: Decision): string {
   if (!reason) return "";
-  if (!reason.grant) return `the role ${reason.role}`;
+  if (!reason.grant) return `Role ${reason.role}`;
   const resource = describeResource(reason.grant);
-  return `the role ${reason.role}: ${describePermissions(reason.grant)}${resource ? ` in ${resource}` : ""}`;
+  return `Role ${reason.role}: ${describePermissions(reason.grant)}${resource ? ` in ${resource}` : ""}`;
 }

@@ -13,9 +13,9 @@ const route = getRouteApi("/access/roles");
 
 /** What the roles that come with Squall allow. They have no grants. */
 const BUILT_IN: Record<string, string> = {
-  system_admin: "May do everything.",
-  admin: "May do everything.",
-  observer: "May see everything but the audit log, and change nothing.",
+  system_admin: "Full access.",
+  admin: "Full access.",
+  observer: "Read-only access to everything except the audit log.",
 };
 
 /** All roles, with what they allow and who has them. */
@@ -45,9 +45,9 @@ export function RolesPage(): ReactNode {
       {roles.isPending && <Skeleton />}
       {error && <Failure error={error} retry={roles.refetch} />}
       {roles.data && found.length === 0 && (
-        <Notice title={text ? `No role matches "${text}"` : "There are no roles yet"}>
+        <Notice title={text ? `No roles match "${text}"` : "No roles yet"}>
           <Link className="button" to={text ? "/access/roles" : "/access/definitions"}>
-            {text ? "Show all" : "Define some"}
+            {text ? "Clear search" : "Define roles"}
           </Link>
         </Notice>
       )}
@@ -73,13 +73,13 @@ function RoleSection({ role, users }: { role: Role; users: string[] | undefined 
         {grants.map((grant, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: grants have no other names.
           <li key={index}>
-            <b>{describeResource(grant) ?? "In general"}</b>: {describePermissions(grant)}
+            <b>{describeResource(grant) ?? "Global"}</b>: {describePermissions(grant)}
           </li>
         ))}
       </ul>
       {users && (
         <p className="quiet-text">
-          {users.length === 0 && "Nobody has this role."}
+          {users.length === 0 && "No users have this role."}
           {[...new Set(users)].map((user, index) => (
             <span key={user}>
               {index > 0 && ", "}

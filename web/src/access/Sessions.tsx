@@ -27,29 +27,29 @@ export function Sessions({ user }: { user: string }): ReactNode {
       <h2>Sessions</h2>
       {sessions.isPending && <Skeleton />}
       {sessions.error && <Failure error={sessions.error} retry={sessions.refetch} />}
-      {sessions.data?.length === 0 && <p className="quiet-text">{user} isn't signed in anywhere.</p>}
+      {sessions.data?.length === 0 && <p className="quiet-text">{user} has no active sessions.</p>}
       {ending.error && <p role="alert">{ending.error.message}</p>}
       {sessions.data && sessions.data.length > 0 && (
         <>
           <table className="rows" aria-label="Sessions">
             <thead>
               <tr>
-                <th>Where</th>
+                <th>Client</th>
                 <th>Signed in</th>
-                <th>Ends</th>
+                <th>Expires</th>
                 <th>
-                  <span className="offscreen">End it</span>
+                  <span className="offscreen">Revoke</span>
                 </th>
               </tr>
             </thead>
             <tbody>
               {sessions.data.map(({ id, is_browser, is_current, signed_in_at, expires_at }) => (
                 <tr key={id}>
-                  <td>{is_current ? "This browser" : is_browser ? "A browser" : "A program"}</td>
+                  <td>{is_current ? "Current session" : is_browser ? "Browser" : "API client"}</td>
                   <td data-label="Signed in">
                     <Time at={Date.parse(signed_in_at)} />
                   </td>
-                  <td data-label="Ends">
+                  <td data-label="Expires">
                     <Time at={Date.parse(expires_at)} />
                   </td>
                   <td>
@@ -60,7 +60,7 @@ export function Sessions({ user }: { user: string }): ReactNode {
                         disabled={ending.isPending}
                         onClick={() => ending.mutate(id)}
                       >
-                        End
+                        Revoke
                       </button>
                     )}
                   </td>
@@ -70,7 +70,7 @@ export function Sessions({ user }: { user: string }): ReactNode {
           </table>
           <div>
             <button type="button" className="button danger" onClick={() => setAsking(true)}>
-              End all
+              Revoke all
             </button>
           </div>
         </>
@@ -84,7 +84,7 @@ export function Sessions({ user }: { user: string }): ReactNode {
           onConfirm={endingAll.mutate}
           onClose={() => setAsking(false)}
         >
-          <p>Browsers and programs have to sign in again. API keys stay valid.</p>
+          <p>All browsers and API clients must sign in again. API keys remain valid.</p>
         </Confirm>
       )}
     </section>

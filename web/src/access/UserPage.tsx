@@ -23,7 +23,7 @@ export function UserPage(): ReactNode {
     <div className="page narrow">
       <header>
         {user.isAdmin && (
-          <nav aria-label="Place">
+          <nav aria-label="Breadcrumb">
             <Link to="/access/users">Users</Link>
           </nav>
         )}
@@ -36,7 +36,7 @@ export function UserPage(): ReactNode {
           )}
           {canReadAudit && (
             <Link to="/audit" search={{ user: name }}>
-              In the audit log
+              Audit log
             </Link>
           )}
           <Link to="/executions" search={{ user: name }}>
@@ -59,7 +59,7 @@ function Roles({ user, isAdmin }: { user: string; isAdmin: boolean }): ReactNode
       <h2>Roles</h2>
       {assignments.isPending && <Skeleton />}
       {assignments.error && <Failure error={assignments.error} retry={assignments.refetch} />}
-      {assignments.data?.length === 0 && <p className="quiet-text">None.</p>}
+      {assignments.data?.length === 0 && <p className="quiet-text">No roles assigned.</p>}
       <ul>
         {assignments.data?.map(({ id, role, source, is_remote }) => (
           <li key={id}>
@@ -71,7 +71,7 @@ function Roles({ user, isAdmin }: { user: string; isAdmin: boolean }): ReactNode
               role
             )}{" "}
             <span className="quiet-text">
-              {is_remote ? "by a group, from" : "from"} {source || "the API"}
+              {is_remote ? "through a group, from" : "from"} {source || "the API"}
             </span>
           </li>
         ))}

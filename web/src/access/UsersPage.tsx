@@ -34,12 +34,12 @@ export function UsersPage(): ReactNode {
       <WithoutRoles />
       {users.isPending && <Skeleton />}
       {users.error && <Failure error={users.error} retry={users.refetch} />}
-      {users.data === null && <Notice title="This node lists users after its upgrade" />}
+      {users.data === null && <Notice title="Upgrade this node to list users" />}
       {users.data && found.length === 0 && (
-        <Notice title={`No user matches "${text}"`}>
-          <p>Users appear here when they sign in for the first time, or get a role.</p>
+        <Notice title={`No users match "${text}"`}>
+          <p>Users appear here when they first sign in or are assigned a role.</p>
           <Link className="button" to="/access/users">
-            Show all
+            Clear search
           </Link>
         </Notice>
       )}
@@ -49,7 +49,7 @@ export function UsersPage(): ReactNode {
             <tr>
               <th>User</th>
               <th>Roles</th>
-              <th>State</th>
+              <th>Status</th>
               <th>Last sign-in</th>
             </tr>
           </thead>
@@ -62,7 +62,7 @@ export function UsersPage(): ReactNode {
                   </Link>
                 </td>
                 <td data-label="Roles">{user.roles.join(", ")}</td>
-                <td data-label="State">{stateOf(user)}</td>
+                <td data-label="Status">{stateOf(user)}</td>
                 <td data-label="Last sign-in">
                   {user.last_sign_in && <Time at={Date.parse(user.last_sign_in)} />}
                 </td>

@@ -4,10 +4,10 @@ import { describePermissions, describeResource, uidFor } from "./describe.ts";
 it("says in words what a grant allows", () => {
   const types = (...permission_types: string[]): string => describePermissions({ permission_types });
   expect(types("action_execute", "action_view", "rule_view", "rule_all")).toBe(
-    "run actions; view actions and rules; do everything with rules",
+    "run actions; view actions and rules; manage rules",
   );
   expect(types("action_alias_list", "rule_enforcement_list", "execution_list")).toBe(
-    "list chat commands, what rules did and executions",
+    "list chat commands, rule enforcements and executions",
   );
   expect(types("fly")).toBe("fly");
 });

@@ -57,7 +57,7 @@ export function ActionPage(): ReactNode {
     // Another action's page begins anew, with its own values.
     <div className="action-page" key={ref}>
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/actions">Actions</Link>
         </nav>
         <h1>{ref}</h1>
@@ -79,9 +79,9 @@ export function ActionPage(): ReactNode {
         />
       )}
       {action.data.enabled && permissions?.canRun === false && (
-        <Notice title="You may not run this">
+        <Notice title="You don't have permission to run this action">
           <p>
-            It takes the permission <code>action_execute</code> on this action.
+            Running it requires the <code>action_execute</code> permission.
           </p>
         </Notice>
       )}
@@ -103,10 +103,10 @@ function FavouriteButton({ action }: { action: string }): ReactNode {
       type="button"
       className="button"
       aria-pressed={isFavourite}
-      title="Favourites come first in the list of actions"
+      title="Favorites appear at the top of the action list"
       onClick={() => toggleFavourite(action)}
     >
-      <Icon name="star" /> Favourite
+      <Icon name="star" /> Favorite
     </button>
   );
 }
@@ -141,7 +141,7 @@ function Run({ action, from, initial }: RunProps): ReactNode {
         <>
           <select
             className="input"
-            aria-label="When"
+            aria-label="Start time"
             value={delay}
             onChange={event => setDelay(event.target.value)}
           >
@@ -154,12 +154,12 @@ function Run({ action, from, initial }: RunProps): ReactNode {
           </select>
           <CopyButton
             text={st2Command(action.ref, withoutSecrets(fields, parameters))}
-            name="Copy as a command"
+            name="Copy as command"
             word="Command"
           />
           {fixed.length > 0 && (
             <p className="fixed">
-              Always the same: <code>{fixed.join(" ")}</code>
+              Immutable parameters: <code>{fixed.join(" ")}</code>
             </p>
           )}
         </>
@@ -171,9 +171,9 @@ function Run({ action, from, initial }: RunProps): ReactNode {
 const DELAYS = [
   ["5m", "In 5 minutes"],
   ["15m", "In 15 minutes"],
-  ["1h", "In an hour"],
+  ["1h", "In 1 hour"],
   ["8h", "In 8 hours"],
-  ["1d", "In a day"],
+  ["1d", "In 24 hours"],
 ] as const;
 
 const RECENT = 10;
@@ -187,11 +187,11 @@ function Recent({ action, from }: { action: string; from: string | undefined }):
   });
   if (!data || data.rows.length === 0) return null;
   return (
-    <section className="recent" aria-label="Last executions">
+    <section className="recent" aria-label="Recent executions">
       <h2>
-        Fill in from{" "}
+        Reuse parameters from{" "}
         <Link to="/executions" search={{ action, tasks: "yes" }}>
-          the last executions
+          recent executions
         </Link>
       </h2>
       <ul>
@@ -204,7 +204,7 @@ function Recent({ action, from }: { action: string; from: string | undefined }):
               aria-current={row.id === from ? "true" : undefined}
             >
               <StatusIcon status={row.status} label />
-              <span>{row.about || "without parameters"}</span>
+              <span>{row.about || "No parameters"}</span>
               <Time at={row.started} />
             </Link>
           </li>

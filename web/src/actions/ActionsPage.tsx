@@ -65,14 +65,14 @@ export function ActionsPage(): ReactNode {
       {actions.isPending && <Skeleton />}
       {actions.error && <Failure error={actions.error} retry={actions.refetch} />}
       {actions.data && packs.length === 0 && (
-        <Notice title={`No action matches "${text}"`}>
+        <Notice title={`No actions match "${text}"`}>
           <Link to="/actions" className="button">
-            Show all
+            Clear search
           </Link>
         </Notice>
       )}
-      {text === "" && favourites.length > 0 && <Group title="Favourites" actions={favourites} hasPacks />}
-      {text === "" && recent.length > 0 && <Group title="Your last ones" actions={recent} hasPacks />}
+      {text === "" && favourites.length > 0 && <Group title="Favorites" actions={favourites} hasPacks />}
+      {text === "" && recent.length > 0 && <Group title="Recently used" actions={recent} hasPacks />}
       {firstRows(packs, limit).map(([pack, actions]) => (
         <Group key={pack} title={pack} actions={actions} />
       ))}

@@ -8,7 +8,7 @@ const FIELDS: Field[] = [
     name: "parameters",
     schema: {
       type: "object",
-      description: "You may run this action, but not see which parameters it takes.",
+      description: "You can run this action, but you don't have permission to view its parameters.",
     },
     kind: "object",
     isMain: true,

@@ -24,7 +24,7 @@ export function ChatCommands({ action }: { action: string }): ReactNode {
           commandsOf(alias).map(command => (
             <li key={`${alias.ref} ${command}`}>
               <code>{command}</code>
-              {!alias.enabled && " (off)"}
+              {!alias.enabled && " (disabled)"}
             </li>
           )),
         )}
@@ -46,8 +46,8 @@ function Trial({ action }: { action: string }): ReactNode {
     <form onSubmit={submit}>
       <input
         className="input"
-        aria-label="Command to try"
-        placeholder="A command as somebody would type it"
+        aria-label="Command to test"
+        placeholder="Enter a chat command"
         value={command}
         onChange={event => {
           setCommand(event.target.value);
@@ -55,22 +55,22 @@ function Trial({ action }: { action: string }): ReactNode {
         }}
       />
       <button type="submit" className="button" disabled={command.trim() === "" || matching.isPending}>
-        Try
+        Test
       </button>
       <p role="status">
         {matching.error?.message}
         {found && found.actionalias.action_ref === action && (
           <>
-            It would run this action, as <code>{found.display}</code>.
+            Would run this action. Matched format: <code>{found.display}</code>
           </>
         )}
         {found && found.actionalias.action_ref !== action && (
           <>
-            It would run{" "}
+            Would run{" "}
             <Link to="/actions/$ref" params={{ ref: found.actionalias.action_ref }}>
               {found.actionalias.action_ref}
             </Link>
-            , as <code>{found.display}</code>.
+            . Matched format: <code>{found.display}</code>
           </>
         )}
       </p>

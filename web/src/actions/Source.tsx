@@ -22,7 +22,7 @@ export function Source({ action }: { action: Action }): ReactNode {
         </p>
         {source.error && <Failure error={source.error} retry={source.refetch} />}
         {isOpen && source.isPending && <Skeleton />}
-        {source.data === null && <p>The pack has no such file.</p>}
+        {source.data === null && <p>File not found in the pack.</p>}
         {source.data && <pre>{source.data}</pre>}
       </details>
     </section>

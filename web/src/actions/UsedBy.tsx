@@ -17,15 +17,15 @@ export function UsedBy({ action }: { action: string }): ReactNode {
   return (
     <section className="used-by" aria-label="Used by">
       <h2>Used by</h2>
-      {rules.data && own.length === 0 && <p>No rule uses it.</p>}
+      {rules.data && own.length === 0 && <p>No rules use this action.</p>}
       <ul>
         {own.map(({ ref = "", enabled }) => (
           <li key={ref}>
-            The rule{" "}
+            Rule{" "}
             <Link to="/rules/$ref" params={{ ref }}>
               {ref}
             </Link>
-            {!enabled && " (off)"}
+            {!enabled && " (disabled)"}
           </li>
         ))}
       </ul>
@@ -47,27 +47,29 @@ function Workflows({ action }: { action: string }): ReactNode {
   if (!isWanted) {
     return (
       <button type="button" className="button" onClick={() => setWanted(true)}>
-        Find workflows that use it
+        Search workflows
       </button>
     );
   }
   if (error) return <Failure error={error} />;
-  if (!found.data) return <p role="status">Reading the workflows</p>;
+  if (!found.data) return <p role="status">Searching workflows…</p>;
   const { workflows, hidden } = found.data;
   return (
     <>
-      {workflows.length === 0 && <p role="status">No workflow {hidden > 0 && "that you may see "}uses it.</p>}
+      {workflows.length === 0 && (
+        <p role="status">No workflows {hidden > 0 && "that you can view "}use this action.</p>
+      )}
       <ul>
         {workflows.map(ref => (
           <li key={ref}>
-            The workflow{" "}
+            Workflow{" "}
             <Link to="/workflows/$ref" params={{ ref }}>
               {ref}
             </Link>
           </li>
         ))}
       </ul>
-      {workflows.length > 0 && hidden > 0 && <p>There may be others that you may not see.</p>}
+      {workflows.length > 0 && hidden > 0 && <p>Workflows that you can't view weren't searched.</p>}
     </>
   );
 }

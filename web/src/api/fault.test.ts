@@ -57,3 +57,11 @@ it("says nothing about results without a fault", () => {
   expect(faultOf({ result: "None", exit_code: 0, stdout: "", stderr: "" })).toBeNull();
   expect(faultOf(null)).toBeNull();
 });
+
+it("prefers a failed transition to a failure that was handled before it", () => {
+  const errors = [
+    { message: "Execution failed. See result for details.", task_id: "probe", result: { stderr: "no" } },
+    { message: "Unable to resolve key 'x'", task_id: "look", task_transition_id: "next__t0" },
+  ];
+  expect(faultOf({ errors })).toMatchObject({ path: ["look"], origin: "transition" });
+});

@@ -9,6 +9,8 @@ export interface Fault {
   exitCode: number | null;
   /** Tasks, hosts or items through which the result leads to the fault. */
   path: string[];
+  /** Set if the workflow failed in one of these, not in an action. */
+  origin?: "transition" | "fail command";
 }
 
 /** Deepest nesting of results that is followed. */
@@ -46,13 +48,21 @@ function below(name: unknown, inner: Fault): Fault {
 /** Workflows have a list of errors, action chains a list of tasks. */
 function faultOfWorkflow(result: Fields, depth: number): Fault | null {
   const errors = Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
+  // Errors of the workflow itself always end it, whereas the failures of tasks may have been handled.
   for (const error of errors) {
     const message = text(error.message);
+    if (!message || SEE_RESULT.test(message)) continue;
+    const fault: Fault = { summary: message, detail: null, exitCode: null, path: [] };
+    return below(error.task_id, error.task_transition_id ? { ...fault, origin: "transition" } : fault);
+  }
+  for (const error of errors) {
     const inner = faultOf(error.result, depth + 1);
-    if (inner && (!message || SEE_RESULT.test(message))) return below(error.task_id, inner);
-    if (message) {
-      return below(error.task_id, { summary: message, detail: null, exitCode: null, path: [] });
+    if (inner) return below(error.task_id, inner);
+    const fault: Fault = { summary: text(error.message) ?? "", detail: null, exitCode: null, path: [] };
+    if (error.task_id === "fail") {
+      return { ...fault, summary: "The workflow reached a fail command.", origin: "fail command" };
     }
+    if (fault.summary) return below(error.task_id, fault);
   }
   const tasks = Array.isArray(result.tasks) ? result.tasks.filter(isFields) : [];
   const failed = tasks.findLast(task => {

@@ -13,6 +13,7 @@ export async function readHealth(signal?: AbortSignal): Promise<Health> {
   });
   // A node that isn't ready says why, with status 503. A load balancer that finds no node answers in its own way.
   const health = (await response.json().catch(() => null)) as Health | null;
-  if (!Array.isArray(health?.dependencies)) throw new ApiError(response.status, "No node says how it is.");
+  if (!Array.isArray(health?.dependencies))
+    throw new ApiError(response.status, "No node reported its health.");
   return health;
 }

@@ -22,8 +22,10 @@ export interface Inquiry {
 
 const PATH = "/api/v1/inquiries";
 
+export const MAX_INQUIRIES = 100;
+
 export function listInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
-  return request(PATH, { query: { limit: 100, view: "row" }, signal });
+  return request(PATH, { query: { limit: MAX_INQUIRIES, view: "row" }, signal });
 }
 
 /** Returns an inquiry that waits. For any other, the error says what became of it. */

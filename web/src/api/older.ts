@@ -58,7 +58,7 @@ export async function list(
     id ||
     Object.keys(queryOf(filter)).some(name => name.startsWith("not."))
   ) {
-    throw new ApiError(400, "This node knows one of these conditions only after its upgrade.");
+    throw new ApiError(400, "Upgrade this node to use these filters.");
   }
   const before = after === undefined ? filter.before : Number(after);
   const statuses: (Status | undefined)[] = filter.status?.length ? filter.status : [undefined];

@@ -71,7 +71,7 @@ export async function send<T>(path: string, options: Options = {}): Promise<Answ
     response = await fetch(address(path, options.query), init);
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw new ApiError(0, "The server doesn't answer.");
+    throw new ApiError(0, "The server isn't responding.");
   }
   if (response.ok && options.isText) {
     return { body: exactText(await response.arrayBuffer()) as T, headers: response.headers };
@@ -85,7 +85,7 @@ export async function send<T>(path: string, options: Options = {}): Promise<Answ
   const fault = faultOf(text);
   throw new ApiError(
     response.status,
-    fault.faultstring ?? `The server answered with status ${response.status}.`,
+    fault.faultstring ?? `The server returned status ${response.status}.`,
     response.headers.get("X-Request-ID"),
     retryAfter > 0 ? retryAfter : null,
     fault.field,
@@ -97,7 +97,7 @@ function exactText(bytes: ArrayBuffer): string {
   try {
     return new TextDecoder("utf-8", { ignoreBOM: true, fatal: true }).decode(bytes);
   } catch {
-    throw new ApiError(0, "The file isn't UTF-8, so it can't be shown here.");
+    throw new ApiError(0, "The file can't be displayed because it isn't valid UTF-8.");
   }
 }
 
@@ -135,7 +135,10 @@ export async function request<T>(path: string, options: Options = {}): Promise<T
 const PAGE_SIZE = 100;
 const MAX_PAGES = 100;
 
-/** Returns the whole list, page by page. */
+/** Most entries that `requestAll` returns. Pages say so with `ListLimit` when a list has that many. */
+export const MAX_ENTRIES = PAGE_SIZE * MAX_PAGES;
+
+/** Returns a list, page by page, up to `MAX_ENTRIES`. */
 export async function requestAll<T>(path: string, options: Options = {}): Promise<T[]> {
   const all: T[] = [];
   for (let page = 0; page < MAX_PAGES; page++) {

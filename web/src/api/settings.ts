@@ -14,7 +14,9 @@ export interface Settings {
 }
 
 /** The settings are one key in the user's part of the datastore. */
-const PATH = "/api/v1/keys/squall.ui";
+const NAME = "squall.ui";
+const KEYS = "/api/v1/keys";
+const PATH = `${KEYS}/${NAME}`;
 const QUERY = { scope: "user" };
 const MAX_ATTEMPTS = 3;
 
@@ -34,9 +36,9 @@ function parse(text: string): Settings {
   }
 }
 
-async function read(signal?: AbortSignal): Promise<Stored> {
+async function read(): Promise<Stored> {
   try {
-    const { body, headers } = await send<{ value: string }>(PATH, { query: QUERY, signal });
+    const { body, headers } = await send<{ value: string }>(PATH, { query: QUERY });
     return { settings: parse(body.value), version: headers.get("ETag") };
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return { settings: parse("{}"), version: null };
@@ -45,7 +47,10 @@ async function read(signal?: AbortSignal): Promise<Stored> {
 }
 
 export async function readSettings(signal?: AbortSignal): Promise<Settings> {
-  return (await read(signal)).settings;
+  // A list, because the key's own path answers 404 until something is saved, which browsers log as an error.
+  const query = { ...QUERY, prefix: NAME };
+  const keys = await request<{ name: string; value: string }[]>(KEYS, { query, signal });
+  return parse(keys.find(key => key.name === NAME)?.value ?? "{}");
 }
 
 /** Changes the settings and returns the new ones. What another tab has changed meanwhile stays. */
@@ -54,7 +59,7 @@ export async function changeSettings(change: (old: Settings) => Settings): Promi
     const { settings, version } = await read();
     const changed = change(settings);
     const headers: Record<string, string> = version ? { "If-Match": version } : { "If-None-Match": "*" };
-    const body = { name: "squall.ui", value: JSON.stringify(changed), scope: "user" };
+    const body = { name: NAME, value: JSON.stringify(changed), scope: "user" };
     try {
       await request(PATH, { method: "PUT", body, headers });
       return changed;

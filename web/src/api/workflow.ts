@@ -1,12 +1,13 @@
 import { isStatus, type Status } from "../status/status.ts";
 import { type Row, type RowBody, rowOf } from "./executions.ts";
+import { orMissing } from "./missing.ts";
 import * as older from "./older.ts";
 import { request, send } from "./request.ts";
 
 export interface Graph {
   starts: string[];
   nodes: { name: string; kind: "task" | "command"; action: string | null }[];
-  edges: { from: string; to: string; transition?: number }[];
+  edges: { from: string; to: string; transition?: number; when?: string | null }[];
 }
 
 export type ItemCounts = Partial<Record<Status, number>>;
@@ -24,7 +25,10 @@ export interface WorkflowTask {
   executions: Row[];
   /** How many items have which status; `null` for a task without items. */
   items: ItemCounts | null;
-  /** The transitions that led here, as `TASK__tNUMBER`, with the numbers of the instances that they came from. */
+  /**
+   * The transitions that led here, with the numbers of the instances that they came from. Orquesta names them
+   * `TASK__tNUMBER`, and Mistral `TASK`.
+   */
   before: Record<string, number>;
   /** The workflow that it runs, if it was read too. */
   workflow: Workflow | null;
@@ -63,16 +67,25 @@ export interface WorkflowBody {
 
 const PATH = "/api/v1/executions";
 
+/** Stands for a workflow that has no state on the server, such as one that a policy has delayed or canceled. */
+const EMPTY: Workflow = {
+  graph: { starts: [], nodes: [], edges: [] },
+  tasks: [],
+  truncated: false,
+  asOf: null,
+};
+
 /** Reads a workflow and those below it down to `depth`, or only the tasks that have changed since. */
 export async function getWorkflow(
   id: string,
   isOlder: boolean,
   options: { depth?: number; changedSince?: string; signal?: AbortSignal } = {},
 ): Promise<Workflow> {
-  if (isOlder) return older.getWorkflow(id, options.signal);
+  if (isOlder) return (await orMissing(older.getWorkflow(id, options.signal))) ?? EMPTY;
   const { depth, changedSince, signal } = options;
   const query = { view: "row", depth, changed_since: changedSince };
-  return workflowOf(await request<WorkflowBody>(`${PATH}/${id}/workflow`, { query, signal }));
+  const body = await orMissing(request<WorkflowBody>(`${PATH}/${id}/workflow`, { query, signal }));
+  return body ? workflowOf(body) : EMPTY;
 }
 
 function workflowOf(body: WorkflowBody): Workflow {

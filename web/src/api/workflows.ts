@@ -38,7 +38,7 @@ export class ChangedMeanwhile extends Error {
   override readonly name = "ChangedMeanwhile";
 
   constructor(readonly theirs: SavedWorkflow) {
-    super("Somebody else has saved this workflow meanwhile.");
+    super("Someone else changed this workflow while you were editing it.");
   }
 }
 

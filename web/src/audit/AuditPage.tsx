@@ -34,14 +34,14 @@ export function AuditPage(): ReactNode {
   return (
     <div className="audit">
       <header>
-        <h1>Audit</h1>
+        <h1>Audit log</h1>
         <Conditions search={search} />
-        <CopyButton text={command} name="Copy as a command" />
+        <CopyButton text={command} name="Copy as command" />
         <button
           type="button"
           className="button quiet"
-          aria-label="Read again"
-          title="Read again"
+          aria-label="Refresh"
+          title="Refresh"
           disabled={isFetching}
           onClick={() => void list.refetch()}
         >
@@ -67,10 +67,10 @@ export function AuditPage(): ReactNode {
           />
         )}
         {list.isSuccess && entries.length === 0 && (
-          <Notice title={Object.keys(search).length > 0 ? "Nothing matches" : "Nothing has been changed yet"}>
+          <Notice title={Object.keys(search).length > 0 ? "No results" : "No audit events yet"}>
             {Object.keys(search).length > 0 && (
               <Link to="/audit" className="button">
-                Show all
+                Clear filters
               </Link>
             )}
           </Notice>

@@ -15,7 +15,7 @@ interface Props {
 
 const OUTCOMES = {
   succeeded: ["done", "Succeeded"],
-  refused: ["stopped", "Refused"],
+  refused: ["stopped", "Denied"],
   failed: ["failed", "Failed"],
 } as const;
 
@@ -25,11 +25,11 @@ export function AuditTable({ entries, scroller, onEnd }: Props): ReactNode {
     <table aria-label="Audit log" aria-rowcount={-1}>
       <thead>
         <tr>
-          <th className="when">When</th>
-          <th className="who">Who</th>
-          <th>What</th>
+          <th className="when">Time</th>
+          <th className="who">User</th>
+          <th>Event</th>
           <th className="outcome">Outcome</th>
-          <th className="from">From</th>
+          <th className="from">IP address</th>
         </tr>
       </thead>
       <VirtualRows rows={entries} scroller={scroller} onEnd={onEnd}>
@@ -45,12 +45,12 @@ export function AuditTable({ entries, scroller, onEnd }: Props): ReactNode {
                   <Link
                     to="/audit"
                     search={old => ({ ...old, user: entry.user ?? "" })}
-                    title="Only this user"
+                    title="Filter by this user"
                   >
                     {entry.user}
                   </Link>
                 ) : (
-                  "nobody"
+                  "anonymous"
                 )}
               </td>
               <td title={`${entry.method} ${entry.route}, request ${entry.request_id ?? "unknown"}`}>

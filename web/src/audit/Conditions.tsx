@@ -7,9 +7,9 @@ import type { AuditSearch } from "./search.ts";
 
 const route = getRouteApi("/audit");
 
-const EVENTS = { change: "Changes", sign_in: "Sign-ins", read: "Reads of secrets" };
-const OUTCOMES = { succeeded: "Succeeded", refused: "Refused", failed: "Failed" };
-const RANGES = { "1h": "Last hour", "1d": "Last day", "7d": "Last 7 days", "30d": "Last 30 days" };
+const EVENTS = { change: "Changes", sign_in: "Sign-ins", read: "Secret reads" };
+const OUTCOMES = { succeeded: "Succeeded", refused: "Denied", failed: "Failed" };
+const RANGES = { "1h": "Last hour", "1d": "Last 24 hours", "7d": "Last 7 days", "30d": "Last 30 days" };
 
 /** What the list is limited to. */
 export function Conditions({ search }: { search: AuditSearch }): ReactNode {
@@ -19,7 +19,7 @@ export function Conditions({ search }: { search: AuditSearch }): ReactNode {
   return (
     <>
       <SearchField
-        name="Name of what was changed"
+        name="Resource name"
         placeholder="acme.deploy, acme.*"
         text={search.resource ?? ""}
         onChange={text => set("resource", text)}
@@ -33,14 +33,14 @@ export function Conditions({ search }: { search: AuditSearch }): ReactNode {
       />
       <Choice
         name="Outcome"
-        all="Any outcome"
+        all="All outcomes"
         choices={OUTCOMES}
         value={search.outcome}
         set={text => set("outcome", text)}
       />
       <Choice
         name="Time"
-        all="Any time"
+        all="All time"
         choices={RANGES}
         value={search.since}
         set={text => set("since", text)}
@@ -60,7 +60,7 @@ export function Conditions({ search }: { search: AuditSearch }): ReactNode {
               key={name}
               type="button"
               className="button"
-              title="Drop this condition"
+              title="Remove filter"
               onClick={() => set(name, "")}
             >
               {search[name].replaceAll("_", " ")} <Icon name="close" />

@@ -27,24 +27,24 @@ it("says what somebody did, and leads there", () => {
     [entry("POST", "/executions", "action", "core.local"), "ran", { to: "/actions/$ref", ref: "core.local" }],
     [
       entry("PUT", "/rules/{id}", "rule", "acme.page"),
-      "changed rule",
+      "updated rule",
       { to: "/rules/$ref", ref: "acme.page" },
     ],
     [entry("DELETE", "/executions/{id}", "execution", ID), "canceled", { to: "/executions/$id", id: ID }],
     [entry("GET", "/configs/{pack}", "pack", "acme"), "read pack", { to: "/packs/$ref", ref: "acme" }],
     [
       entry("POST", "/executions/bulk", "execution", ID),
-      "changed many executions",
+      "started bulk operation",
       { to: "/executions/bulk/$id", id: ID },
     ],
     [
       entry("PUT", "/keys/{name}", "key_value_pair", "port"),
-      "changed key",
+      "updated key",
       { to: "/datastore", key: "port" },
     ],
     [
       entry("DELETE", "/users/{name}/tokens", "users", "ana"),
-      "ended all sessions of",
+      "revoked all sessions of",
       { to: "/access/users/$name", name: "ana" },
     ],
     [entry("DELETE", "/triggers/{id}", "triggers", ID), "deleted triggers", null],

@@ -2,28 +2,28 @@ import type { AuditEntry } from "../api/audit.ts";
 
 /** Requests that have a word of their own, by method and route. */
 const WORDS: Record<string, string> = {
-  "DELETE /cluster/members/{name}": "removed the node",
-  "DELETE /executions/bulk/{id}": "stopped a change of many executions",
+  "DELETE /cluster/members/{name}": "removed node",
+  "DELETE /executions/bulk/{id}": "stopped bulk operation",
   "DELETE /executions/{id}": "canceled",
   "DELETE /session": "signed out",
-  "DELETE /users/{name}/sessions/{id}": "ended a session of",
-  "DELETE /users/{name}/tokens": "ended all sessions of",
-  "POST /cluster/transfer": "moved the cluster's leadership",
+  "DELETE /users/{name}/sessions/{id}": "revoked a session of",
+  "DELETE /users/{name}/tokens": "revoked all sessions of",
+  "POST /cluster/transfer": "transferred cluster leadership",
   "POST /executions": "ran",
-  "POST /executions/bulk": "changed many executions",
-  "POST /executions/{id}/re_run": "ran again",
+  "POST /executions/bulk": "started bulk operation",
+  "POST /executions/{id}/re_run": "re-ran",
   "POST /packs/install": "installed packs",
-  "POST /packs/register": "loaded packs",
+  "POST /packs/register": "registered packs",
   "POST /packs/uninstall": "removed packs",
-  "POST /purge": "deleted history",
+  "POST /purge": "purged history",
   "POST /sensortypes/{ref}/restart": "restarted",
   "POST /triggerinstances": "sent a test event",
-  "POST /triggerinstances/{id}/re_emit": "sent again the event",
-  "POST /webhooks/{hook...}": "sent to the webhook",
-  "POST /workflows/try": "tried a draft of",
+  "POST /triggerinstances/{id}/re_emit": "replayed event",
+  "POST /webhooks/{hook...}": "called webhook",
+  "POST /workflows/try": "ran a draft of",
   "PUT /configs/{pack}": "configured",
-  "PUT /inquiries/{id}": "answered",
-  "PUT /rbac/definitions": "changed the roles",
+  "PUT /inquiries/{id}": "responded to",
+  "PUT /rbac/definitions": "updated role definitions",
 };
 
 /** Kinds of resources for which people have another word than the server. */
@@ -34,7 +34,7 @@ const KINDS: Record<string, string> = {
   sensor_type: "sensor",
 };
 
-const METHODS: Record<string, string> = { DELETE: "deleted", GET: "read", POST: "created", PUT: "changed" };
+const METHODS: Record<string, string> = { DELETE: "deleted", GET: "read", POST: "created", PUT: "updated" };
 
 /** Returns what somebody did, as a part of a sentence: `changed the rule`, `ran`. */
 export function describeEntry({ event, method, route, resource_type }: AuditEntry): string {

@@ -47,7 +47,7 @@ export function ClusterPage(): ReactNode {
 
 /** `isWhole` says that everything could be read that is needed to say that all is well. */
 function Summary({ problems, isWhole }: { problems: Problem[]; isWhole: boolean }): ReactNode {
-  if (problems.length === 0) return isWhole && <p className="all-well">All is well.</p>;
+  if (problems.length === 0) return isWhole && <p className="all-well">The cluster is healthy.</p>;
   return (
     <ul className="problems" aria-label="Problems">
       {problems.map(({ title, help, hasAbandoned }) => (
@@ -59,7 +59,7 @@ function Summary({ problems, isWhole }: { problems: Problem[]; isWhole: boolean 
               <>
                 {" "}
                 <Link to="/executions" search={{ status: "abandoned" }}>
-                  Executions that were lost
+                  View abandoned executions
                 </Link>
               </>
             )}
@@ -73,9 +73,9 @@ function Summary({ problems, isWhole }: { problems: Problem[]; isWhole: boolean 
 function WorkCounts({ work }: { work: Work }): ReactNode {
   const found = STATUSES.filter(status => (work.counts[status] ?? 0) > 0);
   return (
-    <section aria-label="Work">
-      <h2>Work</h2>
-      {found.length === 0 && <p className="quiet-text">Nothing runs or waits.</p>}
+    <section aria-label="Workload">
+      <h2>Workload</h2>
+      {found.length === 0 && <p className="quiet-text">No executions are running or waiting.</p>}
       <ul className="counts">
         {found.map(status => (
           <li key={status}>
@@ -87,7 +87,7 @@ function WorkCounts({ work }: { work: Work }): ReactNode {
       </ul>
       {work.oldest && (
         <p>
-          Longest without a start:{" "}
+          Waiting longest:{" "}
           <Link to="/executions/$id" params={{ id: work.oldest.id }}>
             {work.oldest.action}
           </Link>
@@ -100,16 +100,16 @@ function WorkCounts({ work }: { work: Work }): ReactNode {
 
 /** What each duty is, by its name in the API. */
 const DUTIES: Record<string, string> = {
-  timers: "Fires timers",
-  "garbage-collector": "Deletes old history",
-  "backup-scheduler": "Finds lost work",
-  chatops: "Talks to the chat service",
+  timers: "Timers",
+  "garbage-collector": "Garbage collection",
+  "backup-scheduler": "Recovery of lost work",
+  chatops: "ChatOps connection",
 };
 
 function Duties({ status }: { status: ClusterStatus }): ReactNode {
   return (
     <section aria-label="Duties">
-      <h2>Work that one node does for all</h2>
+      <h2>Cluster-wide duties</h2>
       <table className="rows">
         <thead>
           <tr>
@@ -122,8 +122,8 @@ function Duties({ status }: { status: ClusterStatus }): ReactNode {
             <tr key={duty}>
               <td>{DUTIES[duty] ?? duty}</td>
               <td data-label="Node">
-                {holder ?? "none"}
-                {handing_to && `, then ${handing_to}`}
+                {holder ?? "Unassigned"}
+                {handing_to && `, handing over to ${handing_to}`}
               </td>
             </tr>
           ))}

@@ -16,13 +16,13 @@ export function Nodes({ nodes }: { nodes: ClusterNode[] }): ReactNode {
         <thead>
           <tr>
             <th>Node</th>
-            <th>State</th>
-            <th>Release</th>
-            <th>Runs</th>
+            <th>Status</th>
+            <th>Version</th>
+            <th>Running</th>
             <th>Roles</th>
-            <th>Depends on</th>
+            <th>Dependencies</th>
             <th>
-              <span className="offscreen">Change</span>
+              <span className="offscreen">Actions</span>
             </th>
           </tr>
         </thead>
@@ -38,10 +38,10 @@ export function Nodes({ nodes }: { nodes: ClusterNode[] }): ReactNode {
 
 function stateOf(node: ClusterNode): [Group, string] {
   if (!node.is_up) return ["failed", "Down"];
-  if (node.is_draining) return ["active", "Stopping"];
+  if (node.is_draining) return ["active", "Draining"];
   const missing = node.state?.dependencies.filter(dependency => !dependency.ready) ?? [];
-  if (missing.length > 0) return ["failed", `Lacks ${missing.map(({ name }) => name).join(", ")}`];
-  return ["done", node.is_leader ? "Ready, leads" : "Ready"];
+  if (missing.length > 0) return ["failed", `Unavailable: ${missing.map(({ name }) => name).join(", ")}`];
+  return ["done", node.is_leader ? "Ready (leader)" : "Ready"];
 }
 
 function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNode {
@@ -54,26 +54,26 @@ function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNod
         <b>{node.name}</b>
         {node.address && !isOnly && <small className="quiet-text"> {node.address}</small>}
       </td>
-      <td data-label="State">
+      <td data-label="Status">
         <span className="state" data-group={group}>
           {word}
         </span>
         {!node.is_up && state && (
           <small className="quiet-text">
             {" "}
-            last heard of <Time at={Date.parse(state.reported_at)} />
+            last seen <Time at={Date.parse(state.reported_at)} />
           </small>
         )}
         {!isOnly && node.lag !== null && node.lag > 0 && (
           <small className="quiet-text"> ({node.lag.toLocaleString("en")} entries behind)</small>
         )}
       </td>
-      <td data-label="Release">{state?.version}</td>
-      <td data-label="Runs">
-        {node.is_up && state && state.slots > 0 && `${state.running} of at most ${state.slots}`}
+      <td data-label="Version">{state?.version}</td>
+      <td data-label="Running">
+        {node.is_up && state && state.slots > 0 && `${state.running} of ${state.slots}`}
       </td>
       <td data-label="Roles">{node.roles?.join(", ")}</td>
-      <td data-label="Depends on">
+      <td data-label="Dependencies">
         {node.is_up && state && (
           <details>
             <summary>{state.dependencies.length} dependencies</summary>
@@ -118,7 +118,7 @@ function Changes({ node }: { node: ClusterNode }): ReactNode {
           disabled={leading.isPending}
           onClick={() => leading.mutate()}
         >
-          Make it lead
+          Make leader
         </button>
       ) : (
         <button type="button" className="button quiet" onClick={() => setRemoving(true)}>
@@ -128,7 +128,7 @@ function Changes({ node }: { node: ClusterNode }): ReactNode {
       {leading.error && <span role="alert">{leading.error.message}</span>}
       {isRemoving && (
         <Confirm
-          title={`Remove the node ${node.name}?`}
+          title={`Remove node ${node.name}?`}
           action="Remove"
           typed={node.name}
           isPending={removing.isPending}
@@ -137,7 +137,8 @@ function Changes({ node }: { node: ClusterNode }): ReactNode {
           onClose={() => setRemoving(false)}
         >
           <p>
-            Its certificates are refused for ever. A node that comes back needs no removal: start it again.
+            This permanently revokes the node's certificates. If the outage is temporary, restart the node
+            instead.
           </p>
         </Confirm>
       )}

@@ -47,7 +47,7 @@ function titles(change: Partial<Findings>): string[] {
 
 const missing = (name: string) => [{ name, ready: false, detail: "refused" }];
 
-const NO_MAJORITY = "n1 has no leader that most of the nodes follow";
+const NO_MAJORITY = "n1 has lost quorum";
 
 /** Returns three voters, of which the node that answers reaches these. */
 const reaching = (...names: string[]): ClusterStatus["members"] =>
@@ -72,11 +72,17 @@ describe("the diagnosis", () => {
     ]);
   });
 
+  it("says that work is still accepted while the broker is down", () => {
+    const health = { ready: false, dependencies: missing("bus") };
+    const [problem] = diagnose({ health, status, nodes: [], work: null }, NOW);
+    expect(problem?.help).toMatch(/^Nodes keep accepting work/);
+  });
+
   it("names a server once that several nodes miss", () => {
     const state = { ...node("n2").state, dependencies: missing("workflow") } as ClusterNode["state"];
     const health = { ready: false, dependencies: missing("workflow") };
     expect(titles({ health, nodes: [node("n1"), node("n2", { state })] })).toEqual([
-      "The database of the workflows is unavailable (n1, n2: refused)",
+      "The workflow database is unavailable (n1, n2: refused)",
     ]);
   });
 
@@ -92,14 +98,14 @@ describe("the diagnosis", () => {
     [
       "a duty that nobody does",
       { status: { ...status, duties: [{ duty: "timers", holder: null, handing_to: null }] } },
-      "No node does this: timers",
+      "Unassigned duties: timers",
     ],
     [
       "a sensor without a node",
       { status: { ...status, partitions: [{ sensor: "a.B", node: null }] } },
-      "The sensor a.B has no node",
+      "Sensor a.B is not assigned to a node",
     ],
-    ["a node that is behind", { nodes: [node("n2", { lag: 5000 })] }, "n2 lacks 5,000 entries of the log"],
+    ["a node that is behind", { nodes: [node("n2", { lag: 5000 })] }, "n2 is 5,000 log entries behind"],
     [
       "too few runners",
       {
@@ -113,7 +119,7 @@ describe("the diagnosis", () => {
           },
         },
       },
-      "core.local has waited for a free runner for 10 min",
+      "core.local has been waiting for a runner for 10 min",
     ],
   ])("finds %s", (_, change, title) => {
     expect(titles(change)).toEqual([title]);
@@ -121,8 +127,6 @@ describe("the diagnosis", () => {
 
   it("finds a node that has fallen silent", () => {
     const state = { ...node("n2").state, reported_at: "2026-12-24T11:55:00Z" } as ClusterNode["state"];
-    expect(titles({ nodes: [node("n2", { state })] })).toEqual([
-      "n2 has told nothing about itself for 5 min",
-    ]);
+    expect(titles({ nodes: [node("n2", { state })] })).toEqual(["n2 hasn't reported its status for 5 min"]);
   });
 });

@@ -31,27 +31,30 @@ const MAX_SILENCE = 3 * 60_000;
 const DEPENDENCIES: Record<string, [title: string, help: string]> = {
   store: [
     "The database is unavailable",
-    "Nothing new is accepted until it is back. Start it, or free space on its disk: work then goes on by itself.",
+    "The API rejects requests until the database recovers. Start it or free up disk space. Work then resumes automatically.",
   ],
-  bus: ["The message broker is unavailable", "Nodes keep working, each on its own. Start the broker."],
+  bus: [
+    "The message broker is unavailable",
+    "Nodes keep accepting work, and each runs what it accepts. Start the broker.",
+  ],
   workflow: [
-    "The database of the workflows is unavailable",
-    "Workflows wait, everything else goes on. Start it: they go on within seconds.",
+    "The workflow database is unavailable",
+    "Workflows are on hold; other work is unaffected. Start the database, and they resume within seconds.",
   ],
   coordinator: [
-    "The coordinator of concurrency policies is unavailable",
-    "Executions with such policies wait, everything else goes on. Start it.",
+    "The concurrency coordinator is unavailable",
+    "Executions with concurrency policies are on hold; other work is unaffected. Start the coordinator.",
   ],
   raft: [
-    "A node is cut off from the others",
-    "Others have taken over its duties and sensors. Repair the network, or free space on its disk: it returns by itself.",
+    "A node is disconnected from the cluster",
+    "Other nodes have taken over its duties and sensors. Check its network and disk space. It rejoins automatically.",
   ],
-  node: ["A node is stopping", "Others take over its work."],
+  node: ["A node is shutting down", "Other nodes are taking over its work."],
 };
 
 const UNREACHABLE: Problem = {
-  title: "No node answers",
-  help: "The nodes are down, or the load balancer has taken all of them out. Ask one of them directly: curl http://NODE:8080/healthz/ready",
+  title: "No node is reachable",
+  help: "The nodes are down, or the load balancer has taken all of them out of rotation. Check a node directly: curl http://NODE:8080/healthz/ready",
 };
 
 /** Returns everything that is wrong, what matters most first. */
@@ -98,10 +101,10 @@ function missingDependencies(
 
 function noMajority({ node, members, trouble }: ClusterStatus): Problem {
   const silent = members.filter(member => !member.reachable).map(member => member.name);
-  const contact = silent.length > 0 ? `It hasn't heard from ${silent.join(", ")} lately. ` : "";
+  const contact = silent.length > 0 ? `It can't reach ${silent.join(", ")}. ` : "";
   return {
-    title: `${node} has no leader that most of the nodes follow${trouble ? `: ${trouble}` : ""}`,
-    help: `${contact}If most of the nodes are down, timers, sensors and the recovery of lost work stand still: start them. If they run, repair the network.`,
+    title: `${node} has lost quorum${trouble ? `: ${trouble}` : ""}`,
+    help: `${contact}Timers, sensors and the recovery of lost work stop while a majority of nodes is down. Start those nodes or, if they are running, check the network.`,
   };
 }
 
@@ -110,19 +113,19 @@ function groupProblems(status: ClusterStatus): Problem[] {
   const free = status.duties.filter(({ holder }) => holder === null).map(({ duty }) => duty);
   if (free.length > 0) {
     problems.push({
-      title: `No node does this: ${free.join(", ")}`,
-      help: "Start a node that has the role for it.",
+      title: `Unassigned duties: ${free.join(", ")}`,
+      help: "Start a node with the required role.",
     });
   }
   const idle = status.partitions.filter(({ node }) => node === null).map(({ sensor }) => sensor);
   if (idle.length > 0) {
     problems.push({
-      title: `${idle.length === 1 ? `The sensor ${idle[0]} has` : `${idle.length} sensors have`} no node`,
-      help: "Start a node that has the role for sensors.",
+      title: `${idle.length === 1 ? `Sensor ${idle[0]} is` : `${idle.length} sensors are`} not assigned to a node`,
+      help: "Start a node with the role for sensors.",
     });
   }
   if (status.trouble) {
-    problems.push({ title: `${status.node} has a problem: ${status.trouble}`, help: "" });
+    problems.push({ title: `${status.node} reports a problem: ${status.trouble}`, help: "" });
   }
   return problems;
 }
@@ -133,7 +136,7 @@ function nodeProblems(node: ClusterNode, now: number): Problem[] {
     return [
       {
         title: `${name} is down`,
-        help: "Others have taken over its duties and sensors. Start it again, or remove it if it won't come back.",
+        help: "Other nodes have taken over its duties and sensors. Restart it, or remove it if it is permanently gone.",
         hasAbandoned: true,
       },
     ];
@@ -141,15 +144,15 @@ function nodeProblems(node: ClusterNode, now: number): Problem[] {
   const problems: Problem[] = [];
   if (lag !== null && lag > MAX_LAG) {
     problems.push({
-      title: `${name} lacks ${lag.toLocaleString("en")} entries of the log`,
-      help: "It catches up by itself. If it doesn't, its disk or its network is too slow.",
+      title: `${name} is ${lag.toLocaleString("en")} log entries behind`,
+      help: "It should catch up automatically. If it doesn't, its disk or network is too slow.",
     });
   }
   const silence = state ? now - Date.parse(state.reported_at) : 0;
   if (silence > MAX_SILENCE) {
     problems.push({
-      title: `${name} has told nothing about itself for ${duration(silence)}`,
-      help: "Look into its log: it may not reach the database.",
+      title: `${name} hasn't reported its status for ${duration(silence)}`,
+      help: "Check its log. It may be unable to reach the database.",
     });
   }
   return problems;
@@ -163,8 +166,8 @@ function workProblems(work: Work | null | undefined, now: number): Problem[] {
   if (wait <= MAX_WAIT) return [];
   return [
     {
-      title: `${oldest.action} has waited for a free runner for ${duration(wait)}`,
-      help: "Add nodes that run actions, or let each run more at a time (runners.max_concurrent).",
+      title: `${oldest.action} has been waiting for a runner for ${duration(wait)}`,
+      help: "Add nodes that run actions, or increase runners.max_concurrent.",
     },
   ];
 }

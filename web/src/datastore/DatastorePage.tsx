@@ -5,6 +5,7 @@ import type { KeyValue, Scope } from "../api/keys.ts";
 import { useNow } from "../time/clock.ts";
 import { duration } from "../time/format.ts";
 import { Icon } from "../ui/Icon.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -39,12 +40,12 @@ export function DatastorePage(): ReactNode {
     <div className="page datastore">
       <header>
         <h1>Datastore</h1>
-        <nav className="tabs" aria-label="Whose keys">
+        <nav className="tabs" aria-label="Scope">
           <ScopeLink scope="system" current={scope}>
-            For everybody
+            System
           </ScopeLink>
           <ScopeLink scope="user" current={scope}>
-            Mine
+            User
           </ScopeLink>
         </nav>
         <SearchField
@@ -59,6 +60,7 @@ export function DatastorePage(): ReactNode {
         <FileButtons scope={scope} keys={found} />
       </header>
       {keys.isPending && <Skeleton />}
+      <ListLimit list={keys.data} name="keys" />
       {keys.error && (
         <Failure error={keys.error} retry={keys.refetch} asOf={keys.dataUpdatedAt || undefined} />
       )}
@@ -93,6 +95,7 @@ function ScopeLink({
     <Link
       to="/datastore"
       search={scope === "user" ? { scope } : {}}
+      activeOptions={{ exact: true }}
       aria-current={scope === current ? "true" : undefined}
     >
       {children}
@@ -103,18 +106,18 @@ function ScopeLink({
 function Nothing({ text }: { text: string }): ReactNode {
   if (text) {
     return (
-      <Notice title={`No key matches "${text}"`}>
+      <Notice title={`No keys match "${text}"`}>
         <Link className="button" to="." search={old => ({ ...old, q: undefined })}>
-          Show all
+          Clear search
         </Link>
       </Notice>
     );
   }
   return (
-    <Notice title="There are no keys yet">
-      <p>Actions, rules and configurations can read what is stored here.</p>
+    <Notice title="No keys yet">
+      <p>Actions, rules and configurations can read the values stored here.</p>
       <Link className="button primary" to="." search={old => ({ ...old, add: "yes" as const })}>
-        Store the first one
+        Create a key
       </Link>
       <pre>st2 key set NAME VALUE</pre>
     </Notice>
@@ -167,5 +170,9 @@ function Expiry({ entry }: { entry: KeyValue }): ReactNode {
   const until = entry.expire_timestamp ? Date.parse(entry.expire_timestamp) : null;
   const now = useNow(until !== null);
   if (until === null) return null;
-  return <small>{until > now ? `for ${duration(Math.ceil((until - now) / 1000) * 1000)}` : "expired"}</small>;
+  return (
+    <small>
+      {until > now ? `expires in ${duration(Math.ceil((until - now) / 1000) * 1000)}` : "expired"}
+    </small>
+  );
 }

@@ -116,14 +116,14 @@ function Form({
         {old && (
           <CopyButton
             text={expressionFor(scope, old.name, old.secret)}
-            name="Copy the expression that reads it"
+            name="Copy expression"
             word="Expression"
           />
         )}
         {name && !isSecret && (
           <CopyButton
             text={`st2 key set ${quote(name)} ${quote(value)} --scope=${scope}`}
-            name="Copy as a command"
+            name="Copy as command"
             word="Command"
           />
         )}
@@ -150,7 +150,7 @@ function Form({
         </label>
         {tree && (
           <details className="value-tree">
-            <summary>As a tree</summary>
+            <summary>Tree view</summary>
             <JsonTree value={tree} path={`st2kv.${scope}.${name} | from_json_string`} />
           </details>
         )}
@@ -168,10 +168,10 @@ function Form({
               setSecret(event.target.checked);
             }}
           />{" "}
-          Secret: stored encrypted
+          Encrypt as a secret
         </label>
         <label className="field">
-          <span>What it is for</span>
+          <span>Description</span>
           <input
             className="input"
             value={description}
@@ -179,12 +179,12 @@ function Form({
           />
         </label>
         <label className="field">
-          <span>Delete it after</span>
+          <span>Expires after</span>
           <input
             className="input"
             pattern={TTL_PATTERN}
             title="Seconds, or a number with a unit: 15m, 6h, 7d"
-            placeholder="Never, or 15m, 6h, 7d"
+            placeholder="Never (or 15m, 6h, 7d)"
             value={ttl}
             onChange={event => setTtl(event.target.value.trim())}
           />
@@ -192,7 +192,9 @@ function Form({
         {saving.error && !isOvertaken(saving.error) && <p role="alert">{saving.error.message}</p>}
         {canSet === false && (
           <p className="quiet-text">
-            {old ? "You may read this key, but not change it." : "You may not set a key with this name."}
+            {old
+              ? "You have read-only access to this key."
+              : "You don't have permission to create a key with this name."}
           </p>
         )}
         <div className="buttons">
@@ -230,7 +232,7 @@ function Form({
       )}
       {isDeleting && old && (
         <Confirm
-          title={`Delete the key ${old.name}?`}
+          title={`Delete key ${old.name}?`}
           action="Delete"
           isPending={deleting.isPending}
           error={deleting.error}

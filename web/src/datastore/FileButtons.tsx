@@ -33,7 +33,7 @@ export function FileButtons({ scope, keys }: { scope: Scope; keys: KeyValue[] })
         ref={input}
         type="file"
         accept=".yaml,.yml,.json"
-        aria-label="File with keys"
+        aria-label="File to import"
         hidden
         onChange={event => {
           const [file] = event.target.files ?? [];
@@ -46,7 +46,7 @@ export function FileButtons({ scope, keys }: { scope: Scope; keys: KeyValue[] })
           <Icon name="download" /> Export
         </button>
       )}
-      {importing.isPending && <span role="status">Importing</span>}
+      {importing.isPending && <span role="status">Importing…</span>}
       {importing.isSuccess && (
         <span role="status">{importing.data === 1 ? "1 key" : `${importing.data} keys`} imported</span>
       )}

@@ -24,12 +24,12 @@ export function Reveal({ scope, name }: { scope: Scope; name: string }): ReactNo
           disabled={revealing.isPending}
           onClick={() => revealing.mutate()}
         >
-          Show the secret for 30 s
+          Reveal for 30 seconds
         </button>
       ) : (
         <>
           <code>{data}</code>
-          <CopyButton text={data} name="Copy the secret" />
+          <CopyButton text={data} name="Copy secret" />
           <button type="button" className="button" onClick={reset}>
             Hide
           </button>

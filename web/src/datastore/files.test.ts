@@ -19,5 +19,5 @@ it("reads JSON, and values that aren't texts", async () => {
     { name: "a", value: '{"b":1}', ttl: 60, scope: "user" },
   ]);
   await expect(readKeys("- value: 1")).rejects.toThrow("Entry 1 has no name.");
-  await expect(readKeys("- name: a")).rejects.toThrow("The key a has no value.");
+  await expect(readKeys("- name: a")).rejects.toThrow("Key a has no value.");
 });

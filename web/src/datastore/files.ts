@@ -22,7 +22,7 @@ export async function readKeys(text: string): Promise<Entry[]> {
   return entries.map((entry: Partial<Entry> | null, index) => {
     const { name, value } = entry ?? {};
     if (typeof name !== "string" || name === "") throw new Error(`Entry ${index + 1} has no name.`);
-    if (value === undefined) throw new Error(`The key ${name} has no value.`);
+    if (value === undefined) throw new Error(`Key ${name} has no value.`);
     const { secret, encrypted, ttl } = entry ?? {};
     const scope = entry?.scope?.replace(/^st2kv\./, "");
     return {

@@ -25,10 +25,10 @@ export function AddTask({ spot, edit, onAdded, onClose }: Props): ReactNode {
   const action = actions.some(action => action.ref === text.trim()) ? text.trim() : found[0]?.ref;
   const title =
     "from" in spot
-      ? `Insert a task between ${spot.from} and ${spot.to}`
+      ? `Insert task between ${spot.from} and ${spot.to}`
       : spot.after
-        ? `Add a task after ${spot.after}`
-        : "Add a task";
+        ? `Add task after ${spot.after}`
+        : "Add task";
   const add = (): void => {
     if (!action) return;
     let name = "";
@@ -68,7 +68,7 @@ export function AddTask({ spot, edit, onAdded, onClose }: Props): ReactNode {
             </option>
           ))}
         </datalist>
-        <p role="status">{text && (action ? `Enter adds ${action}.` : "No action matches.")}</p>
+        <p role="status">{text && (action ? `Press Enter to add ${action}.` : "No matching actions.")}</p>
         <footer>
           <button type="button" className="button" onClick={onClose}>
             Cancel

@@ -69,7 +69,13 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
     const task = known.analysis?.tasks.find(task => task.from <= at && at < Math.max(task.to, task.from + 1));
     if (task && task.name !== selected) select(task.name);
   };
-  const editor = useEditor({ label: `Text of ${ref}`, text: workflow.text, isReadOnly, onUpdate, analysis });
+  const editor = useEditor({
+    label: `Source of ${ref}`,
+    text: workflow.text,
+    isReadOnly,
+    onUpdate,
+    analysis,
+  });
   const { view, edit, goTo, replace } = editor;
   const saving = useSaving(view, kept ? { ...workflow, text: kept.base } : workflow);
   const keepDraft = useKeptDraft(ref, saving.saved.text);
@@ -148,11 +154,11 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
           />
         )}
         {analysis && !canChange && (
-          <p className="hint">Action chains and Mistral workflows are changed in the text.</p>
+          <p className="hint">Action chains and Mistral workflows can only be edited as YAML.</p>
         )}
         {canChange && !isReadOnly && (
           <button type="button" className="button" disabled={errors.length > 0} onClick={() => setSpot({})}>
-            <Icon name="plus" /> Add a task
+            <Icon name="plus" /> Add task
           </button>
         )}
       </section>
@@ -179,14 +185,14 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
       )}
       {isMissing && canChange && (
         <section className="designer-task">
-          <p>There is no task “{selected}” yet.</p>
+          <p>Task “{selected}” doesn't exist yet.</p>
           <button
             type="button"
             className="button"
             disabled={isReadOnly}
             onClick={() => edit(source => addTask(source, selected, "core.noop"))}
           >
-            Add it
+            Create task
           </button>
         </section>
       )}

@@ -34,7 +34,7 @@ function WorkflowPage({ name }: { name: string }): ReactNode {
   if (fault) return <Failure error={fault} retry={workflow.refetch} />;
   if (!workflow.data || !allowed) return <Skeleton />;
   const { action } = workflow.data;
-  if (!isWorkflow(action.runner_type)) return <Notice title={`${name} is no workflow`} />;
+  if (!isWorkflow(action.runner_type)) return <Notice title={`${name} is not a workflow`} />;
   const isReadOnly = action.pack === READ_ONLY_PACK || !allowed[0];
   return <Designer workflow={workflow.data} isReadOnly={isReadOnly} known={known} analyse={analyse} />;
 }

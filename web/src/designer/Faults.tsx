@@ -13,11 +13,11 @@ interface Props {
 /** What is wrong with the text. Each fault leads to its place. */
 export function Faults({ faults, refusal, onGoTo }: Props): ReactNode {
   return (
-    <section className="designer-faults" aria-label="Faults">
+    <section className="designer-faults" aria-label="Problems">
       {refusal && <p role="alert">{refusal}</p>}
       {faults?.length === 0 && (
         <p>
-          <StatusIcon status="succeeded" /> No faults
+          <StatusIcon status="succeeded" /> No problems
         </p>
       )}
       <ul>

@@ -18,8 +18,8 @@ export function PastValues({ run, task }: { run: string; task: TaskDetail }): Re
   });
   if (expressions.length === 0) return null;
   return (
-    <section className="past-values" aria-label="Values in the chosen run">
-      <h3>Values in the chosen run</h3>
+    <section className="past-values" aria-label="Values from the selected execution">
+      <h3>Values from the selected execution</h3>
       {values.error && <Failure error={values.error} />}
       {values.isPending && <Skeleton />}
       <dl>

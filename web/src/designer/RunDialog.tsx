@@ -54,10 +54,10 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
     if (Object.keys(errors).length === 0 && !lacksSecret) mutate(parameters);
   }, [isLoaded]);
   return (
-    <Dialog title={draft === null ? `Run ${action}` : `Try ${action} without saving it`} onClose={onClose}>
+    <Dialog title={draft === null ? `Run ${action}` : `Run ${action} without saving`} onClose={onClose}>
       {known.error && <Failure error={known.error} retry={known.refetch} />}
       {known.isPending && <Skeleton />}
-      {!isSupported && <Notice title="Save it first: this node can't run drafts yet" />}
+      {!isSupported && <Notice title="Save the workflow first: this node can't run drafts" />}
       {known.data && isSupported && (
         <ParameterForm
           fields={fields}
@@ -70,7 +70,7 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
             draft === null && (
               <CopyButton
                 text={st2Command(action, withoutSecrets(fields, parameters))}
-                name="Copy as a command"
+                name="Copy as command"
                 word="Command"
               />
             )

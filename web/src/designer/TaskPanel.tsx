@@ -51,7 +51,7 @@ export function TaskPanel({ run, textOfTask, onRename, ...props }: Props): React
           }}
         />
         <button type="button" className="button" onClick={() => onAdd({ after: task.name })}>
-          <Icon name="plus" /> Add a task after it
+          <Icon name="plus" /> Add next task
         </button>
         <CopyButton text={textOfTask} name="Copy as YAML" word="Copy" />
         <button
@@ -74,7 +74,7 @@ export function TaskPanel({ run, textOfTask, onRename, ...props }: Props): React
       <Input {...props} />
       <Transitions {...props} />
       <details open={OPTIONS.some(option => optionOf(task.data, option.path) !== undefined)}>
-        <summary>Items, joins, delay and retries</summary>
+        <summary>Items, join, delay and retries</summary>
         {OPTIONS.map(option => (
           <TextField
             key={option.name}
@@ -120,10 +120,11 @@ function Input({ task, edit }: PanelProps): ReactNode {
   );
   const { input } = task.data;
   if (typeof task.data.action === "string" && /\s\w+=/.test(task.data.action)) {
-    return <p className="hint">The input is written behind the action.</p>;
+    return <p className="hint">The input is defined inline, after the action name.</p>;
   }
-  if (typeof input === "string") return <p className="hint">The input is one expression: {input}</p>;
-  if (canView === false) return <p className="hint">You may not see the parameters of {ref}.</p>;
+  if (typeof input === "string") return <p className="hint">The input is a single expression: {input}</p>;
+  if (canView === false)
+    return <p className="hint">You don't have permission to view the parameters of {ref}.</p>;
   if (action.error) return <p className="hint">{action.error.message}</p>;
   const values = (input ?? {}) as Record<string, unknown>;
   const row = (field: Field): ReactNode => (
@@ -165,7 +166,7 @@ function Parameter({ field, value, task, edit }: ParameterProps): ReactNode {
     else if ("value" in parsed) edit(source => source.set(path, parsed.value));
   };
   const fallback =
-    field.schema.default === undefined ? "" : `By default: ${textOf(field, field.schema.default)}`;
+    field.schema.default === undefined ? "" : `Default: ${textOf(field, field.schema.default)}`;
   return (
     <TextField
       label={field.name}

@@ -47,12 +47,12 @@ export function Toolbar(props: Props): ReactNode {
   const original = theirs?.text ?? (isComparing ? saving.saved.text : null);
   return (
     <header className="designer-head">
-      <nav aria-label="Place">
+      <nav aria-label="Breadcrumb">
         <Link to="/workflows">Workflows</Link>
       </nav>
       <div className="designer-title">
         <h1>{ref}</h1>
-        <span role="status">{isReadOnly ? "Read-only" : saving.isChanged ? "Not saved" : "Saved"}</span>
+        <span role="status">{isReadOnly ? "Read-only" : saving.isChanged ? "Unsaved changes" : "Saved"}</span>
         {isReadOnly && canClone && (
           <button type="button" className="button" onClick={() => setCloning(true)}>
             <Icon name="copy" /> Clone to edit
@@ -97,7 +97,7 @@ export function Toolbar(props: Props): ReactNode {
         )}
       </div>
       <div className="designer-views">
-        <nav className="tabs" aria-label="Sides">
+        <nav className="tabs" aria-label="Layout">
           {SIDES.map(([name, only]) => (
             <Link
               key={name}
@@ -116,17 +116,17 @@ export function Toolbar(props: Props): ReactNode {
       </div>
       {hasKept && saving.isChanged && (
         <p>
-          These changes weren't saved when the page was closed.{" "}
+          Your edits from last time were restored.{" "}
           <button type="button" className="button" onClick={() => replace(saving.saved.text)}>
-            Discard them
+            Discard edits
           </button>
         </p>
       )}
       {theirs && (
         <div role="alert" className="designer-conflict">
-          Somebody else has saved this workflow meanwhile. Yours would make the changes below.
+          Someone else changed this workflow while you were editing it. Overwriting makes the changes below.
           <button type="button" className="button" onClick={() => saving.save(theirs)}>
-            Save mine
+            Overwrite
           </button>
           <button
             type="button"
@@ -136,7 +136,7 @@ export function Toolbar(props: Props): ReactNode {
               replace(theirs.text);
             }}
           >
-            Take theirs
+            Discard my changes
           </button>
         </div>
       )}
@@ -148,9 +148,9 @@ export function Toolbar(props: Props): ReactNode {
 }
 
 const SIDES = [
-  ["Graph and text", undefined],
+  ["Split", undefined],
   ["Graph", "graph"],
-  ["Text", "text"],
+  ["YAML", "text"],
 ] as const;
 
 /** Offers the text of a run that tried one. */
@@ -163,7 +163,7 @@ function Draft({ run, onTake }: { run: string; onTake: (text: string) => void })
   if (!data?.action?.draft) return null;
   return (
     <button type="button" className="button" disabled={reading.isPending} onClick={() => reading.mutate()}>
-      {reading.error ? reading.error.message : "Take the draft of this run"}
+      {reading.error ? reading.error.message : "Load draft from this execution"}
     </button>
   );
 }
@@ -183,7 +183,7 @@ function Runs({ action, chosen }: { action: string; chosen: string | undefined }
   const rows = data?.rows ?? [];
   return (
     <label>
-      Values of{" "}
+      Values from{" "}
       <select
         className="input"
         value={chosen ?? ""}
@@ -192,7 +192,7 @@ function Runs({ action, chosen }: { action: string; chosen: string | undefined }
           void navigate({ search: old => ({ ...old, run }), replace: true });
         }}
       >
-        <option value="">no run</option>
+        <option value="">No execution</option>
         {chosen && !rows.some(row => row.id === chosen) && <option value={chosen}>{chosen}</option>}
         {rows.map(row => (
           <option key={row.id} value={row.id}>

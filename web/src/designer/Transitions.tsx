@@ -14,13 +14,13 @@ export function Transitions({ task, analysis, edit, onAdd }: PanelProps): ReactN
   const next: Path = ["tasks", task.name, "next"];
   return (
     <div className="transitions">
-      <h3>What follows</h3>
+      <h3>Transitions</h3>
       {task.transitions.map((transition, index) => {
         const path = [...next, index];
         return (
           // biome-ignore lint/suspicious/noArrayIndexKey: transitions have no names.
           <fieldset key={index}>
-            <legend className="offscreen">Way {index + 1}</legend>
+            <legend className="offscreen">Transition {index + 1}</legend>
             <TextField
               label="When"
               value={transition.when ?? ""}
@@ -39,7 +39,7 @@ export function Transitions({ task, analysis, edit, onAdd }: PanelProps): ReactN
                   <button
                     type="button"
                     className="button quiet"
-                    title={`Insert a task between ${task.name} and ${target.name}`}
+                    title={`Insert task between ${task.name} and ${target.name}`}
                     onClick={() => onAdd({ from: task.name, to: target.name })}
                   >
                     <Icon name="plus" /> Insert
@@ -47,8 +47,8 @@ export function Transitions({ task, analysis, edit, onAdd }: PanelProps): ReactN
                   <button
                     type="button"
                     className="button quiet"
-                    title={`Don't lead to ${target.name}`}
-                    aria-label={`Don't lead to ${target.name}`}
+                    title={`Remove transition to ${target.name}`}
+                    aria-label={`Remove transition to ${target.name}`}
                     onClick={() => edit(source => disconnect(source, task.name, target.name))}
                   >
                     <Icon name="close" />
@@ -76,11 +76,11 @@ const NewTarget = memo(function NewTarget({ task, names, edit }: NewTargetProps)
   return (
     <select
       className="input"
-      aria-label="Lead to another task"
+      aria-label="Add transition"
       value=""
       onChange={event => edit(source => connect(source, task, event.target.value))}
     >
-      <option value="">Lead to …</option>
+      <option value="">Add transition to…</option>
       {[...names, ...COMMANDS].map(name => (
         <option key={name}>{name}</option>
       ))}

@@ -21,13 +21,17 @@ export interface Option {
 }
 
 export const OPTIONS: Option[] = [
-  { name: "Join", about: "“all”, or how many of the tasks before it have to come here", path: ["join"] },
-  { name: "Items", about: "Runs once for each: x in <% ctx(list) %>", path: ["with", "items"] },
-  { name: "At once", about: "How many items run at a time", path: ["with", "concurrency"] },
-  { name: "Delay", about: "Seconds before it begins", path: ["delay"] },
-  { name: "Retries", about: "How often it is tried again", path: ["retry", "count"] },
-  { name: "Retry when", about: "By default after a failure", path: ["retry", "when"] },
-  { name: "Retry delay", about: "Seconds before each retry", path: ["retry", "delay"] },
+  { name: "Join", about: "“all”, or the number of incoming transitions to wait for", path: ["join"] },
+  { name: "Items", about: "Runs the task once per item: x in <% ctx(list) %>", path: ["with", "items"] },
+  {
+    name: "Concurrency",
+    about: "Maximum number of items that run in parallel",
+    path: ["with", "concurrency"],
+  },
+  { name: "Delay", about: "Seconds to wait before the task starts", path: ["delay"] },
+  { name: "Retries", about: "Maximum number of retries", path: ["retry", "count"] },
+  { name: "Retry when", about: "Default: when the task fails", path: ["retry", "when"] },
+  { name: "Retry delay", about: "Seconds to wait before each retry", path: ["retry", "delay"] },
 ];
 
 /** Returns the value at a path in a task's data. `with` may be written as a text, which are its items. */

@@ -35,20 +35,20 @@ export function EventPage(): ReactNode {
   return (
     <div className="page event">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/events">Events</Link>
         </nav>
         <h1>{trigger}</h1>
         <p>
-          Came <Time at={Date.parse(occurrence_time)} />
+          Received <Time at={Date.parse(occurrence_time)} />
         </p>
         <div className="buttons">
           <NewRuleLink trigger={trigger}>New rule from this event</NewRuleLink>
           <SendAgain id={id} />
         </div>
       </header>
-      <section aria-label="What it says">
-        <h2>What it says</h2>
+      <section aria-label="Payload">
+        <h2>Payload</h2>
         <JsonTree value={payload} path="trigger" />
       </section>
       <div>
@@ -74,15 +74,15 @@ function SendAgain({ id }: { id: string }): ReactNode {
         type="button"
         className="button"
         disabled={sending.isPending}
-        title="Rules run their actions again"
+        title="Matching rules run their actions again"
         onClick={() => sending.mutate()}
       >
-        Send it again
+        Replay event
       </button>
       {sending.error && <p role="alert">{sending.error.message}</p>}
       {sending.isSuccess && (
         <p role="status">
-          Sent. It is the first of <Link to="/events">the events</Link>.
+          Replayed as a new event. <Link to="/events">View events</Link>
         </p>
       )}
     </>
@@ -97,10 +97,10 @@ function Outcome({ id, status }: { id: string; status: EventStatus }): ReactNode
   });
   const isDone = status === "processed" || status === "processing_failed";
   return (
-    <section aria-label="What came of it">
-      <h2>What came of it</h2>
+    <section aria-label="Outcome">
+      <h2>Outcome</h2>
       {found.error && <Failure error={found.error} retry={found.refetch} />}
-      {found.data?.length === 0 && <p>{isDone ? "No rule has fired." : "The rules engine is at work."}</p>}
+      {found.data?.length === 0 && <p>{isDone ? "No rules fired." : "Evaluating rules…"}</p>}
       <ul>
         {found.data?.map(enforcement => (
           <Enforced key={enforcement.id} enforcement={enforcement} />
@@ -137,10 +137,10 @@ function Rules({ id }: { id: string }): ReactNode {
   const tried = useQuery({ queryKey: ["tried event", id], queryFn: ({ signal }) => tryEvent(id, signal) });
   const { trials = [], hidden = 0 } = tried.data ?? {};
   return (
-    <section aria-label="What each rule says">
-      <h2>What each rule says, as it is now</h2>
+    <section aria-label="Dry run with current rules">
+      <h2>Dry run with current rules</h2>
       {tried.error && <Failure error={tried.error} retry={tried.refetch} />}
-      {tried.data && trials.length + hidden === 0 && <p>No rule waits for this trigger.</p>}
+      {tried.data && trials.length + hidden === 0 && <p>No rules use this trigger.</p>}
       <ol className="trials">
         {trials.map(trial => (
           <TrialLine
@@ -149,13 +149,13 @@ function Rules({ id }: { id: string }): ReactNode {
             name={<span>{trial.rule}</span>}
             link={
               <Link to="/rules/$ref" params={{ ref: trial.rule }}>
-                Open the rule
+                View rule
               </Link>
             }
           />
         ))}
       </ol>
-      {hidden > 0 && <p>{hidden} more that you may not see.</p>}
+      {hidden > 0 && <p>{hidden} more that you don't have permission to view.</p>}
     </section>
   );
 }

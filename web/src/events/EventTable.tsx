@@ -19,9 +19,9 @@ export function EventTable({ rows, scroller, onEnd }: Props): ReactNode {
     <table aria-label="Events" aria-rowcount={-1}>
       <thead>
         <tr>
-          <th className="came">Came</th>
+          <th className="came">Received</th>
           <th className="trigger">Trigger</th>
-          <th>What it says</th>
+          <th>Payload</th>
           <th className="outcome">Outcome</th>
         </tr>
       </thead>

@@ -55,7 +55,7 @@ export function EventsPage(): ReactNode {
         <Link to="/triggers" className="button">
           Triggers
         </Link>
-        <CopyButton text={() => commandFor(search)} name="Copy as a command" />
+        <CopyButton text={() => commandFor(search)} name="Copy as command" />
         <button
           type="button"
           className="button quiet"
@@ -63,7 +63,7 @@ export function EventsPage(): ReactNode {
           onClick={() => setPaused(!isPaused)}
         >
           <Icon name={isPaused ? "play" : "pause"} />
-          {isPaused ? "Follow" : "Pause"}
+          {isPaused ? "Resume" : "Pause"}
         </button>
       </header>
       <div
@@ -110,8 +110,8 @@ function Conditions({ search }: { search: EventsSearch }): ReactNode {
   return (
     <>
       <SearchField
-        name="Text in the payload"
-        placeholder="Text in the payload"
+        name="Search payloads"
+        placeholder="Search payloads"
         text={search.q ?? ""}
         onChange={q => change({ q })}
       />
@@ -134,18 +134,18 @@ function Conditions({ search }: { search: EventsSearch }): ReactNode {
 function Nothing({ search }: { search: EventsSearch }): ReactNode {
   if (Object.keys(search).length > 0) {
     return (
-      <Notice title="Nothing matches">
+      <Notice title="No results">
         <Link to="/events" className="button">
-          Show all
+          Clear filters
         </Link>
       </Notice>
     );
   }
   return (
-    <Notice title="No event has come yet">
-      <p>Sensors, webhooks and timers send events.</p>
+    <Notice title="No events yet">
+      <p>Events come from sensors, webhooks and timers.</p>
       <Link to="/triggers" className="button">
-        See the triggers
+        View triggers
       </Link>
     </Notice>
   );

@@ -34,11 +34,11 @@ export function TriggerPage(): ReactNode {
   const fault = blockingError(types);
   if (fault) return <Failure error={fault} retry={types.refetch} />;
   if (!types.data) return <Skeleton />;
-  if (!type) return <Notice title={`There is no trigger ${ref}`} />;
+  if (!type) return <Notice title={`Trigger ${ref} not found`} />;
   return (
     <div className="page event">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/triggers">Triggers</Link>
         </nav>
         <h1>{ref}</h1>
@@ -50,8 +50,8 @@ export function TriggerPage(): ReactNode {
           </Link>
         </div>
       </header>
-      <section aria-label="What its events say">
-        <h2>What its events say</h2>
+      <section aria-label="Payload schema">
+        <h2>Payload schema</h2>
         <Fields type={type} />
       </section>
       <div>
@@ -70,13 +70,15 @@ function Rate({ type }: { type: string }): ReactNode {
     queryFn: ({ signal }) => countEvents(type, Date.now() - DAY, signal),
     enabled: useCan("trigger_list") === true,
   });
-  if (data === undefined) return "Its events";
-  return data === 1 ? "1 event in the last day" : `${data.toLocaleString("en")} events in the last day`;
+  if (data === undefined) return "View events";
+  return data === 1
+    ? "1 event in the last 24 hours"
+    : `${data.toLocaleString("en")} events in the last 24 hours`;
 }
 
 function Fields({ type }: { type: TriggerType }): ReactNode {
   const fields = Object.entries(type.payload_schema.properties ?? {});
-  if (fields.length === 0) return <p>The pack doesn't say. Each event shows what it has.</p>;
+  if (fields.length === 0) return <p>This trigger has no payload schema. Open an event to see its fields.</p>;
   return (
     <dl className="payload">
       {fields.map(([name, schema]) => (
@@ -97,16 +99,16 @@ function Rules({ type }: { type: string }): ReactNode {
   const rules = data?.filter(rule => rule.trigger?.type === type) ?? [];
   return (
     <section aria-label="Rules">
-      <h2>Rules that wait for it</h2>
+      <h2>Rules</h2>
       {isHidden && <NotAllowed permission="rule_list" />}
-      {data && rules.length === 0 && <p>None.</p>}
+      {data && rules.length === 0 && <p>No rules use this trigger.</p>}
       <ul>
         {rules.map(({ ref = "", enabled }) => (
           <li key={ref}>
             <Link to="/rules/$ref" params={{ ref }}>
               {ref}
             </Link>
-            {!enabled && " (off)"}
+            {!enabled && " (disabled)"}
           </li>
         ))}
       </ul>
@@ -127,7 +129,7 @@ function Triggers({ type }: { type: TriggerType }): ReactNode {
   if (triggers.length === 0 || !type.parameters_schema.properties) return null;
   return (
     <section aria-label="Parameters">
-      <h2>Parameters that rules use</h2>
+      <h2>Parameters in use</h2>
       <ul>
         {triggers.map(({ ref, parameters }) => (
           <li key={ref}>
@@ -155,7 +157,7 @@ function Sensors({ type }: { type: string }): ReactNode {
   if (sensors.length === 0) return null;
   return (
     <section aria-label="Sensors">
-      <h2>Sensors that send it</h2>
+      <h2>Sensors</h2>
       <ul>
         {sensors.map(({ ref }) => (
           <li key={ref}>
@@ -187,7 +189,7 @@ function Test({ type }: { type: string }): ReactNode {
       {first ? (
         <TestForm refs={refs} first={first} payload={example.data?.payload ?? {}} />
       ) : (
-        <p>First make a rule that waits for it, with the parameters that its events belong to.</p>
+        <p>This trigger requires parameters. Create a rule that uses it first.</p>
       )}
     </section>
   );
@@ -231,7 +233,7 @@ function TestForm({ refs, first, payload }: { refs: string[]; first: string; pay
         onChange={event => setText(event.target.value)}
       />
       {sending.error && <p role="alert">{sending.error.message}</p>}
-      <p>Rules treat it like any other event: they run their actions.</p>
+      <p>This is a real event: matching rules run their actions.</p>
       <button type="submit" className="button" disabled={sending.isPending}>
         Send
       </button>

@@ -3,6 +3,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useRef } from "react";
 import type { TriggerType } from "../api/events.ts";
 import { triggerTypesQuery, useRules } from "../rules/queries.ts";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -36,11 +37,12 @@ export function TriggersPage(): ReactNode {
         </Link>
       </header>
       {types.isPending && <Skeleton />}
+      <ListLimit list={types.data} name="triggers" />
       {types.error && <Failure error={types.error} retry={types.refetch} />}
       {types.data && found.length === 0 && (
-        <Notice title={`No trigger matches "${q}"`}>
+        <Notice title={`No triggers match "${q}"`}>
           <Link to="/triggers" className="button">
-            Show all
+            Clear search
           </Link>
         </Notice>
       )}

@@ -5,9 +5,9 @@ import { outcomeOf } from "./outcome.ts";
 it.each([
   ["processed", 2, 1, "2 rules fired, 1 failure"],
   ["processed", 0, 2, "2 failures"],
-  ["processed", 0, 0, "No rule fired"],
+  ["processed", 0, 0, "No rules fired"],
   ["processed", null, null, ""],
-  ["pending", 0, 0, "Waits for the rules engine"],
+  ["pending", 0, 0, "Waiting for the rules engine"],
 ] as const)("tells of an event that is %s with %s and %s: %s", (status, fired, failed, text) => {
   const event: EventRow = {
     id: "6553f1000000000000000000",

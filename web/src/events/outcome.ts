@@ -4,12 +4,12 @@ const count = (number: number, one: string, many: string): string => `${number} 
 
 /** Returns in words what rules made of an event. */
 export function outcomeOf({ status, fired, failed }: EventRow): string {
-  if (status === "processing_failed") return "A rule has an unknown operator, so none was tried";
-  if (status !== "processed") return "Waits for the rules engine";
+  if (status === "processing_failed") return "Not evaluated: a rule has an unknown operator";
+  if (status !== "processed") return "Waiting for the rules engine";
   if (fired === null || failed === null) return "";
   const parts = [
     ...(fired > 0 ? [count(fired, "rule fired", "rules fired")] : []),
     ...(failed > 0 ? [count(failed, "failure", "failures")] : []),
   ];
-  return parts.join(", ") || "No rule fired";
+  return parts.join(", ") || "No rules fired";
 }

@@ -13,6 +13,7 @@ import { changedParameters } from "./changes.ts";
 import { DefinitionChange } from "./Definition.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
+import { useItems } from "./timeline/useItems.ts";
 import { useFault } from "./useFault.ts";
 
 interface Props {
@@ -30,12 +31,14 @@ export function Cause(props: Props): ReactNode {
 }
 
 function Failed({ raw, row, path }: Props): ReactNode {
-  const { sentence, summary, detail } = useFault(path.at(-1) ?? row);
+  const { task, outcome, summary, detail } = useFault(path.at(-1) ?? row);
   return (
     <section className="cause" data-group="failed" aria-label="Cause">
       <h2>
+        {path.length > 0 || task ? "Task " : row.action}
         <Path path={path} />
-        {sentence}
+        {path.length > 0 && task && " › "}
+        {task} {outcome}
       </h2>
       {summary && <p className="cause-text">{summary}</p>}
       {detail && <pre>{detail}</pre>}
@@ -53,10 +56,15 @@ function Path({ path }: { path: Row[] }): ReactNode {
       <Link to="." search={old => ({ ...old, task: row.id, line: undefined })}>
         {row.task?.name ?? row.action}
       </Link>
-      {row.task?.item != null && ` (item ${row.task.item})`}
+      {row.task?.item != null && <ItemName row={row} />}
       {index < path.length - 1 && " › "}
     </span>
   ));
+}
+
+function ItemName({ row }: { row: Row }): ReactNode {
+  const { nameOf } = useItems(row.parent, row.task?.instance ?? "", true);
+  return ` (${nameOf(row)})`;
 }
 
 /** Says what is different from the last time that the same action succeeded. */
@@ -68,7 +76,7 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
     staleTime: Number.POSITIVE_INFINITY,
   });
   const before = useQuery({ ...executionQuery(last.data?.id ?? ""), enabled: !!last.data });
-  if (last.data === null) return <p>This action has not succeeded before.</p>;
+  if (last.data === null) return <p>No previous successful execution.</p>;
   if (!last.data || !before.data) return null;
   const changes = changedParameters(before.data.parameters, raw.parameters);
   return (
@@ -78,7 +86,7 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
         <Link to="/executions/$id" params={{ id: last.data.id }}>
           <Time at={last.data.started} />
         </Link>
-        {changes.length === 0 ? " with the same parameters" : ". Since then:"}
+        {changes.length === 0 ? " with the same parameters" : ". Changed since then:"}
       </p>
       {changes.length > 0 && (
         <ul>
@@ -97,10 +105,10 @@ function SinceSuccess({ raw, row }: { raw: RawExecution; row: Row }): ReactNode 
 function Waiting({ raw, row, path }: Props): ReactNode {
   const decisive = path.at(-1) ?? row;
   const asks = decisive.status === "pending";
-  const task = decisive.task ? `The task ${decisive.task.name}` : "It";
+  const task = decisive.task ? `Task ${decisive.task.name}` : "This execution";
   return (
     <section className="cause" data-group={asks ? "asking" : groupOf(row.status)} aria-label="Reason">
-      {asks && <h2>{task} waits for somebody's answer.</h2>}
+      {asks && <h2>{task} is waiting for a response.</h2>}
       {asks && <Answer id={decisive.id} />}
       {!asks && row.status === "paused" && <h2>{pauseText(raw)}</h2>}
       {!asks && row.status !== "paused" && <Start raw={raw} row={row} />}
@@ -110,7 +118,7 @@ function Waiting({ raw, row, path }: Props): ReactNode {
 
 function pauseText({ context }: RawExecution): string {
   const by = context?.paused_by ? ` by ${context.paused_by}` : "";
-  return `It was paused${by}: nothing new begins until it is resumed.`;
+  return `Paused${by}. No new tasks start until the workflow is resumed.`;
 }
 
 /** Says when an execution can begin, and who is in its way. */
@@ -124,23 +132,24 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
     enabled: !isOlder,
     refetchInterval: WAIT_INTERVAL,
   });
-  if (due > Date.now()) return <h2>It starts at {exact(due, zone)}.</h2>;
+  if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
   if (data?.message) return <h2>{data.message}</h2>;
   const policies = data?.policies ?? [];
   if (policies.length > 0) return policies.map(policy => <Policy key={policy.ref} policy={policy} />);
-  if (isOlder && row.status === "delayed") return <h2>A policy limits how many of these run at a time.</h2>;
-  return <h2>It waits for a free runner.</h2>;
+  if (isOlder && row.status === "delayed") return <h2>Delayed by a concurrency policy.</h2>;
+  return <h2>Waiting for a runner.</h2>;
 }
 
 /** How often the place in the line is read. */
 const WAIT_INTERVAL = 5000;
 
 function Policy({ policy }: { policy: Wait["policies"][number] }): ReactNode {
-  const place = policy.ahead === 0 ? "It is next" : `It is number ${policy.ahead + 1} in the line`;
+  const place =
+    policy.ahead === 0 ? "This one is next" : `This one is number ${policy.ahead + 1} in the queue`;
   return (
     <>
       <h2>
-        The policy{" "}
+        Policy{" "}
         {policy.ref && (
           <Link to="/policies/$ref" params={{ ref: policy.ref }}>
             {policy.ref}
@@ -154,7 +163,7 @@ function Policy({ policy }: { policy: Wait["policies"][number] }): ReactNode {
             <Link to="/executions/$id" params={{ id: holder.id }}>
               {holder.action}
             </Link>{" "}
-            has run <Lasting since={Date.parse(holder.start_timestamp)} />
+            has been running <Lasting since={Date.parse(holder.start_timestamp)} />
           </li>
         ))}
       </ul>

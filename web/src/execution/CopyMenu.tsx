@@ -29,14 +29,14 @@ function Texts({ raw, action }: Props): ReactNode {
   const texts = {
     Link: location.href,
     "st2 command": st2Command(action, parameters),
-    "curl call": curlCommand("POST", `${location.origin}/api/v1/executions`, { action, parameters }),
+    "curl command": curlCommand("POST", `${location.origin}/api/v1/executions`, { action, parameters }),
   };
   return (
     <>
       {Object.entries(texts).map(([name, text]) => (
-        <CopyButton key={name} text={text} name={`Copy as ${name}`} word={name} />
+        <CopyButton key={name} text={text} name={`Copy ${name}`} word={name} />
       ))}
-      {hasSecrets(parameters) && <p>Secrets are masked: replace the stars.</p>}
+      {hasSecrets(parameters) && <p>Secrets are masked. Replace the asterisks before you run a command.</p>}
     </>
   );
 }

@@ -22,13 +22,13 @@ export function DefinitionView({ id, action }: { id: string; action: string }): 
   if (definition.isPending) return <Skeleton />;
   if (!definition.data) {
     return (
-      <Notice title="There is no file to show">
-        <p>The action has none, or its content at that time isn't stored any more.</p>
+      <Notice title="No definition available">
+        <p>The action has no source file, or the version that ran is no longer stored.</p>
       </Notice>
     );
   }
   const { path, text, is_current } = definition.data;
-  if (text === null) return <Notice title={`${path} is no text, or too long`} />;
+  if (text === null) return <Notice title={`${path} is binary or too large to display`} />;
   return (
     <div className="scrolls">
       <h3>{path}</h3>
@@ -39,7 +39,7 @@ export function DefinitionView({ id, action }: { id: string; action: string }): 
           aria-pressed={isComparing}
           onClick={() => setComparing(!isComparing)}
         >
-          Compare with the file as it is now
+          Compare with current version
         </button>
       )}
       {current.error && <Failure error={current.error} retry={current.refetch} />}

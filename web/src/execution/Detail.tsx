@@ -27,7 +27,7 @@ const NAMES: Record<View, string> = {
   result: "Result",
   input: "Input",
   definition: "Definition",
-  about: "About",
+  about: "Details",
 };
 
 interface Props {
@@ -69,7 +69,7 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
   const { isOlder } = useSession();
   const navigate = useNavigate({ from: "/executions/$id" });
   const showLog = (): void => void navigate({ search: old => ({ ...old, show: "log" }), replace: true });
-  useKeys([{ key: "l", does: "Show the log", run: showLog }]);
+  useKeys([{ key: "l", does: "Show log", run: showLog }]);
   // Older nodes don't merge the logs of a workflow's tasks, nor keep former files.
   const isMissing = (view: View): boolean =>
     isOlder && (view === "definition" || (view === "log" && row.isWorkflow));
@@ -79,9 +79,9 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
       <header>
         <h2>
           <StatusIcon status={row.status} label />
-          {isRoot ? (row.isWorkflow ? "Whole workflow" : row.action) : (row.task?.name ?? row.action)}
+          {isRoot ? (row.isWorkflow ? "Entire workflow" : row.action) : (row.task?.name ?? row.action)}
           {!isRoot && (
-            <Link to="/executions/$id" params={{ id: row.id }} title="Open as a page of its own">
+            <Link to="/executions/$id" params={{ id: row.id }} title="Open this execution">
               {row.action}
             </Link>
           )}
@@ -131,14 +131,17 @@ function Result({ raw, task }: { raw: RawExecution; task: string | undefined }):
   const size = raw.result_size ?? 0;
   const download = (
     <a className="button" href={resultAddress(raw.id)} download>
-      <Icon name="download" /> Download the result
+      <Icon name="download" /> Download result
     </a>
   );
   if (size > LARGEST_RESULT) {
-    return <Notice title={`The result has ${(size / 1024 / 1024).toFixed(1)} MiB`}>{download}</Notice>;
+    return (
+      <Notice title={`The result is too large to display (${(size / 1024 / 1024).toFixed(1)} MiB)`}>
+        {download}
+      </Notice>
+    );
   }
-  if (result.data === null)
-    return <Notice title={raw.end_timestamp ? "It has returned nothing" : "No result yet"} />;
+  if (result.data === null) return <Notice title={raw.end_timestamp ? "No result" : "No result yet"} />;
   return (
     <div className="scrolls">
       <JsonView
@@ -161,8 +164,8 @@ function About({ raw }: { raw: RawExecution }): ReactNode {
         <thead>
           <tr>
             <th>Status</th>
-            <th>Since ({zone})</th>
-            <th>For</th>
+            <th>Time ({zone})</th>
+            <th>Duration</th>
           </tr>
         </thead>
         <tbody>

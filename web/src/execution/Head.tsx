@@ -1,7 +1,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { Link, useNavigate } from "@tanstack/react-router";
-import { type ReactNode, useRef } from "react";
-import { cancelExecution, changeStatus, type Row, rerunExecution } from "../api/executions.ts";
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useRef, useState } from "react";
+import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { useActionPermissions } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
@@ -13,19 +13,20 @@ import { useKeys } from "../ui/keys.ts";
 import { CopyMenu } from "./CopyMenu.tsx";
 import { EndedBy } from "./EndedBy.tsx";
 import { executionQuery } from "./queries.ts";
+import { RerunDialog } from "./RerunDialog.tsx";
 
 /** What ran, how it went, who or what began it, and what can be done now. */
 export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   return (
     <header className="run-head">
-      <nav aria-label="Place">
+      <nav aria-label="Breadcrumb">
         <Link to="/executions">Executions</Link>
         {row.parent && <Parent id={row.parent} />}
         {row.task && <span>{row.task.name}</span>}
       </nav>
       <div className="run-title">
         <h1>
-          <Link to="/actions/$ref" params={{ ref: row.action }} title="About this action">
+          <Link to="/actions/$ref" params={{ ref: row.action }} title="View action">
             {row.action}
           </Link>
         </h1>
@@ -37,7 +38,7 @@ export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
             to="/workflows/$ref"
             params={{ ref: row.action }}
             search={{ run: row.id }}
-            title="Edit the workflow, with the values of this run"
+            title="Edit the workflow with values from this execution"
           >
             <Icon name="edit" /> Edit
           </Link>
@@ -46,7 +47,7 @@ export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
       </div>
       <p>
         <span>
-          {isCompleted(row.status) ? "Took " : "For "}
+          {isCompleted(row.status) ? "Duration " : "Elapsed "}
           <Elapsed from={row.started} to={isCompleted(row.status) ? row.ended : null} />
         </span>
         <span>
@@ -55,16 +56,16 @@ export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
         <EndedBy raw={raw} />
         {raw.context?.["re-run"]?.ref && (
           <span>
-            Runs again{" "}
+            Re-run of{" "}
             <Link to="/executions/$id" params={{ id: raw.context["re-run"].ref }}>
               an earlier execution
             </Link>
           </span>
         )}
-        {raw.action?.draft && <span>Ran a draft that wasn't saved</span>}
+        {raw.action?.draft && <span>Ran an unsaved draft</span>}
         <span className="run-id">
           <code>{row.id}</code>
-          <CopyButton text={row.id} name="Copy the id" />
+          <CopyButton text={row.id} name="Copy ID" />
         </span>
       </p>
     </header>
@@ -89,7 +90,7 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   if (!raw.rule) return <b>{row.user}</b>;
   return (
     <>
-      the rule{" "}
+      rule{" "}
       <Link to="/rules/$ref" params={{ ref: raw.rule.ref }}>
         {raw.rule.ref}
       </Link>
@@ -106,24 +107,22 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
 }
 
 function Actions({ row }: { row: Row }): ReactNode {
-  const navigate = useNavigate();
   const canceling = useMutation({ mutationFn: () => cancelExecution(row.id) });
   const pausing = useMutation({ mutationFn: (to: "pausing" | "resuming") => changeStatus(row.id, to) });
-  const running = useMutation({
-    mutationFn: () => rerunExecution(row.id, {}),
-    onSuccess: again => navigate({ to: "/executions/$id", params: { id: again.id } }),
-  });
+  const [isRerunning, setRerunning] = useState(false);
   const { canRun = false, canStop = false } = useActionPermissions(row.action) ?? {};
   const canRerun = canRun && isCompleted(row.status);
   const canCancel = canStop && isCancelable(row.status);
   // One key alone starts and stops nothing: it may be meant for another window.
   const cancel = useRef<HTMLButtonElement>(null);
-  const rerun = useRef<HTMLButtonElement>(null);
+
   useKeys([
-    ...(canRerun ? [{ key: "r", does: "Run again, with Enter", run: () => rerun.current?.focus() }] : []),
-    ...(canCancel ? [{ key: "x", does: "Cancel, with Enter", run: () => cancel.current?.focus() }] : []),
+    ...(canRerun ? [{ key: "r", does: "Re-run", run: () => setRerunning(true) }] : []),
+    ...(canCancel
+      ? [{ key: "x", does: "Cancel (confirm with Enter)", run: () => cancel.current?.focus() }]
+      : []),
   ]);
-  const error = canceling.error ?? pausing.error ?? running.error;
+  const error = canceling.error ?? pausing.error;
   return (
     <div className="run-actions">
       {error && <span role="alert">{error.message}</span>}
@@ -161,18 +160,23 @@ function Actions({ row }: { row: Row }): ReactNode {
       {canRerun && (
         <>
           <Link className="button" to="/executions/$id/rerun" params={{ id: row.id }}>
-            <Icon name="edit" /> Change and run
+            <Icon name="edit" /> Re-run with changes
           </Link>
-          <button
-            ref={rerun}
-            type="button"
-            className="button"
-            disabled={running.isPending}
-            onClick={() => running.mutate()}
-          >
-            <Icon name="rerun" /> Run again
+          <button type="button" className="button" onClick={() => setRerunning(true)}>
+            <Icon name="rerun" /> Re-run
           </button>
         </>
+      )}
+      {isRerunning && (
+        <RerunDialog
+          id={row.id}
+          rerun={{}}
+          title={`Re-run ${row.action}?`}
+          onClose={() => setRerunning(false)}
+        >
+          This starts a new execution with the same parameters.
+          {row.isWorkflow && " The workflow runs from the beginning."}
+        </RerunDialog>
       )}
     </div>
   );

@@ -1,12 +1,12 @@
-import { useMutation } from "@tanstack/react-query";
-import { Link, useNavigate } from "@tanstack/react-router";
-import type { ReactNode } from "react";
-import { type Row, rerunExecution } from "../api/executions.ts";
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useState } from "react";
+import type { Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { useActionPermissions } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { isCompleted } from "../status/status.ts";
 import { Icon } from "../ui/Icon.tsx";
+import { RerunDialog } from "./RerunDialog.tsx";
 
 interface Props {
   /** The workflow. */
@@ -19,30 +19,21 @@ interface Props {
 
 /** Runs a workflow again from one of its tasks, as it was or with other values, if that is possible. */
 export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
-  const navigate = useNavigate();
+  const [isOpen, setOpen] = useState(false);
   const { isOlder } = useSession();
   const root = rowOfExecution(raw);
   const last = path.at(-1);
   const task = path.flatMap(row => (row.task ? [row.task.name] : [])).join(".");
   const hasItems = last?.task?.item != null;
   const permissions = useActionPermissions(root.action);
-  const running = useMutation({
-    mutationFn: () => rerunExecution(root.id, { tasks: [task], onlyFailedItems: hasItems }),
-    onSuccess: again => navigate({ to: "/executions/$id", params: { id: again.id } }),
-  });
   // An action chain can only run again as a whole.
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
   if (!last || task === "" || !isPossible || !permissions?.canRun) return null;
   return (
     <>
-      <button
-        type="button"
-        className={isMain ? "button primary" : "button"}
-        disabled={running.isPending}
-        onClick={() => running.mutate()}
-      >
-        <Icon name="rerun" /> {hasItems ? "Run the failed items again" : "Run again from here"}
+      <button type="button" className={isMain ? "button primary" : "button"} onClick={() => setOpen(true)}>
+        <Icon name="rerun" /> {hasItems ? "Re-run failed items" : "Re-run from here"}
       </button>
       {/* Older nodes would ignore the changes. */}
       {!isOlder && (
@@ -52,10 +43,20 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
           params={{ id: root.id }}
           search={{ task, from: last.id }}
         >
-          <Icon name="edit" /> Change and run from here
+          <Icon name="edit" /> Edit input and re-run
         </Link>
       )}
-      {running.error && <span role="alert">{running.error.message}</span>}
+      {isOpen && (
+        <RerunDialog
+          id={root.id}
+          rerun={{ tasks: [task], onlyFailedItems: hasItems }}
+          title={`Re-run ${root.action} from ${task.replaceAll(".", " › ")}?`}
+          onClose={() => setOpen(false)}
+        >
+          {hasItems ? "The failed items of this task run" : "This task runs"} again with the same input, and
+          the workflow continues from there.
+        </RerunDialog>
+      )}
     </>
   );
 }

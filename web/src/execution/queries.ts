@@ -3,6 +3,7 @@ import { getExecution, getResult, listExecutions, type Row } from "../api/execut
 import { rowOfExecution } from "../api/raw.ts";
 import { getWorkflow, mergeWorkflow, type Workflow, type WorkflowTask } from "../api/workflow.ts";
 import { groupOf, isCompleted, isFailed } from "../status/status.ts";
+import { findFailedTask } from "./failedTask.ts";
 import { decisiveOf } from "./timeline/tasks.ts";
 
 export const executionQuery = (id: string) =>
@@ -49,24 +50,19 @@ function keepBelow(client: QueryClient, workflow: Workflow): void {
 const MAX_DEPTH = 20;
 
 /**
- * Follows a workflow down to the execution that explains its state: the one that failed last, or that began last of
- * those that are under way. Returns the executions on the way, the deepest last.
+ * Follows a workflow down to the execution that explains its state: the one that made it fail, or that began last
+ * of those that are under way. Returns the executions on the way, the deepest last.
  */
 export async function findDecisive(client: QueryClient, root: Row, isOlder: boolean): Promise<Row[]> {
   const path: Row[] = [];
   for (let parent = root; parent.isWorkflow && path.length < MAX_DEPTH; ) {
     const { tasks } = await client.fetchQuery({ ...workflowQuery(parent.id, isOlder), staleTime: 2000 });
-    const next = decisiveOf((isFailed(root.status) ? lastFailed(tasks) : lastActive(tasks)) ?? null);
+    const next = decisiveOf((isFailed(root.status) ? findFailedTask(tasks) : lastActive(tasks)) ?? null);
     if (!next) break;
     path.push(next);
     parent = next;
   }
   return path;
-}
-
-function lastFailed(tasks: WorkflowTask[]): WorkflowTask | undefined {
-  const failed = tasks.filter(task => isFailed(task.status));
-  return failed.sort((a, b) => (a.ended ?? 0) - (b.ended ?? 0)).at(-1);
 }
 
 function lastActive(tasks: WorkflowTask[]): WorkflowTask | undefined {

@@ -31,6 +31,6 @@ export function useFailedKeys(root: string, selected: string): void {
   };
   useKeys([
     { key: "n", does: "Next failed task", run: () => select(1) },
-    { key: "N", does: "Failed task before", run: () => select(-1) },
+    { key: "N", does: "Previous failed task", run: () => select(-1) },
   ]);
 }

@@ -1,13 +1,18 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Row } from "../api/executions.ts";
 import { type Fault, faultOf } from "../api/fault.ts";
+import { useSession } from "../session.ts";
 import { wordFor } from "../status/status.ts";
-import { resultQuery } from "./queries.ts";
+import { shortenPackPaths } from "../ui/packPaths.ts";
+import { findFailCaller } from "./failedTask.ts";
+import { resultQuery, workflowQuery } from "./queries.ts";
 
 /** Why an execution failed, in words. */
 export interface ShownFault {
-  /** As `failed with exit code 3`; it begins with the subject if there is no task to name. */
-  sentence: string;
+  /** The task that the fault is in, if the execution is a workflow. */
+  task: string | undefined;
+  /** Follows the name of the task or action: `failed with exit code 3`. */
+  outcome: string;
   /** One line; empty until the result is known. */
   summary: string;
   detail: string | null;
@@ -20,17 +25,22 @@ const MAX_LINES = 20;
 export function useFault(row: Row): ShownFault {
   const result = useQuery(resultQuery(row.id, row.status));
   const fault = faultOf(result.data);
-  const summary = fault?.summary ?? (result.isPending ? "" : `${wordFor(row.status)} without a message.`);
-  const detail = fault?.detail?.split("\n").slice(-MAX_LINES).join("\n");
+  const isCommand = fault?.origin === "fail command";
+  const workflow = useQuery({ ...workflowQuery(row.id, useSession().isOlder), enabled: isCommand });
+  const caller = isCommand ? findFailCaller(workflow.data?.tasks ?? [])?.name : undefined;
+  const missing = result.isPending ? "" : `${wordFor(row.status)} without an error message.`;
+  const summary = shortenPackPaths(fault?.summary ?? missing);
+  const detail = shortenPackPaths(fault?.detail?.split("\n").slice(-MAX_LINES).join("\n") ?? "");
   return {
-    sentence: sentenceFor(row, fault),
+    task: caller ?? (row.isWorkflow ? fault?.path.join(" › ") || undefined : undefined),
+    outcome: caller ? "ran the fail command" : outcomeOf(row, fault),
     summary,
     detail: detail && detail.trim() !== summary ? detail : null,
   };
 }
 
-function sentenceFor(row: Row, fault: Fault | null): string {
-  const verb = { timeout: "took too long", abandoned: "was abandoned" }[row.status as string] ?? "failed";
-  const code = fault?.exitCode ? ` with exit code ${fault.exitCode}` : "";
-  return row.task ? `${verb}${code}` : `It ${verb}${code}`;
+function outcomeOf(row: Row, fault: Fault | null): string {
+  if (fault?.origin === "transition") return "failed in a transition";
+  const verb = { timeout: "timed out", abandoned: "was abandoned" }[row.status as string] ?? "failed";
+  return fault?.exitCode ? `${verb} with exit code ${fault.exitCode}` : verb;
 }

@@ -14,13 +14,18 @@ export function CellFilter({ field, value }: Props): ReactNode {
   const set = (wanted: string): void => void navigate({ search: search => ({ ...search, [field]: wanted }) });
   return (
     <span className="cell-filter">
-      <button type="button" title={`Only ${value}`} aria-label={`Only ${value}`} onClick={() => set(value)}>
+      <button
+        type="button"
+        title={`Filter for ${value}`}
+        aria-label={`Filter for ${value}`}
+        onClick={() => set(value)}
+      >
         <Icon name="filter" />
       </button>
       <button
         type="button"
-        title={`Not ${value}`}
-        aria-label={`Not ${value}`}
+        title={`Filter out ${value}`}
+        aria-label={`Filter out ${value}`}
         onClick={() => set(`!${value}`)}
       >
         <Icon name="close" />

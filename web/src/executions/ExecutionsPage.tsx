@@ -80,7 +80,7 @@ export function ExecutionsPage(): ReactNode {
   );
   const isEverything = selected === "all" || (!hasNextPage && rows.every(row => selected.has(row.id)));
   const toggleAll = useStable((): void => (isEverything ? setSelected(new Set()) : void selectAll()));
-  useKeys([{ key: "a", does: "Select everything that matches, or nothing", run: toggleAll }]);
+  useKeys([{ key: "a", does: "Select or deselect all", run: toggleAll }]);
   // Changes take a moment to draw. The browser does it in steps, and whatever somebody does comes first.
   const isFormer = query.isPlaceholderData;
   const present = useMemo(() => ({ search, isFormer, rows }), [search, isFormer, rows]);
@@ -114,7 +114,7 @@ export function ExecutionsPage(): ReactNode {
             </button>
           )}
           <Announcement text={count && `${count} executions`} />
-          <CopyButton text={() => commandFor(search, location.origin, Date.now())} name="Copy as a command" />
+          <CopyButton text={() => commandFor(search, location.origin, Date.now())} name="Copy as command" />
           <ViewsMenu search={search} />
           <ListMenu search={search} />
           {rows.length > 0 && (
@@ -123,7 +123,7 @@ export function ExecutionsPage(): ReactNode {
               className="button quiet"
               aria-label="Preview"
               aria-pressed={preview.id !== undefined}
-              title="Show what you click beside the list"
+              title="Toggle preview pane"
               onClick={() => preview.show(preview.id ? null : (rows[0]?.id ?? null))}
             >
               <Icon name="pane" />
@@ -133,14 +133,14 @@ export function ExecutionsPage(): ReactNode {
             type="button"
             className="button quiet"
             aria-pressed={isPaused}
-            title={isPaused ? "Follow what happens" : "Keep the list as it is"}
+            title={isPaused ? "Resume live updates" : "Pause live updates"}
             onClick={() => {
               setPaused(!isPaused);
               if (isPaused) void readAgain();
             }}
           >
             <Icon name={isPaused ? "play" : "pause"} />
-            {isPaused ? "Follow" : "Pause"}
+            {isPaused ? "Resume" : "Pause"}
           </button>
         </div>
       </header>

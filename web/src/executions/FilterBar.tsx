@@ -70,7 +70,7 @@ export const FilterBar = memo(function FilterBar({ search, histogram }: Props): 
           if (event.target.value !== OTHER) set({ since: event.target.value, until: undefined } as Times);
         }}
       >
-        <option value="">Any time</option>
+        <option value="">All time</option>
         {RANGES.map(([span, name]) => (
           <option key={span} value={span}>
             {name}
@@ -85,7 +85,7 @@ export const FilterBar = memo(function FilterBar({ search, histogram }: Props): 
           checked={search.tasks === "yes"}
           onChange={event => set({ tasks: event.target.checked ? "yes" : undefined } as Partial<ListSearch>)}
         />
-        Tasks too
+        Include tasks
       </label>
     </search>
   );
@@ -129,7 +129,7 @@ function Condition(props: { field: Field; value: string; set: (value: string) =>
         <button
           type="button"
           className="condition-name"
-          title={isNot ? "Show only these" : "Leave these out"}
+          title={isNot ? "Include instead" : "Exclude instead"}
           onClick={() => set(opposite)}
         >
           {name}
@@ -206,7 +206,7 @@ function Conditions({
           <Condition field={field} value={search[field] ?? ""} set={value => set({ [field]: value })} />
           <button
             type="button"
-            aria-label={`Drop ${FIELDS[field]}`}
+            aria-label={`Remove ${FIELDS[field]} filter`}
             onClick={() => set({ [field]: undefined })}
           >
             <Icon name="close" />
@@ -216,12 +216,12 @@ function Conditions({
       <input
         ref={input}
         role="combobox"
-        aria-label="Filter by action, user, rule or trigger, or go to an id"
+        aria-label="Filter by action, user, rule or trigger, or go to an ID"
         aria-expanded={suggestions.length > 0}
         aria-controls={id}
         aria-autocomplete="list"
         aria-activedescendant={suggestions[active] && `${id}-${active}`}
-        placeholder={chosen.length === 0 ? "Action, user, rule, trigger or id" : ""}
+        placeholder={chosen.length === 0 ? "Action, user, rule, trigger or ID" : ""}
         value={typed}
         onChange={event => {
           setTyped(event.target.value);
@@ -233,7 +233,7 @@ function Conditions({
         onKeyDown={onKeyDown}
       />
       {suggestions.length > 0 && (
-        <div id={id} role="listbox" aria-label="Conditions" className="suggestions">
+        <div id={id} role="listbox" aria-label="Suggestions" className="suggestions">
           {suggestions.map((suggestion, index) => (
             // biome-ignore lint/a11y/useKeyWithClickEvents: the keys belong to the field, which keeps the focus.
             <div

@@ -10,7 +10,7 @@ import {
 } from "react";
 import type { Row } from "../api/executions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
-import { isCompleted } from "../status/status.ts";
+import { groupOf, isCompleted } from "../status/status.ts";
 import { Elapsed, Time } from "../time/Time.tsx";
 import { CellFilter } from "./CellFilter.tsx";
 import type { Column, ColumnName } from "./columns.ts";
@@ -61,6 +61,9 @@ export function Line({ index, isPreviewed, measure, ...cells }: LineProps): Reac
 /** They don't change when the row gets another place, as all do when a new one comes in at the top. */
 const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): ReactNode {
   const { row, columns, isSelected, isUsed, onToggle, onOpen } = props;
+  // The parameters also get the next column if it would stay empty.
+  const isWide =
+    columns[0]?.name === "error" && !row.error && !["waiting", "asking"].includes(groupOf(row.status));
   return (
     <>
       <td className="select">
@@ -75,7 +78,7 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
         <StatusText status={row.status} />
         {isUsed && <CellFilter field="status" value={row.status} />}
       </td>
-      <td className="action">
+      <td className="action" colSpan={isWide ? 2 : 1}>
         <Link
           className="row-link"
           to="/executions/$id"
@@ -88,7 +91,7 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
         {row.task && <small>{row.task.name} </small>}
         <span title={row.about}>{row.about}</span>
       </td>
-      {columns.map(({ name }) => (
+      {columns.slice(isWide ? 1 : 0).map(({ name }) => (
         <Cell key={name} name={name} row={row} isUsed={isUsed} />
       ))}
     </>

@@ -53,8 +53,8 @@ function Columns(): ReactNode {
           <button
             type="button"
             className="button quiet"
-            title={`Move ${COLUMNS[name]} to the left`}
-            aria-label={`Move ${COLUMNS[name]} to the left`}
+            title={`Move ${COLUMNS[name]} left`}
+            aria-label={`Move ${COLUMNS[name]} left`}
             disabled={index === 0}
             onClick={() => moveColumnUp(name)}
           >
@@ -76,7 +76,7 @@ function Share({ search }: { search: ListSearch }): ReactNode {
   const router = useRouter();
   const link = (): string =>
     location.origin + router.buildLocation({ to: "/executions", search: fixTimes(search, Date.now()) }).href;
-  return <CopyButton text={link} name="Copy link to this moment" word="Copy link" />;
+  return <CopyButton text={link} name="Copy link with absolute time range" word="Copy link" />;
 }
 
 function Export({ search }: { search: ListSearch }): ReactNode {
@@ -95,7 +95,7 @@ function Export({ search }: { search: ListSearch }): ReactNode {
   const isAborted = abort.current?.signal.aborted;
   return (
     <fieldset>
-      <legend>Export everything that matches</legend>
+      <legend>Export all results</legend>
       {running.isPending ? (
         <button type="button" className="button" onClick={() => abort.current?.abort()}>
           Stop after {count.toLocaleString("en")} rows
@@ -106,7 +106,7 @@ function Export({ search }: { search: ListSearch }): ReactNode {
             CSV
           </button>
           <button type="button" className="button" onClick={() => running.mutate("jsonl")}>
-            JSON lines
+            JSON Lines
           </button>
         </>
       )}

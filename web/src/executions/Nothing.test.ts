@@ -4,8 +4,8 @@ import { waysOut } from "./Nothing.tsx";
 it("drops one condition at a time", () => {
   const ways = waysOut({ action: "core.local", since: "6h", sort: "longest" });
   expect(ways).toEqual([
-    { name: "Drop “Action: core.local”", search: { since: "6h", sort: "longest" } },
-    { name: "Drop “Time: 6h”", search: { action: "core.local", sort: "longest" } },
-    { name: "Show tasks too", search: { action: "core.local", since: "6h", sort: "longest", tasks: "yes" } },
+    { name: "Remove filter “Action: core.local”", search: { since: "6h", sort: "longest" } },
+    { name: "Remove filter “Time: 6h”", search: { action: "core.local", sort: "longest" } },
+    { name: "Include tasks", search: { action: "core.local", since: "6h", sort: "longest", tasks: "yes" } },
   ]);
 });

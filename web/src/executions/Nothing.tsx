@@ -13,13 +13,13 @@ export function Nothing({ search }: { search: ListSearch }): ReactNode {
   if (Object.keys(conditions).length > 0) return <NothingMatches search={search} />;
   const command = "st2 run core.local cmd='echo hello'";
   return (
-    <Notice title="Nothing has run yet">
-      <p>Rules start executions, and so do you:</p>
+    <Notice title="No executions yet">
+      <p>Executions appear here when you or a rule run an action.</p>
       <Link to="/actions" className="button primary">
-        Choose an action to run
+        Run an action
       </Link>
       <pre>{command}</pre>
-      <CopyButton text={command} name="Copy the command" word="Copy" />
+      <CopyButton text={command} name="Copy command" word="Copy" />
     </Notice>
   );
 }
@@ -37,10 +37,10 @@ export function waysOut(search: ListSearch): Omit<Way, "count">[] {
   const conditions = Object.keys(search).filter(name => name !== "sort" && name !== "tasks");
   const ways = (conditions as (Field | "since" | "until")[]).map(field => {
     const { [field]: value, ...rest } = search;
-    return { name: `Drop “${names[field]}: ${value}”`, search: rest };
+    return { name: `Remove filter “${names[field]}: ${value}”`, search: rest };
   });
   if (!search.tasks && !search.parent && !search.id) {
-    ways.push({ name: "Show tasks too", search: { ...search, tasks: "yes" } });
+    ways.push({ name: "Include tasks", search: { ...search, tasks: "yes" } });
   }
   return ways;
 }
@@ -60,7 +60,7 @@ function NothingMatches({ search }: { search: ListSearch }): ReactNode {
     },
   });
   return (
-    <Notice title="Nothing matches">
+    <Notice title="No results">
       {best && (
         <button
           type="button"
@@ -71,7 +71,7 @@ function NothingMatches({ search }: { search: ListSearch }): ReactNode {
         </button>
       )}
       <button type="button" className="button" onClick={() => void navigate({ search: {} })}>
-        Drop all conditions
+        Clear filters
       </button>
     </Notice>
   );

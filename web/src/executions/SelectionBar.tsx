@@ -52,10 +52,10 @@ export function SelectionBar({ search, rows, isAll, total, onClear }: Props): Re
         </button>
       ))}
       {!isAll && (
-        <CopyButton text={() => rows.map(row => row.id).join("\n")} name="Copy ids" word="Copy ids" />
+        <CopyButton text={() => rows.map(row => row.id).join("\n")} name="Copy IDs" word="Copy IDs" />
       )}
       <button type="button" className="button quiet" onClick={onClear}>
-        Select none
+        Clear selection
       </button>
       {asked?.selection && (
         <BulkDialog change={asked.operation} selection={asked.selection} selected={count} onClose={close} />
@@ -90,9 +90,9 @@ function Confirm({ operation, onClose, ...props }: ConfirmProps): ReactNode {
       nameOf={row => `${row.action} ${row.id}`}
       onClose={onClose}
     >
-      {possible.length < rows.length && <p>For {rows.length - possible.length} more, this isn't possible.</p>}
+      {possible.length < rows.length && <p>Skipping {rows.length - possible.length}: not applicable.</p>}
       {chosen.length < possible.length && (
-        <p>For {possible.length - chosen.length} more, you may not do this.</p>
+        <p>Skipping {possible.length - chosen.length}: you don't have permission.</p>
       )}
     </ManyDialog>
   );

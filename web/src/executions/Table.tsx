@@ -107,10 +107,10 @@ export const Table = memo(function Table(props: Props): ReactNode {
   }, []);
   useKeys([
     { key: "j", does: "Next row", run: () => move(1) },
-    { key: "k", does: "Row before", run: () => move(-1) },
+    { key: "k", does: "Previous row", run: () => move(-1) },
     { key: "ArrowDown", does: "Next row", run: () => move(1) },
-    { key: "ArrowUp", does: "Row before", run: () => move(-1) },
-    { key: "p", does: previewed ? "Close the preview" : "Preview beside the list", run: togglePreview },
+    { key: "ArrowUp", does: "Previous row", run: () => move(-1) },
+    { key: "p", does: previewed ? "Close preview" : "Open preview", run: togglePreview },
   ]);
   const open = useStable((event: MouseEvent, id: string): void => {
     const hasModifier = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
@@ -138,7 +138,7 @@ export const Table = memo(function Table(props: Props): ReactNode {
           <th className="select">
             <input
               type="checkbox"
-              aria-label="Select everything that matches"
+              aria-label="Select all matching executions"
               checked={areAllSelected}
               onChange={onToggleAll}
             />

@@ -36,7 +36,7 @@ function Views({ search }: { search: ListSearch }): ReactNode {
   const views = settings?.views ?? [];
   return (
     <>
-      {views.length === 0 && <p>Save the conditions of this list to find them here again.</p>}
+      {views.length === 0 && <p>Save the current filters as a view.</p>}
       <ul className="views">
         {views.map(view => (
           <li key={view.name}>
@@ -46,7 +46,7 @@ function Views({ search }: { search: ListSearch }): ReactNode {
             <button
               type="button"
               className="button quiet"
-              aria-label={`Forget ${view.name}`}
+              aria-label={`Delete ${view.name}`}
               onClick={() => change(views => views.filter(other => other.name !== view.name))}
             >
               <Icon name="close" />
@@ -57,7 +57,7 @@ function Views({ search }: { search: ListSearch }): ReactNode {
       <form onSubmit={save}>
         <input
           className="input"
-          aria-label="Name of the view"
+          aria-label="View name"
           placeholder="Name"
           value={name}
           onChange={event => setName(event.target.value)}

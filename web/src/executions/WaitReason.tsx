@@ -35,11 +35,11 @@ function Reason({ row }: { row: Row }): ReactNode {
     case "start_time":
       return data.until && <Starts at={Date.parse(data.until)} />;
     case "runner":
-      return "Waits for a free runner";
+      return "Waiting for a runner";
     case "response":
       return (
         <Link className="holder" to="/executions/$id" params={{ id: data.inquiry ?? row.id }}>
-          Waits for an answer
+          Waiting for a response
         </Link>
       );
     case "pause":
@@ -60,14 +60,14 @@ function Starts({ at }: { at: number }): ReactNode {
 /** The place in the line of a policy. It leads to the execution that has to end first. */
 function Place({ policy }: { policy: Wait["policies"][number] }): ReactNode {
   const [holder] = policy.holders;
-  const text = `${ordinal(policy.ahead + 1)} in line for policy ${policy.ref}`;
+  const text = `${ordinal(policy.ahead + 1)} in queue for policy ${policy.ref}`;
   if (!holder) return text;
   return (
     <Link
       className="holder"
       to="/executions/$id"
       params={{ id: holder.id }}
-      title={`${holder.action} has to end first`}
+      title={`Waiting for ${holder.action} to finish`}
     >
       {text}
     </Link>

@@ -2,7 +2,7 @@ import { useMemo, useSyncExternalStore } from "react";
 import { preference } from "../ui/preference.ts";
 
 /** Columns besides status and action, with their names. */
-export const COLUMNS = { error: "Reason", by: "By", started: "Started", took: "Took" } as const;
+export const COLUMNS = { error: "Reason", by: "Triggered by", started: "Started", took: "Duration" } as const;
 
 export type ColumnName = keyof typeof COLUMNS;
 

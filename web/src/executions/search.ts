@@ -35,12 +35,12 @@ export interface ListAddress extends ListSearch {
 /** Conditions that are shown as chips, with their names. */
 export const FIELDS = {
   status: "Status",
-  id: "Id",
+  id: "ID",
   action: "Action",
   user: "User",
   rule: "Rule",
   trigger: "Trigger",
-  parent: "Started by",
+  parent: "Parent",
   text: "Contains",
   over: "Longer than",
 } as const;
@@ -139,7 +139,7 @@ export const QUICK: { name: string; groups: Group[] }[] = [
   { name: "All", groups: [] },
   { name: "Running", groups: ["active"] },
   { name: "Waiting", groups: ["waiting"] },
-  { name: "Asks", groups: ["asking"] },
+  { name: "Needs approval", groups: ["asking"] },
   { name: "Failed", groups: ["failed"] },
 ];
 
@@ -158,7 +158,7 @@ export const RANGES: [span: string, name: string][] = [
   ["15m", "Last 15 minutes"],
   ["1h", "Last hour"],
   ["6h", "Last 6 hours"],
-  ["1d", "Last day"],
+  ["1d", "Last 24 hours"],
   ["7d", "Last 7 days"],
 ];
 

@@ -34,7 +34,7 @@ export const OPERATIONS = {
     run: (id: string) => changeStatus(id, "resuming"),
   },
   rerun: {
-    name: "Run again",
+    name: "Re-run",
     permission: "action_execute",
     fits: (row: Kind) => isCompleted(row.status),
     run: async (id: string) => void (await rerunExecution(id, {})),

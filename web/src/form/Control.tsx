@@ -60,7 +60,7 @@ export function Control(props: ControlProps): ReactNode {
         return <input {...shared} inputMode={kind === "number" ? "decimal" : "text"} onChange={onChange} />;
     }
   };
-  const hints = { list: "One item on each line, or JSON.", object: "JSON" } as Record<string, string>;
+  const hints = { list: "One item per line, or JSON.", object: "JSON" } as Record<string, string>;
   return (
     <div className="field" data-kind={expression?.isOn ? "text" : kind}>
       <label htmlFor={id}>
@@ -71,11 +71,11 @@ export function Control(props: ControlProps): ReactNode {
       {expressions.length > 0 && !/^(switch|choice|secret)$/.test(kind) && (
         <select
           className="input insert"
-          aria-label={`Insert a value of the event into ${name}`}
+          aria-label={`Insert event field into ${name}`}
           value=""
           onChange={event => set(text + event.target.value)}
         >
-          <option value="">Insert from the event</option>
+          <option value="">Insert event field</option>
           {expressions.map(expression => (
             <option key={expression}>{expression}</option>
           ))}

@@ -98,7 +98,7 @@ export function parseField(field: Field, text: string): Parsed {
       const value = Number(trimmed);
       const isInteger = field.schema.type === "integer";
       if (Number.isNaN(value) || (isInteger && !Number.isInteger(value))) {
-        return { error: isInteger ? "This has to be a whole number." : "This has to be a number." };
+        return { error: isInteger ? "Must be an integer." : "Must be a number." };
       }
       return { value };
     }
@@ -119,7 +119,7 @@ function parseJson(text: string): Parsed {
   try {
     return { value: JSON.parse(text) };
   } catch (error) {
-    return { error: `This isn't JSON: ${error instanceof Error ? error.message : error}` };
+    return { error: `Invalid JSON: ${error instanceof Error ? error.message : error}` };
   }
 }
 
@@ -143,7 +143,7 @@ export function parseForm(fields: Field[], texts: Record<string, string>): Value
     if (text === "" || isDefault) {
       // A switch that nobody has touched is off, which is an answer.
       if (field.schema.required && field.kind === "switch") values.parameters[field.name] = text === "true";
-      else if (field.schema.required && text === "") values.errors[field.name] = "This is required.";
+      else if (field.schema.required && text === "") values.errors[field.name] = "This field is required.";
       continue;
     }
     const parsed = parseField(field, text);
@@ -194,7 +194,7 @@ export function withoutSecrets(
 export function withKeptSecrets(fields: Field[], kept: ReadonlySet<string>): Field[] {
   return fields.map(field => {
     if (!kept.has(field.name)) return field;
-    const description = `${field.schema.description ?? ""} Empty: stays as it is.`.trim();
+    const description = `${field.schema.description ?? ""} Leave blank to keep the current value.`.trim();
     return { ...field, schema: { ...field.schema, required: false, description } };
   });
 }

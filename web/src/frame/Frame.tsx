@@ -34,7 +34,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
   return (
     <div className="frame">
       <button type="button" className="skip" onClick={() => main.current?.focus()}>
-        Skip to the page
+        Skip to content
       </button>
       <nav className="bar" aria-label="Pages">
         <Link to="/executions" className="brand" aria-label="Squall">

@@ -33,12 +33,12 @@ export function Health(): ReactNode {
   );
   const missing = data?.dependencies.filter(dependency => !dependency.ready) ?? [];
   const describe = (): [Group, string] => {
-    if (brokenSince !== null) return ["waiting", `Reconnecting: as of ${clock(brokenSince, zone)}`];
-    if (isError) return ["failed", "No node answers"];
+    if (brokenSince !== null) return ["waiting", `Reconnecting. Last updated ${clock(brokenSince, zone)}`];
+    if (isError) return ["failed", "No node is reachable"];
     if (missing.length > 0) return ["failed", `${missing.map(({ name }) => name).join(", ")} unavailable`];
     if (status && lacksMajority(status)) return ["failed", "No leader"];
     if (down) return ["failed", `${down.name} is down`];
-    return ["done", "All is well"];
+    return ["done", "Healthy"];
   };
   const [group, word] = describe();
   const detail = data?.dependencies.map(({ name, detail }) => `${name}: ${detail}`).join("\n");

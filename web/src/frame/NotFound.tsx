@@ -4,10 +4,10 @@ import { Notice } from "../ui/Notice.tsx";
 
 export function NotFound(): ReactNode {
   return (
-    <Notice title="There is no such page">
-      <p>The address may have been cut off when it was copied.</p>
+    <Notice title="Page not found">
+      <p>Check that the URL is complete.</p>
       <Link to="/executions" className="button">
-        Show the executions
+        Go to executions
       </Link>
     </Notice>
   );

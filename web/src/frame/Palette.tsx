@@ -76,11 +76,11 @@ function Search({ onClose }: { onClose: () => void }): ReactNode {
       <input
         className="input"
         role="combobox"
-        aria-label="Action, page or id"
+        aria-label="Action, page or ID"
         aria-expanded={targets.length > 0}
         aria-controls={id}
         aria-activedescendant={targets[active] && `${id}-${active}`}
-        placeholder="Run an action, open a page, go to an id"
+        placeholder="Search actions, rules, packs and pages, or enter an ID"
         autoFocus
         value={text}
         onChange={event => {
@@ -89,7 +89,7 @@ function Search({ onClose }: { onClose: () => void }): ReactNode {
         }}
         onKeyDown={onKeyDown}
       />
-      <div id={id} ref={list} role="listbox" aria-label="Found" className="targets">
+      <div id={id} ref={list} role="listbox" aria-label="Results" className="targets">
         {targets.map((target, index) => (
           // biome-ignore lint/a11y/useKeyWithClickEvents: the keys belong to the field, which keeps the focus.
           <div
@@ -128,7 +128,7 @@ function useTargets(text: string): Target[] {
     key: "executions with",
     icon: "search",
     name: text,
-    about: "In executions",
+    about: "Search executions",
     go: () => void navigate({ to: "/executions", search }),
   };
   const isMeant = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase());

@@ -9,7 +9,7 @@ export function Shortcuts(): ReactNode {
   const navigate = useNavigate();
   const [isOpen, setOpen] = useState(false);
   useKeys([
-    { key: "?", does: "Show the keys of this page", run: () => setOpen(true) },
+    { key: "?", does: "Show keyboard shortcuts", run: () => setOpen(true) },
     ...useEntries().map(({ to, name, key }) => ({
       key: `g ${key}`,
       does: `Go to ${name}`,
@@ -22,7 +22,7 @@ export function Shortcuts(): ReactNode {
 function KeyList({ onClose }: { onClose: () => void }): ReactNode {
   const letters = useLetters();
   return (
-    <Dialog title="Keys" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl className="keys">
         {allKeys().map(({ key, does }) => (
           <div key={key}>
@@ -41,7 +41,7 @@ function KeyList({ onClose }: { onClose: () => void }): ReactNode {
           checked={letters === "on"}
           onChange={event => lettersPreference.set(event.target.checked ? "on" : "off")}
         />{" "}
-        Single letters work as keys
+        Enable single-key shortcuts
       </label>
       <footer>
         <button type="button" className="button" onClick={onClose}>

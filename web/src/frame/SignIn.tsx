@@ -26,11 +26,11 @@ export function SignIn({
   const form = (
     <div className="sign-in">
       {!isAbovePage && <Logo />}
-      <h1>{isAbovePage ? "Your session has ended" : "Sign in to Squall"}</h1>
+      <h1>{isAbovePage ? "Your session has expired" : "Sign in to Squall"}</h1>
       {ways.password ? <PasswordForm /> : !ways.singleSignOn && <ProxySignIn />}
       {ways.singleSignOn && (
         <a className="button" href="/auth/v1/sso/request?session_only=true">
-          Sign on with your organization
+          Sign in with SSO
         </a>
       )}
     </div>
@@ -67,7 +67,7 @@ function useSignIn(onError?: () => void) {
 function ProxySignIn(): ReactNode {
   const { mutate, error } = useSignIn();
   useEffect(() => mutate({ name: "", password: "" }), [mutate]);
-  return <p role="alert">{error && `The proxy has not signed you in: ${error.message}`}</p>;
+  return <p role="alert">{error && `Proxy authentication failed: ${error.message}`}</p>;
 }
 
 function PasswordForm(): ReactNode {
@@ -81,7 +81,7 @@ function PasswordForm(): ReactNode {
   return (
     <form onSubmit={submit}>
       <label className="field">
-        <span>Name</span>
+        <span>Username</span>
         <input
           className="input"
           name="username"
@@ -117,6 +117,8 @@ function PasswordForm(): ReactNode {
 
 function textFor(error: Error): string {
   if (!(error instanceof ApiError)) return error.message;
-  if (error.status === 401) return "Name or password is wrong.";
-  return error.status === 429 && error.retryAfter ? `Try again in ${error.retryAfter} s.` : error.message;
+  if (error.status === 401) return "Incorrect username or password.";
+  return error.status === 429 && error.retryAfter
+    ? `Too many attempts. Try again in ${error.retryAfter} s.`
+    : error.message;
 }

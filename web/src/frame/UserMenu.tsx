@@ -60,7 +60,7 @@ function Settings(): ReactNode {
         </select>
       </label>
       <label className="field">
-        <span>Times</span>
+        <span>Time format</span>
         <select className="input" value={times} onChange={event => timePreference.set(event.target.value)}>
           {Object.entries(TIME_STYLES).map(([style, name]) => (
             <option key={style} value={style}>
@@ -70,11 +70,11 @@ function Settings(): ReactNode {
         </select>
       </label>
       <label className="field">
-        <span>Colours</span>
+        <span>Theme</span>
         <select className="input" value={theme} onChange={event => themePreference.set(event.target.value)}>
           {THEMES.map(name => (
             <option key={name} value={name}>
-              {{ system: "As the system", light: "Light", dark: "Dark" }[name]}
+              {{ system: "System", light: "Light", dark: "Dark" }[name]}
             </option>
           ))}
         </select>
@@ -83,7 +83,7 @@ function Settings(): ReactNode {
         Your roles and sessions
       </Link>
       <a href="/docs" target="_blank" rel="noreferrer">
-        Description of the API
+        API reference
       </a>
       {!isOlder && user.expires !== null && (
         <button

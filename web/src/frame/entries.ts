@@ -41,7 +41,7 @@ const ENTRIES: Entry[] = [
   { to: "/sensors", icon: "sensors", name: "Sensors", key: "s", permission: "sensor_type_list" },
   { to: "/cluster", icon: "cluster", name: "Cluster", key: "c" },
   { to: "/access", icon: "access", name: "Access", key: "u", permission: "api_key_list" },
-  { to: "/audit", icon: "audit", name: "Audit", key: "l", permission: "audit_view" },
+  { to: "/audit", icon: "audit", name: "Audit log", key: "l", permission: "audit_view" },
 ];
 
 /** Returns the pages that the user may see. */

@@ -43,7 +43,7 @@ export function Answer({ id, isAbsent = false }: Props): ReactNode {
     return (
       <div className="answer">
         <Asked inquiry={inquiry.data} />
-        <p>You are not among those who are asked.</p>
+        <p>You aren't allowed to respond to this inquiry.</p>
       </div>
     );
   }
@@ -62,7 +62,7 @@ export function Answer({ id, isAbsent = false }: Props): ReactNode {
           fields={fields}
           initial={{}}
           keptAs={`inquiry ${id}`}
-          submit="Send"
+          submit="Submit"
           isPending={answering.isPending}
           error={answering.error}
           onSubmit={answering.mutate}
@@ -73,12 +73,12 @@ export function Answer({ id, isAbsent = false }: Props): ReactNode {
 }
 
 function Sent({ workflow }: { workflow: NonNullable<Inquiry["workflow"]> | null }): ReactNode {
-  if (!workflow) return <p role="status">Sent.</p>;
+  if (!workflow) return <p role="status">Response submitted.</p>;
   return (
     <p role="status">
-      Sent.{" "}
+      Response submitted.{" "}
       <Link to="/executions/$id" params={{ id: workflow.id }}>
-        The workflow goes on.
+        View workflow
       </Link>
     </p>
   );
@@ -89,11 +89,11 @@ function Ended({ raw }: { raw: RawExecution }): ReactNode {
   const { id, status, context } = raw;
   return (
     <p role="status">
-      {status === "succeeded" && `${context?.resumed_by ?? "Somebody else"} has answered. `}
-      {status === "timeout" && "Nobody has answered in time. "}
-      {status === "canceled" && "The workflow no longer needs an answer. "}
+      {status === "succeeded" && `${context?.resumed_by ?? "Someone else"} has already responded. `}
+      {status === "timeout" && "This inquiry has expired. "}
+      {status === "canceled" && "This inquiry was canceled. "}
       <Link to="/executions/$id" params={{ id }}>
-        Show what was asked
+        View inquiry
       </Link>
     </p>
   );
@@ -114,11 +114,11 @@ function schemasOf({ schema }: Inquiry): Record<string, Field["schema"]> {
 }
 
 function Asked({ inquiry }: { inquiry: Inquiry }): ReactNode {
-  const whom = [...inquiry.users, ...inquiry.roles.map(role => `the role ${role}`)];
+  const whom = [...inquiry.users, ...inquiry.roles.map(role => `role ${role}`)];
   return (
     <>
       {inquiry.schema.description && <p>{inquiry.schema.description}</p>}
-      {whom.length > 0 && <p className="whom">Asks {whom.join(", ")}</p>}
+      {whom.length > 0 && <p className="whom">Assigned to {whom.join(", ")}</p>}
     </>
   );
 }

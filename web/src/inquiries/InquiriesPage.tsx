@@ -1,8 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import type { Inquiry } from "../api/inquiries.ts";
+import { type Inquiry, MAX_INQUIRIES } from "../api/inquiries.ts";
 import { Time } from "../time/Time.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { Answer } from "./Answer.tsx";
 import { inquiriesQuery } from "./queries.ts";
@@ -19,10 +20,11 @@ export function InquiriesPage(): ReactNode {
     <div className="inquiries">
       <h1>Inquiries</h1>
       {inquiries.isPending && <Skeleton />}
+      <ListLimit list={inquiries.data} name="inquiries" limit={MAX_INQUIRIES} />
       {inquiries.error && <Failure error={inquiries.error} retry={inquiries.refetch} />}
       {inquiries.data && shown.length === 0 && (
-        <Notice title="Nothing waits for an answer">
-          <p>Workflows ask people with the action core.ask.</p>
+        <Notice title="No pending inquiries">
+          <p>Requests for approval or input from workflows appear here.</p>
         </Notice>
       )}
       {shown.map(inquiry => (
@@ -42,17 +44,17 @@ function Asked({ inquiry, isAbsent }: { inquiry: Inquiry; isAbsent: boolean }): 
     <article>
       <h2>
         <Link to="/executions/$id" params={{ id: workflow?.id ?? inquiry.id }}>
-          {workflow?.action ?? "An action"}
-        </Link>{" "}
-        asks{workflow?.task && `: ${workflow.task}`}
+          {workflow?.action ?? "Inquiry"}
+        </Link>
+        {workflow?.task && ` › ${workflow.task}`}
       </h2>
       {asked_at && (
         <p>
+          Requested {asked_by && `by ${asked_by} `}
           <Time at={Date.parse(asked_at)} />
-          {asked_by && `, for ${asked_by}`}
           {expires_at && (
             <>
-              , ends <Time at={Date.parse(expires_at)} />
+              , expires <Time at={Date.parse(expires_at)} />
             </>
           )}
         </p>

@@ -36,7 +36,7 @@ function OtherPack(): ReactNode {
   return (
     <form className="install" onSubmit={submit}>
       <label className="field">
-        <span>Name or address of a repository</span>
+        <span>Pack name or repository URL</span>
         <input
           className="input"
           value={address}
@@ -50,7 +50,7 @@ function OtherPack(): ReactNode {
       {address.trim() && (
         <CopyButton
           text={`st2 pack install ${quote(address.trim())}`}
-          name="Copy as a command"
+          name="Copy as command"
           word="Command"
         />
       )}
@@ -68,7 +68,7 @@ function Index({ text, canInstall }: { text: string; canInstall: boolean }): Rea
   const found = Object.entries(index.data).filter(([ref, pack]) =>
     hasWords(text, [ref, pack.name, pack.description, ...(pack.keywords ?? [])]),
   );
-  if (found.length === 0) return <Notice title={`The index has no pack that matches "${text}"`} />;
+  if (found.length === 0) return <Notice title={`No packs in the index match "${text}"`} />;
   return (
     <>
       <table className="rows" aria-label="Available packs">
@@ -76,7 +76,7 @@ function Index({ text, canInstall }: { text: string; canInstall: boolean }): Rea
           <tr>
             <th>Pack</th>
             <th>Version</th>
-            <th>What it is for</th>
+            <th>Description</th>
             <th>
               <span className="offscreen">Install</span>
             </th>
@@ -95,7 +95,7 @@ function Index({ text, canInstall }: { text: string; canInstall: boolean }): Rea
         </tbody>
       </table>
       {found.length > MAX_ROWS && (
-        <p className="quiet-text">{found.length - MAX_ROWS} more: search for what you need.</p>
+        <p className="quiet-text">{found.length - MAX_ROWS} more. Search to narrow the list.</p>
       )}
     </>
   );
@@ -124,7 +124,7 @@ function IndexRow({ name, pack, installed, canInstall }: RowProps): ReactNode {
         )}
       </td>
       <td data-label="Version">{pack.version}</td>
-      <td data-label="What it is for">{pack.description}</td>
+      <td data-label="Description">{pack.description}</td>
       <td>
         {isCurrent && (
           <Link to="/packs/$ref" params={{ ref: name }}>

@@ -24,12 +24,12 @@ export function Configuration({ pack }: { pack: string }): ReactNode {
   if (fault) return <Failure error={fault} retry={config.refetch} />;
   if (!config.data) return <Skeleton />;
   const { schema, config: stored } = config.data;
-  if (!schema) return <p className="quiet-text">This pack has nothing to configure.</p>;
+  if (!schema) return <p className="quiet-text">This pack has no configuration options.</p>;
   if (!canChange) return <JsonTree value={stored.values} path="config_context" />;
   return (
     <>
       <Form key={stored.version} pack={pack} schema={schema} stored={stored} onSaved={() => setSaved(true)} />
-      {isSaved && <p role="status">Saved. What starts from now on uses it.</p>}
+      {isSaved && <p role="status">Saved. New executions use this configuration.</p>}
     </>
   );
 }
@@ -65,7 +65,7 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
         fields={fields}
         initial={stored.values}
         keptAs={`config ${pack}`}
-        submit="Save the configuration"
+        submit="Save configuration"
         isPending={saving.isPending}
         error={isOvertaken(saving.error) ? null : saving.error}
         onSubmit={values => saving.mutate({ values, version: stored.version })}
@@ -75,7 +75,7 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
               const body = { ...kept, ...withoutSecrets(fields, values) };
               return curlCommand("PUT", `${location.origin}/api/v1/configs/${pack}`, body);
             }}
-            name="Copy as a command"
+            name="Copy as command"
             word="Command"
           />
         )}

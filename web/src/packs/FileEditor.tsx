@@ -67,7 +67,7 @@ function Editor({ pack, path, isNew, version, canChange, stored }: Props & { sto
       </h2>
       <textarea
         className="input"
-        aria-label={`Text of ${path}`}
+        aria-label={`Contents of ${path}`}
         value={kept.text}
         readOnly={!canChange}
         spellCheck={false}
@@ -99,19 +99,17 @@ function Editor({ pack, path, isNew, version, canChange, stored }: Props & { sto
                 aria-pressed={isComparing}
                 onClick={() => setComparing(!isComparing)}
               >
-                Show the changes
+                Show changes
               </button>
               <button type="button" className="button" onClick={kept.forget}>
-                Undo all
+                Discard changes
               </button>
             </>
           )}
-          {saving.isSuccess && !kept.isChanged && (
-            <span role="status">Saved, and on its way to all nodes</span>
-          )}
+          {saving.isSuccess && !kept.isChanged && <span role="status">Saved. Deploying to all nodes.</span>}
           {!isNew && (
             <button type="button" className="button danger end" onClick={() => setDeleting(true)}>
-              Delete the file
+              Delete file
             </button>
           )}
         </div>
@@ -142,7 +140,7 @@ function Editor({ pack, path, isNew, version, canChange, stored }: Props & { sto
           onConfirm={deleting.mutate}
           onClose={() => setDeleting(false)}
         >
-          <p>What it has defined, such as an action, stays registered.</p>
+          <p>Resources that it defines, such as actions, remain registered.</p>
         </Confirm>
       )}
     </section>

@@ -16,7 +16,7 @@ export function Files({ pack, path }: { pack: string; path: string | undefined }
   const fault = blockingError(tree);
   if (fault) return <Failure error={fault} retry={tree.refetch} />;
   if (tree.data === undefined) return <Skeleton />;
-  if (tree.data === null) return <Notice title="The files of this pack are not on the node that answers" />;
+  if (tree.data === null) return <Notice title="This pack's files aren't available on this node" />;
   const canChange = isAllowed && pack !== READ_ONLY_PACK;
   const isNew = path !== undefined && tree.data.files.every(file => file.path !== path);
   return (
@@ -85,7 +85,7 @@ function NewFile({ pack }: { pack: string }): ReactNode {
     <form className="buttons" onSubmit={submit}>
       <input
         className="input"
-        aria-label="Path of a new file"
+        aria-label="New file path"
         placeholder="actions/new.yaml"
         value={path}
         onChange={event => setPath(event.target.value)}

@@ -43,16 +43,18 @@ export function InstallationPage(): ReactNode {
   return (
     <div className="page">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/packs">Packs</Link>
         </nav>
-        <h1>Installation of {Array.isArray(asked) ? asked.join(", ") : "packs"}</h1>
+        <h1>Install {Array.isArray(asked) ? asked.join(", ") : "packs"}</h1>
         <Link to="/executions/$id" params={{ id }}>
           <StatusText status={status} />
         </Link>
       </header>
       {isFailed(status) && (
-        <p role="alert">{faultOf(result.data)?.summary ?? "It failed without a message."}</p>
+        <p role="alert">
+          {faultOf(result.data)?.summary ?? "The installation failed without an error message."}
+        </p>
       )}
       {installWarnings(result.data).map(warning => (
         <p key={warning} role="alert">

@@ -35,7 +35,7 @@ export function PackPage(): ReactNode {
   return (
     <div className="page">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/packs">Packs</Link>
         </nav>
         <h1>{ref}</h1>

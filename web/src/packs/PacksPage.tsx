@@ -5,6 +5,7 @@ import type { PackSummary } from "../api/packs.ts";
 import { useCan } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Icon } from "../ui/Icon.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -26,6 +27,7 @@ export function PacksPage(): ReactNode {
     <Link
       to="/packs"
       search={{ ...(q ? { q } : {}), ...(show ? { show } : {}) }}
+      activeOptions={{ exact: true }}
       aria-current={current ? "true" : undefined}
     >
       {word}
@@ -35,7 +37,7 @@ export function PacksPage(): ReactNode {
     <div className="page">
       <header>
         <h1>Packs</h1>
-        <nav className="tabs" aria-label="Which packs">
+        <nav className="tabs" aria-label="Pack lists">
           {tab(undefined, "Installed", !show)}
           {canSearch && tab("available", "Available", show === "available")}
         </nav>
@@ -62,24 +64,25 @@ function Installed({ text }: { text: string }): ReactNode {
   if (fault) return <Failure error={fault} retry={packs.refetch} />;
   if (!packs.data) return <Skeleton />;
   const found = packs.data.filter(pack => hasWords(text, [pack.ref, pack.name, pack.description]));
-  if (found.length === 0 && !canSearch) return <Notice title={`No installed pack matches "${text}"`} />;
+  if (found.length === 0 && !canSearch) return <Notice title={`No installed packs match "${text}"`} />;
   if (found.length === 0) {
     return (
       <>
-        <p role="status">No installed pack matches "{text}".</p>
+        <p role="status">No installed packs match "{text}".</p>
         <Available text={text} />
       </>
     );
   }
   return (
     <>
+      <ListLimit list={packs.data} name="packs" />
       <table className="rows" aria-label="Installed packs" ref={table}>
         <thead>
           <tr>
             <th>Pack</th>
             <th>Version</th>
-            <th>State</th>
-            <th>What it is for</th>
+            <th>Status</th>
+            <th>Description</th>
           </tr>
         </thead>
         <tbody>
@@ -101,7 +104,7 @@ function Installed({ text }: { text: string }): ReactNode {
             disabled={index.isFetching}
             onClick={() => void index.refetch()}
           >
-            <Icon name="search" /> Look for newer versions
+            <Icon name="search" /> Check for updates
           </button>
           {index.error && <span role="alert">{index.error.message.split("\n")[0]}</span>}
         </div>
@@ -132,16 +135,16 @@ function InstalledRow({ pack, state, latest }: RowProps): ReactNode {
         {latest && isNewer(latest, pack.version) && (
           <Link to="/packs" search={{ q: pack.ref, show: "available" }}>
             {" "}
-            {latest} is there
+            {latest} available
           </Link>
         )}
       </td>
-      <td data-label="State">
+      <td data-label="Status">
         <span className="state" data-group={group}>
           {word}
         </span>
       </td>
-      <td data-label="What it is for">{pack.description}</td>
+      <td data-label="Description">{pack.description}</td>
     </tr>
   );
 }

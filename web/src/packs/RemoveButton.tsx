@@ -27,7 +27,7 @@ export function RemoveButton({ pack }: { pack: string }): ReactNode {
       </button>
       {isOpen && (
         <Confirm
-          title={`Remove the pack ${pack}?`}
+          title={`Remove pack ${pack}?`}
           action="Remove"
           isPending={removing.isPending}
           error={removing.error}
@@ -50,13 +50,13 @@ function Dependents({ pack }: { pack: string }): ReactNode {
     staleTime: 0,
   });
   if (dependents.error) return <Failure error={dependents.error} />;
-  if (dependents.isPending) return <p role="status">Looking for what uses it</p>;
+  if (dependents.isPending) return <p role="status">Checking dependents…</p>;
   const found = (Object.keys(NAMES) as (keyof typeof NAMES)[]).filter(kind => dependents.data?.[kind].length);
   if (!dependents.data) return null;
-  if (found.length === 0) return <p>No other pack uses it.</p>;
+  if (found.length === 0) return <p>No other packs depend on this pack.</p>;
   return (
     <>
-      <p>These use it, and would fail:</p>
+      <p>These depend on this pack and will stop working:</p>
       <ul>
         {found.map(kind => (
           <li key={kind}>

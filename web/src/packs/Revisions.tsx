@@ -18,7 +18,7 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
   if (revisions.data.length === 0) {
     return (
       <Notice title="This pack has no revisions">
-        <p>It came with the program, or somebody has put its files on the node.</p>
+        <p>It is built in, or its files were copied directly to the node.</p>
       </Notice>
     );
   }
@@ -28,9 +28,9 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
       <table className="rows" aria-label="Revisions">
         <thead>
           <tr>
-            <th>Since</th>
-            <th>Until</th>
-            <th>What it is</th>
+            <th>Deployed</th>
+            <th>Replaced</th>
+            <th>Source</th>
             <th>
               <span className="offscreen">Compare</span>
             </th>
@@ -39,14 +39,14 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
         <tbody>
           {revisions.data.map(revision => (
             <tr key={revision.active_since}>
-              <td data-label="Since">
+              <td data-label="Deployed">
                 <Time at={Date.parse(revision.active_since)} />
               </td>
-              <td data-label="Until">
-                {revision.replaced_at ? <Time at={Date.parse(revision.replaced_at)} /> : "now"}
+              <td data-label="Replaced">
+                {revision.replaced_at ? <Time at={Date.parse(revision.replaced_at)} /> : "Current"}
               </td>
-              <td data-label="What it is">
-                {revision.changed ? "Changed files" : `Installed from ${revision.source}`}
+              <td data-label="Source">
+                {revision.changed ? "Files edited" : `Installed from ${revision.source}`}
               </td>
               <td>
                 {revision.replaced_at && (
@@ -56,7 +56,7 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
                     search={{ show: "revisions", revision: revision.id }}
                     aria-current={revision === former ? "true" : undefined}
                   >
-                    What has changed since
+                    Compare with current
                   </Link>
                 )}
               </td>
@@ -81,9 +81,9 @@ function Differences({ pack, revision }: { pack: string; revision: Revision }): 
   if (fault) return <Failure error={fault} retry={files.refetch} />;
   if (!files.data) return <Skeleton />;
   return (
-    <section aria-label="Differences">
+    <section aria-label="Changes">
       <h2>
-        What has changed since <Time at={Date.parse(revision.active_since)} />
+        Changes since <Time at={Date.parse(revision.active_since)} />
         {canChange && files.data.length > 0 && (
           <button
             type="button"
@@ -91,12 +91,12 @@ function Differences({ pack, revision }: { pack: string; revision: Revision }): 
             disabled={restoring.isPending}
             onClick={() => restoring.mutate()}
           >
-            Return to this revision
+            Roll back to this revision
           </button>
         )}
       </h2>
       {restoring.error && <p role="alert">{restoring.error.message}</p>}
-      {files.data.length === 0 && <p className="quiet-text">The files are the same now.</p>}
+      {files.data.length === 0 && <p className="quiet-text">No differences from the current revision.</p>}
       {files.data.map(({ path, text, before, after }) => (
         <details key={path} open={files.data.length === 1}>
           <summary>
@@ -107,7 +107,7 @@ function Differences({ pack, revision }: { pack: string; revision: Revision }): 
           {text ? (
             <DiffView before={before ?? ""} after={after ?? ""} />
           ) : (
-            <p className="quiet-text">This file is no text, or too long.</p>
+            <p className="quiet-text">This file is binary or too large to display.</p>
           )}
         </details>
       ))}

@@ -19,7 +19,7 @@ export function UpdateButton({ pack }: { pack: string }): ReactNode {
         type="button"
         className="button"
         disabled={installing.isPending}
-        title={`Installs the latest state of ${source}. Changed files are replaced, and stay in the revisions.`}
+        title={`Installs the latest version from ${source}. Edited files are replaced, but remain available under Revisions.`}
         onClick={() => installing.mutate(source)}
       >
         Update

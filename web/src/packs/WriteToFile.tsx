@@ -24,7 +24,8 @@ export function WriteToFile({ pack, file, values, isChanged, onWritten }: Props)
   const writing = useMutation({
     mutationFn: async () => {
       // The page has only masks of secrets, and the registration of the file would replace the real ones.
-      if (hasSecrets(values)) throw new Error("It has secrets, which aren't known here: change the file.");
+      if (hasSecrets(values))
+        throw new Error("Masked secrets can't be written to the file. Edit the file directly.");
       const [tree, text, { withValues }] = await Promise.all([
         getTree(pack),
         readFile(pack, file),
@@ -41,19 +42,19 @@ export function WriteToFile({ pack, file, values, isChanged, onWritten }: Props)
   const [problem] = writing.data ?? [];
   return (
     <p className="quiet-text">
-      The file <code>{file}</code> of the pack defines this: the next registration of the pack puts it back.{" "}
+      Defined in <code>{file}</code>. Registering the pack again overwrites changes that aren't in that file.{" "}
       {canWrite && (
         <button
           type="button"
           className="button"
           disabled={isChanged || writing.isPending}
-          title={isChanged ? "Save it first" : undefined}
+          title={isChanged ? "Save your changes first" : undefined}
           onClick={() => writing.mutate()}
         >
-          Write it to the file, too
+          Update pack file
         </button>
       )}{" "}
-      {writing.isSuccess && !isChanged && !problem && <span role="status">The file says the same now.</span>}
+      {writing.isSuccess && !isChanged && !problem && <span role="status">The pack file is up to date.</span>}
       {(writing.error || problem) && <span role="alert">{writing.error?.message ?? problem}</span>}
     </p>
   );

@@ -18,6 +18,6 @@ it("keeps secrets whose fields are empty", () => {
   const fields = withKeptSecrets(fieldsOf(schema, []), new Set(Object.keys(kept)));
   expect(parseForm(fields, { port: "81" })).toEqual({
     parameters: { port: 81 },
-    errors: { key: "This is required." },
+    errors: { key: "This field is required." },
   });
 });

@@ -4,7 +4,7 @@ import type { Group } from "../status/status.ts";
 /** Whether the nodes have a pack, in words. */
 export const PACK_STATES: Record<PackState, [Group, string]> = {
   ready: ["done", "Ready"],
-  behind: ["active", "On its way"],
+  behind: ["active", "Deploying"],
   failed: ["failed", "Failed"],
 };
 

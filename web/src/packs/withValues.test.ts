@@ -53,5 +53,5 @@ it("removes what is gone, and adds what is new", () => {
   const backstop = withValues(FILE, { ...VALUES, type: { ref: "backstop" } });
   expect(backstop).toContain("type:\n  ref: backstop\n");
   expect(withValues(backstop, VALUES)).toBe(FILE);
-  expect(() => withValues("name: [", VALUES)).toThrow("isn't YAML");
+  expect(() => withValues("name: [", VALUES)).toThrow("isn't valid YAML");
 });

@@ -36,7 +36,7 @@ function differences(before: Fields, after: Fields, path: Path): Difference[] {
 export function withValues(text: string, values: Fields): string {
   const source = new Source(text);
   const before = source.data(source.get([]));
-  if (source.errors.length > 0 || !isFields(before)) throw new Error("The file isn't YAML at the moment.");
+  if (source.errors.length > 0 || !isFields(before)) throw new Error("The file isn't valid YAML.");
   return differences(before, values, []).reduce((changed, { path, value }) => {
     const source = new Source(changed);
     return applyChanges(changed, [value === undefined ? source.remove(path, 1) : source.set(path, value)]);

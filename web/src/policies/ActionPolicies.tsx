@@ -19,12 +19,12 @@ export function ActionPolicies({ action }: { action: string }): ReactNode {
             {policy.name}
           </Link>
           : {describePolicy(policy)}
-          {!policy.enabled && " (off)"}
+          {!policy.enabled && " (disabled)"}
         </p>
       ))}
       {canCreate && (
         <Link to="/policies/new" search={{ action }}>
-          Limit how many run at a time, or repeat what fails
+          Add a concurrency or retry policy
         </Link>
       )}
     </section>

@@ -21,7 +21,7 @@ export function NewPolicyPage(): ReactNode {
   return (
     <div className="page narrow">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/policies">Policies</Link>
         </nav>
         <h1>New policy</h1>

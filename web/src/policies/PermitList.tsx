@@ -19,7 +19,7 @@ export function PermitList({ policy }: { policy: string }): ReactNode {
   return (
     <>
       <section aria-label="Running">
-        <h2>Running now: {held.toLocaleString("en")}</h2>
+        <h2>Running: {held.toLocaleString("en")}</h2>
         <Executions all={holders} hidden={held - holders.length} />
       </section>
       <section aria-label="Waiting">
@@ -38,11 +38,11 @@ function Executions({ all, hidden }: { all: Permitted[]; hidden: number }): Reac
           <Link to="/executions/$id" params={{ id: execution.id }}>
             {execution.action}
           </Link>{" "}
-          {execution.user && `of ${execution.user} `}
+          {execution.user && `by ${execution.user} `}
           <Lasting since={Date.parse(execution.since)} />
         </li>
       ))}
-      {hidden > 0 && <li className="quiet-text">{hidden} more that aren't shown</li>}
+      {hidden > 0 && <li className="quiet-text">{hidden} more not shown</li>}
     </ul>
   );
 }

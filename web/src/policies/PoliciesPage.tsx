@@ -3,6 +3,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useRef } from "react";
 import { useCan } from "../permissions.ts";
 import { Icon } from "../ui/Icon.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
@@ -41,19 +42,20 @@ export function PoliciesPage(): ReactNode {
         )}
       </header>
       {policies.isPending && <Skeleton />}
+      <ListLimit list={policies.data} name="policies" />
       {policies.error && <Failure error={policies.error} retry={policies.refetch} />}
       {policies.data && found.length === 0 && (
-        <Notice title={text ? `No policy matches "${text}"` : "There are no policies yet"}>
+        <Notice title={text ? `No policies match "${text}"` : "No policies yet"}>
           {text ? (
             <Link className="button" to="/policies">
-              Show all
+              Clear search
             </Link>
           ) : (
-            <p>A policy limits how many executions of an action run at a time, or repeats those that fail.</p>
+            <p>Policies limit an action's concurrency or retry its failed executions.</p>
           )}
           {!text && canCreate && (
             <Link className="button primary" to="/policies/new">
-              Make the first one
+              Create a policy
             </Link>
           )}
         </Notice>
@@ -64,7 +66,7 @@ export function PoliciesPage(): ReactNode {
             <tr>
               <th>Policy</th>
               <th>Action</th>
-              <th>What it does</th>
+              <th>Effect</th>
             </tr>
           </thead>
           <tbody>
@@ -80,7 +82,7 @@ export function PoliciesPage(): ReactNode {
                     {policy.resource_ref}
                   </Link>
                 </td>
-                <td data-label="What it does">
+                <td data-label="Effect">
                   {describePolicy(policy)}
                   {!policy.enabled && <span className="quiet-text"> (off)</span>}
                 </td>

@@ -22,8 +22,8 @@ import { textOfValues } from "../ui/diff.ts";
 
 /** Fields that all policies have, beside the parameters of their types. */
 const COMMON: Schemas = {
-  enabled: { type: "boolean", default: true, description: "Has an effect." },
-  description: { type: "string", description: "What it is for." },
+  enabled: { type: "boolean", default: true, description: "Disabled policies are ignored." },
+  description: { type: "string", description: "The purpose of this policy." },
 };
 
 /** Fields that can't be changed later. */
@@ -32,9 +32,14 @@ const IDENTITY: Schemas = {
     type: "string",
     required: true,
     position: 0,
-    description: "The action whose executions it concerns, such as core.local.",
+    description: "The action that the policy applies to, such as core.local.",
   },
-  name: { type: "string", required: true, position: 1, description: "A name within the pack of the action." },
+  name: {
+    type: "string",
+    required: true,
+    position: 1,
+    description: "Must be unique within the action's pack.",
+  },
 };
 
 interface Props {
@@ -64,7 +69,7 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
       // The server takes policies for actions that don't exist yet; here it is a slip.
       const actions = canListActions ? await client.ensureQueryData(actionsQuery) : null;
       if (actions && !actions.some(action => action.ref === input.resource_ref)) {
-        throw new ApiError(400, "There is no such action.", null, null, "action_ref");
+        throw new ApiError(400, "Action not found.", null, null, "action_ref");
       }
       return createPolicy(input, key);
     },
@@ -93,7 +98,7 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
           (old !== undefined || ("action_ref" in values && "name" in values)) && (
             <CopyButton
               text={() => commandFor(old, inputOf(type, old, values))}
-              name="Copy as a command"
+              name="Copy as command"
               word="Command"
             />
           )

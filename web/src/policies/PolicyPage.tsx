@@ -34,7 +34,7 @@ export function PolicyPage(): ReactNode {
   return (
     <div className="page narrow">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/policies">Policies</Link>
         </nav>
         <h1>{ref}</h1>
@@ -43,7 +43,7 @@ export function PolicyPage(): ReactNode {
             {policy.resource_ref}
           </Link>
           : {describePolicy(policy)}
-          {!policy.enabled && " (off)"}
+          {!policy.enabled && " (disabled)"}
         </p>
       </header>
       {policy.policy_type.startsWith("action.concurrency") && <PermitList policy={ref} />}
@@ -87,18 +87,18 @@ function DeleteButton({ policy }: { policy: Policy }): ReactNode {
   return (
     <div>
       <button type="button" className="button danger" onClick={() => setOpen(true)}>
-        Delete the policy
+        Delete policy
       </button>
       {isOpen && (
         <Confirm
-          title={`Delete the policy ${policy.ref}?`}
+          title={`Delete policy ${policy.ref}?`}
           action="Delete"
           isPending={deleting.isPending}
           error={deleting.error}
           onConfirm={deleting.mutate}
           onClose={() => setOpen(false)}
         >
-          <p>Executions of {policy.resource_ref} that wait for it won't have to any more.</p>
+          <p>Executions of {policy.resource_ref} will no longer be subject to this policy.</p>
         </Confirm>
       )}
     </div>

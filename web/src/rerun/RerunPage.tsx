@@ -34,13 +34,13 @@ export function RerunPage(): ReactNode {
   return (
     <div className="rerun">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/executions">Executions</Link>
           <Link to="/executions/$id" params={{ id }}>
             {name}
           </Link>
         </nav>
-        <h1>{task ? `Run again from ${task.replaceAll(".", " › ")}` : `Run ${name} again`}</h1>
+        <h1>{task ? `Re-run from ${task.replaceAll(".", " › ")}` : `Re-run ${name}`}</h1>
         {task && <Following id={id} task={task} />}
       </header>
       <Form id={id} task={task} source={source.data} action={action.data} />
@@ -57,7 +57,7 @@ function Following({ id, task }: { id: string; task: string }): ReactNode {
   if (tasks.length === 0) return null;
   return (
     <p>
-      After {first}, these can run again: {tasks.join(", ")}
+      Tasks that may also run after {first}: {tasks.join(", ")}
     </p>
   );
 }
@@ -115,12 +115,12 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
                 checked={onlyFailedItems}
                 onChange={event => setOnlyFailedItems(event.target.checked)}
               />{" "}
-              Only the failed items
+              Failed items only
             </label>
           )}
           <CopyButton
             text={() => commandFor(withoutSecrets(fields, given))}
-            name="Copy as a command"
+            name="Copy as command"
             word="Command"
           />
         </>

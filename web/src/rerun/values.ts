@@ -19,7 +19,7 @@ export function keepingFields(fields: Field[], raw: RawExecution): Field[] {
           schema: {
             ...field.schema,
             required: false,
-            description: `${field.schema.description ?? ""} Empty: as before.`.trim(),
+            description: `${field.schema.description ?? ""} Leave blank to keep the previous value.`.trim(),
           },
         }
       : field,

@@ -28,24 +28,26 @@ export function Conflict({ draft, onChoose }: Props): ReactNode {
   const { version, yaml } = theirs.data;
   const merged = mergeRules(draft.base.rule, draft.rule, version.rule);
   return (
-    <section aria-label="Changed meanwhile">
-      <p role="alert">Somebody else has changed this rule meanwhile. Yours would make these changes:</p>
+    <section aria-label="Edit conflict">
+      <p role="alert">
+        Someone else changed this rule while you were editing it. Merging makes these changes:
+      </p>
       <DiffView before={yaml.write(writtenPart(version.rule))} after={yaml.write(writtenPart(merged.rule))} />
-      {merged.conflicts.length > 0 && <p>Both have changed {merged.conflicts.join(", ")}.</p>}
+      {merged.conflicts.length > 0 && <p>You both changed {merged.conflicts.join(", ")}.</p>}
       <div className="buttons">
         <button
           type="button"
           className="button primary"
           onClick={() => onChoose({ rule: merged.rule, base: version })}
         >
-          Put both together
+          Merge changes
         </button>
         <button
           type="button"
           className="button"
           onClick={() => onChoose({ rule: version.rule, base: version })}
         >
-          Take theirs
+          Discard my changes
         </button>
       </div>
     </section>

@@ -29,14 +29,14 @@ export function DeleteButton({ version }: { version: Version }): ReactNode {
       </button>
       {isOpen && (
         <Confirm
-          title={`Delete the rule ${ref}?`}
+          title={`Delete rule ${ref}?`}
           action="Delete"
           isPending={deleting.isPending}
           error={deleting.error}
           onConfirm={deleting.mutate}
           onClose={() => setOpen(false)}
         >
-          <p>Its executions stay.</p>
+          <p>Its past executions are kept.</p>
         </Confirm>
       )}
     </>

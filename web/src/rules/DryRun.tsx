@@ -29,7 +29,7 @@ export function DryRun({ rule, trials, isBehind, limit, onLimit }: Props): React
       <header>
         <h2>Recent events</h2>
         <label>
-          Try the last{" "}
+          Test against the last{" "}
           <select className="input" value={limit} onChange={event => onLimit(Number(event.target.value))}>
             {LIMITS.map(limit => (
               <option key={limit}>{limit}</option>
@@ -37,12 +37,12 @@ export function DryRun({ rule, trials, isBehind, limit, onLimit }: Props): React
           </select>
         </label>
       </header>
-      {rule.trigger.type === "" && <p>Choose a trigger to try the rule on the events that came.</p>}
+      {rule.trigger.type === "" && <p>Select a trigger to test the rule against recent events.</p>}
       {trials.isLoading && <Skeleton />}
       {trials.error && <Fault error={trials.error} retry={trials.refetch} />}
       {!trials.error && trials.data && found.length === 0 && (
         <p>
-          No such event has come yet.{" "}
+          No events for this trigger yet.{" "}
           <Link to="/triggers/$ref" params={{ ref: rule.trigger.type }}>
             Send a test event
           </Link>
@@ -51,7 +51,7 @@ export function DryRun({ rule, trials, isBehind, limit, onLimit }: Props): React
       {!trials.error && found.length > 0 && (
         <>
           <p role="status">
-            {!rule.enabled && <b>The rule is off. </b>}
+            {!rule.enabled && <b>This rule is disabled. </b>}
             <Outlook trials={found} />
           </p>
           <TrialList trials={found} />
@@ -67,7 +67,7 @@ export function Outlook({ trials }: { trials: Trial[] }): ReactNode {
   return (
     first && (
       <>
-        {summaryOf(trials)} The first of them came <Time at={Date.parse(first.occurrence_time)} />.
+        {summaryOf(trials)} Oldest event: <Time at={Date.parse(first.occurrence_time)} />.
       </>
     )
   );
@@ -77,7 +77,7 @@ function Fault({ error, retry }: { error: Error; retry: () => void }): ReactNode
   // What is wrong with the rule is for its author to read, not to try again.
   if (error instanceof ApiError && error.status === 400) return <p role="alert">{error.message}</p>;
   if (error instanceof ApiError && error.status === 404) {
-    return <p>This node is older than the page and can't try rules yet. Try again after the upgrade.</p>;
+    return <p>Upgrade this node to test rules.</p>;
   }
   return <Failure error={error} retry={retry} />;
 }
@@ -93,7 +93,7 @@ function TrialList({ trials }: { trials: Trial[] }): ReactNode {
           name={<Time at={Date.parse(trial.occurrence_time)} />}
           link={
             <Link to="/events/$id" params={{ id: trial.trigger_instance }}>
-              The whole event
+              View event
             </Link>
           }
         />

@@ -102,7 +102,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
       }}
     >
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/rules">Rules</Link>
         </nav>
         <h1>{ref ?? "New rule"}</h1>
@@ -132,10 +132,10 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
         )}
         {ref && (
           <Link to="/executions" search={{ rule: base.rule.name }} className="button">
-            Its executions
+            View executions
           </Link>
         )}
-        <CopyButton text={() => storeCommand(rule)} name="Copy as a call with curl" />
+        <CopyButton text={() => storeCommand(rule)} name="Copy as curl command" />
         {ref && <DeleteButton version={base} />}
         <button
           type="button"
@@ -148,8 +148,8 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
         </button>
       </header>
       <p role="status" className="outlook">
-        {isAllowed === false && "You may read this rule, but not change it. "}
-        {isAllowed === false && isChanged && "Recent events are tried with the rule as it is stored."}
+        {isAllowed === false && "You have read-only access to this rule. "}
+        {isAllowed === false && isChanged && "Recent events are tested against the saved rule."}
         {isAllowed && (isChanged || !ref) && missing}
         {isAllowed && isChanged && !missing && rule.enabled && <Outlook trials={trials.data?.trials ?? []} />}
         {!isChanged && saving.isSuccess && "Saved."}
@@ -176,7 +176,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
             nextTimes={trials.data?.next_times ?? []}
           />
           <section className="step" aria-label="If">
-            <h2>If all of these match</h2>
+            <h2>If all conditions match</h2>
             <CriteriaRows
               criteria={rule.criteria}
               onChange={criteria => change({ criteria })}

@@ -21,11 +21,11 @@ export function FoundRules({ rules }: { rules: Rule[] }): ReactNode {
     );
   return (
     <div className="buttons">
-      {button(false, "Switch off")}
-      {button(true, "Switch on")}
+      {button(false, "Disable")}
+      {button(true, "Enable")}
       {wanted !== null && (
         <ManyDialog
-          name={wanted ? "Switch on" : "Switch off"}
+          name={wanted ? "Enable" : "Disable"}
           kind={["rule", "rules"]}
           items={others(wanted)}
           change={({ ref = "" }) => enableRule(ref, wanted)}

@@ -13,7 +13,7 @@ export function Names({
   const packs = usePacksFor("rule");
   const isBackstop = rule.type?.ref === "backstop";
   return (
-    <section className="names" aria-label="About the rule">
+    <section className="names" aria-label="Rule details">
       <label>
         Name
         <input
@@ -51,7 +51,7 @@ export function Names({
           checked={rule.enabled}
           onChange={event => onChange({ enabled: event.target.checked })}
         />
-        On
+        Enabled
       </label>
       <label className="check">
         <input

@@ -49,7 +49,7 @@ export function RulesPage(): ReactNode {
           onChange={q => void navigate({ search: old => ({ ...old, q }), replace: true })}
         />
         <label>
-          By{" "}
+          Group by{" "}
           <select
             className="input"
             value={by ?? "pack"}
@@ -73,16 +73,16 @@ export function RulesPage(): ReactNode {
         />
       )}
       {rules.data?.length === 0 && (
-        <Notice title="There are no rules yet">
-          <p>A rule runs an action whenever an event comes that meets its conditions.</p>
+        <Notice title="No rules yet">
+          <p>A rule runs an action when an event matches its conditions.</p>
           <NewRule />
           <pre>st2 rule create rule.yaml</pre>
         </Notice>
       )}
       {rules.data && rules.data.length > 0 && groups.length === 0 && (
-        <Notice title={`No rule matches "${text}"`}>
+        <Notice title={`No rules match "${text}"`}>
           <Link to="/rules" className="button">
-            Show all
+            Clear search
           </Link>
         </Notice>
       )}
@@ -91,10 +91,10 @@ export function RulesPage(): ReactNode {
         <table className="rows" aria-label="Rules" ref={table}>
           <thead>
             <tr>
-              <th>On</th>
+              <th>Enabled</th>
               <th>Rule</th>
-              <th>When</th>
-              <th>Then</th>
+              <th>Trigger</th>
+              <th>Action</th>
               <th>Last active</th>
               <th>Last 7 days</th>
             </tr>
@@ -136,7 +136,7 @@ function NewRule(): ReactNode {
 
 /** How often a rule has fired and failed lately. */
 function Fired({ activity }: { activity: Activity | null }): ReactNode {
-  if (!activity) return <span className="quiet-text">never</span>;
+  if (!activity) return <span className="quiet-text">No activity</span>;
   const { fired, failed } = activity;
   const text = `${sum(fired)} fired, ${sum(failed)} failed`;
   return <ActivityBars counts={{ good: fired, failed }} text={text} />;
@@ -160,7 +160,7 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
   });
   return (
     <tr>
-      <td data-label="On">
+      <td data-label="Enabled">
         <Switch
           name={ref}
           isOn={switching.isPending ? switching.variables : enabled}
@@ -175,7 +175,7 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
         </Link>{" "}
         <span className="quiet-text">{description}</span>
       </td>
-      <td data-label="When">
+      <td data-label="Trigger">
         {trigger?.type && (
           <Link to="/triggers/$ref" params={{ ref: trigger.type }}>
             {trigger.type}
@@ -190,7 +190,7 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
           )}
         </span>
       </td>
-      <td data-label="Then">
+      <td data-label="Action">
         <Link to="/actions/$ref" params={{ ref: action.ref }}>
           {action.ref}
         </Link>

@@ -40,13 +40,13 @@ export function Then({ action, onChange, paths }: Props): ReactNode {
           </option>
         ))}
       </datalist>
-      {action.ref && actions.length > 0 && !isKnown && <p role="status">There is no such action yet.</p>}
+      {action.ref && actions.length > 0 && !isKnown && <p role="status">Action not found.</p>}
       {found && (
         <>
           <p>
             {found.description}{" "}
             <Link to="/actions/$ref" params={{ ref: found.ref }}>
-              About this action
+              View action
             </Link>
           </p>
           <Parameters key={found.ref} found={found} action={action} onChange={onChange} paths={paths} />
@@ -75,7 +75,7 @@ function Parameters({ found, action, onChange, paths }: Props & { found: Action 
       />
       {foreign.length > 0 && (
         <p role="alert">
-          This action doesn't take {foreign.join(", ")}.{" "}
+          Unknown parameters: {foreign.join(", ")}.{" "}
           <button type="button" className="button" onClick={drop}>
             Remove
           </button>

@@ -10,8 +10,8 @@ export function TrialDetail({ trial }: { trial: Trial }): ReactNode {
   return (
     <div className="trial">
       {reason && <pre>{reason}</pre>}
-      {criteria === null && <p>The details are too long to be shown for so many events.</p>}
-      {criteria?.length === 0 && <p>The rule has no conditions: every event matches.</p>}
+      {criteria === null && <p>Test against fewer events to see the details.</p>}
+      {criteria?.length === 0 && <p>The rule has no conditions, so every event matches.</p>}
       <ul>
         {criteria?.map(({ field, matched, value, error }) => (
           <li key={field} data-matched={matched}>
@@ -26,7 +26,7 @@ export function TrialDetail({ trial }: { trial: Trial }): ReactNode {
       </ul>
       {parameters && (
         <>
-          <h3>The action would get</h3>
+          <h3>Action parameters</h3>
           <JsonTree value={parameters} path="parameters" />
         </>
       )}

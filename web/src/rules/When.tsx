@@ -37,7 +37,7 @@ export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
         value={trigger.type}
         onChange={event => onChange({ type: event.target.value, parameters: {} })}
       >
-        {!type && <option value={trigger.type}>{trigger.type || "Choose a trigger"}</option>}
+        {!type && <option value={trigger.type}>{trigger.type || "Select a trigger"}</option>}
         {byPack(types).map(([pack, types]) => (
           <optgroup key={pack} label={pack}>
             {types.map(type => (
@@ -52,7 +52,7 @@ export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
         <p>
           {type.description}{" "}
           <Link to="/triggers/$ref" params={{ ref: type.ref }}>
-            About this trigger
+            View trigger
           </Link>
         </p>
       )}
@@ -83,8 +83,8 @@ function Webhook({ url }: { url: string }): ReactNode {
   return (
     <div className="webhook">
       <code>{address}</code>
-      <CopyButton text={address} name="Copy the address" />
-      <CopyButton text={curlCommand("POST", address, {})} name="Copy a call with curl" word="curl" />
+      <CopyButton text={address} name="Copy URL" />
+      <CopyButton text={curlCommand("POST", address, {})} name="Copy as curl command" word="curl" />
     </div>
   );
 }
@@ -94,7 +94,7 @@ function NextTimes({ times }: { times: string[] }): ReactNode {
   if (times.length === 0) return null;
   return (
     <div>
-      <h3>Next, in {zone}</h3>
+      <h3>Next runs ({zone})</h3>
       <ul className="next-times">
         {times.map(time => (
           <li key={time}>

@@ -41,8 +41,8 @@ function Text({ yaml, rule, onChange, onFault }: Props & { yaml: Yaml }): ReactN
         value={text}
         onChange={event => take(event.target.value)}
       />
-      {fault ? <p role="alert">{fault}</p> : <p>Rules are stored as data: comments aren't kept.</p>}
-      <CopyButton text={text} name="Copy the YAML" word="Copy" />
+      {fault ? <p role="alert">{fault}</p> : <p>Comments aren't preserved when you save.</p>}
+      <CopyButton text={text} name="Copy YAML" word="Copy" />
     </section>
   );
 }

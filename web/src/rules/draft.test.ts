@@ -53,7 +53,7 @@ it("says why a text is no rule", () => {
 
 it("says what is missing, in the order of the steps", () => {
   const empty = newRule("acme");
-  expect(missingIn(empty)).toContain("waits for");
+  expect(missingIn(empty)).toContain("trigger");
   expect(missingIn({ ...empty, trigger: { type: "acme.alarm" } })).toContain("action");
   expect(missingIn(rule)).toBeNull();
 });

@@ -15,11 +15,11 @@ export function newRule(pack: string): Rule {
 
 /** Returns what is missing before the rule can be stored, in words; `null` if it is complete. */
 export function missingIn(rule: Rule): string | null {
-  if (!rule.trigger.type) return "Choose what the rule waits for.";
+  if (!rule.trigger.type) return "Select a trigger.";
   const criteria = missing(rule.criteria);
   if (criteria) return criteria;
-  if (!rule.action.ref) return "Choose the action to run.";
-  return rule.name.trim() ? null : "Give the rule a name.";
+  if (!rule.action.ref) return "Select an action.";
+  return rule.name.trim() ? null : "Enter a name for the rule.";
 }
 
 /** What people write of a rule; the server knows the rest. */
@@ -65,15 +65,15 @@ export function withWrittenPart(rule: Rule, written: Record<string, unknown>): R
 export function wrongShape(value: unknown): string | null {
   const isObject = (part: unknown): part is Record<string, unknown> =>
     typeof part === "object" && part !== null && !Array.isArray(part);
-  if (!isObject(value)) return "This has to be an object with name, pack, trigger, criteria and action.";
+  if (!isObject(value)) return "A rule must be an object with name, pack, trigger, criteria and action.";
   const { trigger = {}, action = {}, criteria } = value;
   if (!isObject(trigger) || typeof (trigger.type ?? "") !== "string")
-    return "“trigger” has to be an object with a type.";
+    return "“trigger” must be an object with a type.";
   if (!isObject(action) || typeof (action.ref ?? "") !== "string")
-    return "“action” has to be an object with a ref.";
-  if (!isObject(criteria ?? {})) return "“criteria” has to be an object.";
+    return "“action” must be an object with a ref.";
+  if (!isObject(criteria ?? {})) return "“criteria” must be an object.";
   const wrong = Object.entries(criteria ?? {}).find(
     ([, criterion]) => !isObject(criterion) || typeof criterion.type !== "string",
   );
-  return wrong ? `The condition on ${wrong[0]} has to be an object with type and pattern.` : null;
+  return wrong ? `The condition on ${wrong[0]} must be an object with type and pattern.` : null;
 }

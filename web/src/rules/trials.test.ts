@@ -17,7 +17,7 @@ const trial = (result: Trial["result"], level: unknown): Trial => ({
 
 it("names the criterion that said no, with the value that it saw", () => {
   expect(whyNot(trial("refuses", 3))).toBe("trigger.level was 3");
-  expect(whyNot(trial("refuses", null))).toBe("The event has no trigger.level");
+  expect(whyNot(trial("refuses", null))).toBe("trigger.level is missing");
   expect(whyNot(trial("fails", 9))).toBe("no such field");
   expect(whyNot(trial("fires", 9))).toBe("");
 });

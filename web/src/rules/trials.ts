@@ -4,8 +4,8 @@ import { fieldOf } from "./criteria/criteria.ts";
 export const VERDICTS: Record<Trial["result"], string> = {
   fires: "Fires",
   fails: "Fails",
-  refuses: "No",
-  yields: "Leaves it to others",
+  refuses: "No match",
+  yields: "Skipped",
 };
 
 const MAX_VALUE = 60;
@@ -17,12 +17,12 @@ function short(value: unknown): string {
 
 /** Returns in one line why an event doesn't run the action; empty if it does. */
 export function whyNot({ result, reason, criteria }: Trial): string {
-  if (result === "yields") return "Another rule matches, and this one is for the rest.";
+  if (result === "yields") return "Another rule matches, and this is a backstop rule.";
   if (reason) return reason.split("\n")[0] ?? "";
   const refused = criteria?.find(criterion => !criterion.matched);
   if (result !== "refuses" || !refused) return "";
   const field = fieldOf(refused.field);
-  return refused.value === null ? `The event has no ${field}` : `${field} was ${short(refused.value)}`;
+  return refused.value === null ? `${field} is missing` : `${field} was ${short(refused.value)}`;
 }
 
 /** Returns how often each criterion was the first to refuse an event, by its field in the rule. */

@@ -4,6 +4,7 @@ import { clockWithMillis, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 import { withoutAnsi } from "../ui/ansi.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
+import { shortenPackPaths } from "../ui/packPaths.ts";
 import { outputQuery } from "./queries.ts";
 import "./sensors.css";
 
@@ -28,12 +29,12 @@ export function Output({ sensor }: { sensor: string }): ReactNode {
       <h2>Output</h2>
       {output.error && <Failure error={output.error} retry={output.refetch} />}
       {output.isPending && <Skeleton />}
-      {lines?.length === 0 && <p className="quiet-text">It has printed nothing yet.</p>}
+      {lines?.length === 0 && <p className="quiet-text">No output yet.</p>}
       {lines && lines.length > 0 && (
         <section
           ref={scroller}
           className="sensor-output"
-          aria-label="Last lines"
+          aria-label="Recent output"
           // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to be in reach of the keyboard.
           tabIndex={0}
           onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
@@ -48,7 +49,7 @@ export function Output({ sensor }: { sensor: string }): ReactNode {
                 <time dateTime={line.at} title={`${date(at, zone)} ${zone}`}>
                   {clockWithMillis(at, zone)}
                 </time>
-                <code>{withoutAnsi(line.text)}</code>
+                <code>{shortenPackPaths(withoutAnsi(line.text))}</code>
               </div>
             );
           })}

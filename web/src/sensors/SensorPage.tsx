@@ -27,9 +27,9 @@ export function SensorPage(): ReactNode {
   if (!sensors.data) return <Skeleton />;
   if (!sensor) {
     return (
-      <Notice title={`There is no sensor ${ref}`}>
+      <Notice title={`Sensor ${ref} not found`}>
         <Link className="button" to="/sensors">
-          Show all sensors
+          View all sensors
         </Link>
       </Notice>
     );
@@ -37,7 +37,7 @@ export function SensorPage(): ReactNode {
   return (
     <div className="page">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/sensors">Sensors</Link>
         </nav>
         <h1>{ref}</h1>
@@ -75,7 +75,7 @@ function Buttons({ sensor }: { sensor: Sensor }): ReactNode {
         disabled={switching.isPending}
         onClick={() => switching.mutate(!sensor.enabled)}
       >
-        <Icon name={sensor.enabled ? "stop" : "play"} /> {sensor.enabled ? "Switch off" : "Switch on"}
+        <Icon name={sensor.enabled ? "stop" : "play"} /> {sensor.enabled ? "Disable" : "Enable"}
       </button>
       {restarting.isSuccess && <span role="status">Restart requested</span>}
       {error && <span role="alert">{error.message}</span>}
@@ -87,7 +87,7 @@ function State({ sensor, report }: { sensor: Sensor; report: SensorReport | unde
   const [group, word] = stateOf(sensor, report);
   const runs = sensor.enabled && report !== undefined && report.state !== "stopped";
   return (
-    <section aria-label="State">
+    <section aria-label="Status">
       <p>
         <span className="state" data-group={group}>
           {word}
@@ -121,7 +121,7 @@ function Events({ types }: { types: string[] }): ReactNode {
   if (types.length === 0) return null;
   return (
     <section aria-label="Events">
-      <h2>{canCount === false ? "Its events" : "Events in the last hour"}</h2>
+      <h2>{canCount === false ? "Events" : "Events in the last hour"}</h2>
       {counts.error && <Failure error={counts.error} retry={counts.refetch} />}
       <ul>
         {types.map((type, index) => (

@@ -4,6 +4,7 @@ import { type ReactNode, useDeferredValue, useRef } from "react";
 import type { Sensor, SensorReport } from "../api/sensors.ts";
 import { useChangeable } from "../permissions.ts";
 import { Time } from "../time/Time.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { Switch } from "../ui/Switch.tsx";
@@ -39,21 +40,22 @@ export function SensorsPage(): ReactNode {
         <h1>Sensors</h1>
         <SearchField
           name="Search sensors"
-          placeholder="Name, node or state"
+          placeholder="Name, node or status"
           text={q}
           onChange={q => void navigate({ search: { q }, replace: true })}
         />
       </header>
       {sensors.isPending && <Skeleton />}
+      <ListLimit list={sensors.data} name="sensors" />
       {error && <Failure error={error} retry={sensors.refetch} asOf={reports.dataUpdatedAt || undefined} />}
       {sensors.data && found.length === 0 && (
-        <Notice title={text ? `No sensor matches "${text}"` : "No pack has a sensor"}>
+        <Notice title={text ? `No sensors match "${text}"` : "No sensors yet"}>
           {text ? (
             <Link className="button" to="/sensors">
-              Show all
+              Clear search
             </Link>
           ) : (
-            <p>Sensors are parts of packs. They watch other systems and send events, for which rules wait.</p>
+            <p>Sensors come with packs. They monitor other systems and emit events that trigger rules.</p>
           )}
         </Notice>
       )}
@@ -61,9 +63,9 @@ export function SensorsPage(): ReactNode {
         <table className="rows" aria-label="Sensors" ref={table}>
           <thead>
             <tr>
-              <th>On</th>
+              <th>Enabled</th>
               <th>Sensor</th>
-              <th>State</th>
+              <th>Status</th>
               <th>Since</th>
               <th>Node</th>
               <th>Restarts</th>
@@ -98,7 +100,7 @@ function SensorRow({ sensor, report, canChange }: RowProps): ReactNode {
   const runs = sensor.enabled && report !== undefined && report.state !== "stopped";
   return (
     <tr>
-      <td data-label="On">
+      <td data-label="Enabled">
         <Switch
           name={sensor.ref}
           isOn={switching.isPending ? switching.variables : sensor.enabled}
@@ -112,7 +114,7 @@ function SensorRow({ sensor, report, canChange }: RowProps): ReactNode {
           {sensor.ref}
         </Link>
       </td>
-      <td data-label="State">
+      <td data-label="Status">
         <span className="state" data-group={group}>
           {word}
         </span>

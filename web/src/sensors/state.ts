@@ -3,18 +3,18 @@ import type { Group } from "../status/status.ts";
 
 /** What a sensor's state means, with the group whose colour it has. */
 const WORDS: Record<SensorState, [Group, string]> = {
-  idle: ["waiting", "Waits for its node or a rule"],
+  idle: ["waiting", "Waiting for a node or rule"],
   starting: ["active", "Starting"],
   running: ["done", "Running"],
-  "backing-off": ["failed", "Failed, starts again"],
-  exited: ["stopped", "Ended by itself"],
+  "backing-off": ["failed", "Restarting after failure"],
+  exited: ["stopped", "Exited"],
   stopping: ["active", "Stopping"],
-  deposed: ["waiting", "Moves to another node"],
-  stopped: ["waiting", "Waits for a node"],
+  deposed: ["waiting", "Moving to another node"],
+  stopped: ["waiting", "Waiting for a node"],
 };
 
 /** Returns the state of a sensor in words. */
 export function stateOf(sensor: Sensor, report: SensorReport | undefined): [Group, string] {
-  if (!sensor.enabled) return ["stopped", "Off"];
-  return report ? WORDS[report.state] : ["waiting", "Waits for a node"];
+  if (!sensor.enabled) return ["stopped", "Disabled"];
+  return report ? WORDS[report.state] : ["waiting", "Waiting for a node"];
 }

@@ -53,7 +53,7 @@ const WORDS: Record<Status, string> = {
   requested: "Requested",
   scheduled: "Scheduled",
   delayed: "Delayed",
-  pending: "Asks",
+  pending: "Needs approval",
   paused: "Paused",
   canceled: "Canceled",
 };

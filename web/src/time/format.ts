@@ -58,7 +58,7 @@ export function moment(at: number, now: number, zone: string): string {
 export function ago(at: number, now: number, zone: string): string {
   const past = now - at;
   if (past < -5 * SECOND) return ahead(at, now, zone);
-  if (past < 5 * SECOND) return "now";
+  if (past < 5 * SECOND) return "just now";
   if (past < MINUTE) return `${Math.floor(past / SECOND)} s ago`;
   if (past < HOUR) return `${Math.floor(past / MINUTE)} min ago`;
   if (date(at, zone) === date(now, zone)) return clock(at, zone).slice(0, 5);

@@ -3,7 +3,7 @@ import { preference } from "../ui/preference.ts";
 import { ago, moment } from "./format.ts";
 
 /** Ways to write a point in time, with their names. */
-export const TIME_STYLES = { ago: "How long ago", exact: "Time of day" };
+export const TIME_STYLES = { ago: "Relative", exact: "Absolute" };
 
 export const timePreference = preference("times", "ago", value => Object.hasOwn(TIME_STYLES, value));
 

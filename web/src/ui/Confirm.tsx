@@ -9,6 +9,8 @@ interface Props {
   children?: ReactNode;
   /** What has to be typed before, so that nobody does it by accident. */
   typed?: string;
+  /** `false` if nothing is deleted or lost. */
+  isDestructive?: boolean;
   isPending: boolean;
   error: Error | null;
   onConfirm: () => void;
@@ -17,7 +19,17 @@ interface Props {
 
 /** Asks before something that can't be undone. */
 export function Confirm(props: Props): ReactNode {
-  const { title, action, children, typed, isPending, error, onConfirm, onClose } = props;
+  const {
+    title,
+    action,
+    children,
+    typed,
+    isDestructive = true,
+    isPending,
+    error,
+    onConfirm,
+    onClose,
+  } = props;
   const [text, setText] = useState("");
   return (
     <Dialog title={title} onClose={onClose}>
@@ -33,11 +45,11 @@ export function Confirm(props: Props): ReactNode {
       {error && <p role="alert">{error.message}</p>}
       <footer>
         <button type="button" className="button" onClick={onClose}>
-          Leave it
+          Cancel
         </button>
         <button
           type="button"
-          className="button danger"
+          className={isDestructive ? "button danger" : "button primary"}
           disabled={isPending || (typed !== undefined && text !== typed)}
           onClick={onConfirm}
         >

@@ -37,15 +37,15 @@ export function Conflict({ read, mine, onKeepMine, onTakeTheirs }: Props): React
   if (!theirs.data) return <Skeleton />;
   const { text, version } = theirs.data;
   return (
-    <section role="alert" aria-label="Changed meanwhile">
-      <h2>Somebody else has changed this meanwhile. Yours would make these changes:</h2>
+    <section role="alert" aria-label="Edit conflict">
+      <h2>Someone else changed this while you were editing it. Overwriting makes these changes:</h2>
       <DiffView before={text} after={mine} />
       <div className="buttons">
         <button type="button" className="button" onClick={() => onKeepMine(version)}>
-          Save mine
+          Overwrite
         </button>
         <button type="button" className="button" onClick={onTakeTheirs}>
-          Take theirs
+          Discard my changes
         </button>
       </div>
     </section>

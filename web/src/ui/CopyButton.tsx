@@ -17,7 +17,7 @@ export function CopyButton({ text, name, word }: Props): ReactNode {
     const timer = setTimeout(() => setCopied(null), 2000);
     return () => clearTimeout(timer);
   }, [copied]);
-  const label = copied === false ? "The browser refuses to copy" : copied ? "Copied" : name;
+  const label = copied === false ? "Couldn't copy to the clipboard" : copied ? "Copied" : name;
   return (
     <button
       type="button"

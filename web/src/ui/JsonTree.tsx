@@ -123,8 +123,8 @@ function Tools({ value, path }: { value: unknown; path: string }): ReactNode {
   const text = (): string => (typeof value === "string" ? value : JSON.stringify(value, null, 2));
   return (
     <span className="json-tools">
-      <CopyButton text={text} name="Copy the value" />
-      <CopyButton text={path} name={`Copy the path ${path}`} word="path" />
+      <CopyButton text={text} name="Copy value" />
+      <CopyButton text={path} name={`Copy path ${path}`} word="path" />
     </span>
   );
 }

@@ -32,7 +32,7 @@ export function JsonView({ value, path, openDepth }: Props): ReactNode {
         <search>
           <Icon name="search" />
           <input
-            aria-label="Search in the values"
+            aria-label="Search keys and values"
             placeholder="Search"
             value={typed}
             onChange={event => setTyped(event.target.value)}
@@ -68,9 +68,7 @@ function Found({ value, path, wanted }: { value: unknown; path: string; wanted: 
   return (
     <>
       <p role="status">
-        {found.length === 0
-          ? "Nothing matches."
-          : `${found.length}${found.length === MAX_FOUND ? "+" : ""} found`}
+        {found.length === 0 ? "No matches." : `${found.length}${found.length === MAX_FOUND ? "+" : ""} found`}
       </p>
       <ul className="json">
         {found.map(part => (
@@ -85,7 +83,7 @@ function Found({ value, path, wanted }: { value: unknown; path: string; wanted: 
 
 function Text({ value }: { value: unknown }): ReactNode {
   const text = useMemo(() => JSON.stringify(value, null, 2), [value]);
-  if (text.length > MAX_TEXT) return <p>It is too long to be shown as text. Download it instead.</p>;
+  if (text.length > MAX_TEXT) return <p>Too large to display as text. Download it instead.</p>;
   return <pre className="json-text">{text}</pre>;
 }
 

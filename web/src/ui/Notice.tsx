@@ -20,9 +20,10 @@ export function Notice({ title, children }: { title: ReactNode; children?: React
 export function NotAllowed({ permission }: { permission: string }): ReactNode {
   const roles = use(SessionContext)?.user.roles ?? [];
   return (
-    <Notice title="You may not see this">
+    <Notice title="You don't have permission to view this">
       <p>
-        It takes the permission <code>{permission}</code>. An administrator can grant it to one of your roles
+        This requires the <code>{permission}</code> permission. An administrator can grant it to one of your
+        roles
         {roles.length > 0 && `: ${roles.join(", ")}`}.
       </p>
     </Notice>
@@ -48,10 +49,10 @@ export function Failure({ error, retry, asOf }: FailureProps): ReactNode {
         <StatusIcon status="failed" />
         {error.message}
       </h2>
-      {asOf !== undefined && <p>What is below is as of {clock(asOf, zone)}.</p>}
+      {asOf !== undefined && <p>Showing data from {clock(asOf, zone)}.</p>}
       {api?.requestId && (
         <p>
-          The node's log has more about request <code>{api.requestId}</code>.
+          For details, search the node's log for request ID <code>{api.requestId}</code>.
         </p>
       )}
       {retry && <Retry seconds={api?.retryAfter ?? null} retry={retry} />}
@@ -68,7 +69,7 @@ function Gone({ text }: { text: string }): ReactNode {
       <p>It may have been renamed or deleted.</p>
       {/* Each page about one thing is below the list of all. */}
       <Link to={`/${list}` as "/executions"} className="button">
-        Show all {list}
+        View all {list}
       </Link>
     </section>
   );

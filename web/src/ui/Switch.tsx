@@ -16,7 +16,7 @@ export function Switch({ name, isOn, isDisabled, onChange }: Props): ReactNode {
       // biome-ignore lint/a11y/useAriaPropsForRole: the element's own state says whether it is on.
       role="switch"
       className="switch"
-      aria-label={`${name} is on`}
+      aria-label={`Enable ${name}`}
       checked={isOn}
       disabled={isDisabled}
       onChange={event => onChange(event.target.checked)}

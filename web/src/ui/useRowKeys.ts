@@ -21,9 +21,9 @@ export function useRowKeys(area: RefObject<HTMLElement | null>): void {
   };
   useKeys([
     { key: "j", does: "Next row", run: () => move(1) },
-    { key: "k", does: "Row before", run: () => move(-1) },
+    { key: "k", does: "Previous row", run: () => move(-1) },
     { key: "ArrowDown", does: "Next row", run: () => move(1) },
-    { key: "ArrowUp", does: "Row before", run: () => move(-1) },
+    { key: "ArrowUp", does: "Previous row", run: () => move(-1) },
   ]);
   useLayoutEffect(
     () => () => {

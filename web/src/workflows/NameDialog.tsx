@@ -48,7 +48,7 @@ export function NameDialog(props: Props): ReactNode {
             className="input"
             required
             pattern="[\w\-]+"
-            title="Letters, digits, _ and -"
+            title="Letters, digits, underscores and hyphens"
             value={name}
             onChange={event => setName(event.target.value)}
           />

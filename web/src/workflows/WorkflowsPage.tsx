@@ -49,13 +49,13 @@ export function WorkflowsPage(): ReactNode {
       {actions.isPending && <Skeleton />}
       {actions.error && <Failure error={actions.error} retry={actions.refetch} />}
       {actions.data && found.length === 0 && (
-        <Notice title={workflows.length === 0 ? "There are no workflows yet" : `No workflow matches "${q}"`}>
+        <Notice title={workflows.length === 0 ? "No workflows yet" : `No workflows match "${q}"`}>
           {workflows.length > 0 ? (
             <Link to="/workflows" className="button">
-              Show all
+              Clear search
             </Link>
           ) : (
-            <p>A workflow runs several actions, one after the other or at the same time.</p>
+            <p>A workflow runs multiple actions in sequence or in parallel.</p>
           )}
         </Notice>
       )}
@@ -89,7 +89,7 @@ function NewWorkflow({ onClose }: { onClose: () => void }): ReactNode {
   return (
     <NameDialog
       title="New workflow"
-      submit="Make it"
+      submit="Create"
       name=""
       isPending={making.isPending}
       error={making.error}

@@ -12,13 +12,13 @@ beforeAll(async () => {
   browser = await launch();
   ({ page } = await visit(browser, "/cluster", { baseURL: BALANCER }));
   await signIn(page, "st2admin", readPassword());
-  await page.getByText("All is well.").waitFor();
+  await page.getByText("The cluster is healthy.").waitFor();
   await picture(page, "cluster-of-three");
 });
 
 afterEach(async () => {
   await startNodes();
-  await page.getByText("All is well.").waitFor();
+  await page.getByText("The cluster is healthy.").waitFor();
 });
 
 afterAll(() => browser?.close());
@@ -32,7 +32,7 @@ async function says(problem: string, name: string): Promise<void> {
 it.each([
   ["mongodb", "The database is unavailable"],
   ["rabbitmq", "The message broker is unavailable"],
-  ["postgres", "The database of the workflows is unavailable"],
+  ["postgres", "The workflow database is unavailable"],
 ])("says that %s is unavailable", (server, problem) => whilePaused(server, () => says(problem, server)));
 
 it("says that a node is down", async () => {
@@ -44,19 +44,19 @@ it("says that a node is down", async () => {
 it("says that a majority is down", async () => {
   await endNode("n2", "SIGKILL");
   await endNode("n3", "SIGKILL");
-  await says("has no leader that most of the nodes follow", "a-majority");
+  await says("has lost quorum", "a-majority");
 });
 
 it("says that no node answers", async () => {
   for (const node of NODES) await endNode(node, "SIGKILL");
-  await says("No node answers", "nodes");
+  await says("No node is reachable", "nodes");
 });
 
 it("misses no execution while all nodes are restarted one after the other", async () => {
   const api = await login(BALANCER, readPassword());
   const list = await page.context().newPage();
   await list.goto("/executions");
-  await list.getByText("All is well").waitFor();
+  await list.getByText("Healthy").waitFor();
   const messages: string[] = [];
   const run = async (message: string): Promise<void> => {
     messages.push(message);

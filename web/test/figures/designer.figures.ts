@@ -41,7 +41,7 @@ it("types in a workflow of many tasks", async () => {
     }),
   );
   await page.getByRole("button", { name: `t${TASKS - 1}`, exact: true }).waitFor();
-  await page.getByRole("textbox", { name: "Text of acme.many" }).click();
+  await page.getByRole("textbox", { name: "Source of acme.many" }).click();
   await page.keyboard.press("Control+End");
   await page.keyboard.type("  # a comment that is as long as this one", { delay: 30 });
   await sleep(1000);

@@ -100,7 +100,7 @@ const LISTS: typeof LIVE_LISTS = {
 
 it.each(Object.entries(LISTS))("shows a change on the server in %s", async (path, add) => {
   const { context, page } = await visit(browser, path, signedIn);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("Healthy").waitFor();
   await sleep(1000);
   let result = 0;
   for (let number = 0; number < CHANGES; number++) {

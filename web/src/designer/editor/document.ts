@@ -22,11 +22,11 @@ export function changesOf(
   make: (source: Source) => Change | Change[],
 ): { from: number; to: number; insert: Text }[] {
   const source = sourceOf(doc.toString());
-  if (source.errors.length > 0) throw new EditRefused("Mend the text first: it isn't YAML at the moment.");
+  if (source.errors.length > 0) throw new EditRefused("Fix the YAML syntax errors first.");
   const changes = inOrder([make(source)].flat());
   const changed = new Source(applyChanges(source.text, changes));
   if (changed.errors.length > 0) {
-    throw new EditRefused("This part is written in an unusual way: change it in the text.");
+    throw new EditRefused("This part can't be edited in the graph. Edit the YAML instead.");
   }
   latest = changed;
   return changes.map(change => ({ ...change, insert: Text.of(change.insert.split("\n")) }));

@@ -19,14 +19,14 @@ export interface Known {
 
 /** Functions of YAQL and Jinja in workflows. */
 const FUNCTIONS = [
-  { label: "ctx()", detail: "variables" },
-  { label: "result()", detail: "of the task that has ended" },
-  { label: "succeeded()", detail: "the task has" },
-  { label: "failed()", detail: "the task has" },
-  { label: "completed()", detail: "succeeded or failed" },
-  { label: "item()", detail: "of the list in “with”" },
-  { label: "task_status()", detail: "of another task" },
-  { label: "st2kv()", detail: "a key of the datastore" },
+  { label: "ctx()", detail: "workflow variables" },
+  { label: "result()", detail: "result of the completed task" },
+  { label: "succeeded()", detail: "true if the task succeeded" },
+  { label: "failed()", detail: "true if the task failed" },
+  { label: "completed()", detail: "true if the task succeeded or failed" },
+  { label: "item()", detail: "current item of “with”" },
+  { label: "task_status()", detail: "status of another task" },
+  { label: "st2kv()", detail: "value of a datastore key" },
 ];
 
 const widthOf = (line: string): number => /^ *(?:- +)*/.exec(line)?.[0].length ?? 0;

@@ -47,8 +47,8 @@ export function InputDialog({ action, edit, onClose }: Props): ReactNode {
     const name = open ?? String(values.name);
     const schema = schemaOf(values, open ? parameters[open] : undefined);
     const wrong = (text: string, field: string): void => setFault(new ApiError(400, text, null, null, field));
-    if (!/^\w+$/.test(name)) wrong("Names have letters, digits and _ only.", "name");
-    else if (!open && name in parameters) wrong(`There is a parameter “${name}” already.`, "name");
+    if (!/^\w+$/.test(name)) wrong("Names can contain only letters, digits and underscores.", "name");
+    else if (!open && name in parameters) wrong(`Parameter “${name}” already exists.`, "name");
     else if ("error" in schema) wrong(schema.error, "default");
     else {
       setFault(null);
@@ -65,9 +65,9 @@ export function InputDialog({ action, edit, onClose }: Props): ReactNode {
             <tr>
               <th>Name</th>
               <th>Type</th>
-              <th>What it is for</th>
+              <th>Description</th>
               <th>
-                <span className="offscreen">Change it</span>
+                <span className="offscreen">Actions</span>
               </th>
             </tr>
           </thead>
@@ -81,16 +81,16 @@ export function InputDialog({ action, edit, onClose }: Props): ReactNode {
                   {[parameters[name]?.type ?? "any"].flat().join(" or ")}
                   {parameters[name]?.required && ", required"}
                 </td>
-                <td data-label="What it is for">{parameters[name]?.description}</td>
+                <td data-label="Description">{parameters[name]?.description}</td>
                 <td>
                   <button
                     type="button"
                     className="button quiet"
-                    aria-label={`Change ${name}`}
+                    aria-label={`Edit ${name}`}
                     aria-pressed={open === name}
                     onClick={() => show(open === name ? null : name)}
                   >
-                    Change
+                    Edit
                   </button>
                   <button
                     type="button"
@@ -113,7 +113,7 @@ export function InputDialog({ action, edit, onClose }: Props): ReactNode {
           key={open ?? own.join(" ")}
           fields={open ? FIELDS.filter(field => field.name !== "name") : FIELDS}
           initial={open ? valuesOf(open, parameters[open] ?? {}) : {}}
-          submit={open ? `Change ${open}` : "Add"}
+          submit={open ? `Save ${open}` : "Add"}
           isPending={saving.isPending}
           error={fault ?? saving.error}
           onSubmit={save}

@@ -45,12 +45,12 @@ const TYPES = ["string", "integer", "number", "boolean", "array", "object"];
 /** The form for a parameter. */
 export const FIELDS = fieldsOf(
   {
-    name: { type: "string", required: true, position: 0, description: "Letters, digits and _." },
+    name: { type: "string", required: true, position: 0, description: "Letters, digits and underscores." },
     type: { enum: TYPES, default: "string", required: true, position: 1 },
-    required: { type: "boolean", default: false, position: 2, description: "It can't be left out." },
-    default: { type: "string", position: 3, description: "What it is if it is left out." },
-    description: { type: "string", position: 4, description: "What it is for." },
-    secret: { type: "boolean", default: false, position: 5, description: "Nobody sees its value." },
+    required: { type: "boolean", default: false, position: 2, description: "A value must be provided." },
+    default: { type: "string", position: 3, description: "Used when no value is provided." },
+    description: { type: "string", position: 4, description: "Shown as help text in forms." },
+    secret: { type: "boolean", default: false, position: 5, description: "The value is masked." },
   },
   ["name", "type", "required", "default", "description", "secret"],
 );

@@ -68,7 +68,7 @@ function changeIfAllowed(...given: Parameters<typeof change>): ReturnType<typeof
     return change(...given);
   } catch (error) {
     if (!(error instanceof EditRefused)) throw error;
-    expect(error.message).toMatch(/is shared by|Other parts of the text use|leads to .* already/);
+    expect(error.message).toMatch(/is shared by|is used elsewhere|already has a transition/);
     return null;
   }
 }

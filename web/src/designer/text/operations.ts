@@ -14,9 +14,9 @@ function whenSucceeded({ text }: Source): string {
 
 /** Returns why a task can't have this name; `null` if it can. */
 export function nameFault(source: Source, name: string): string | null {
-  if (!/^\w+$/.test(name)) return "Names have letters, digits and _ only.";
-  if (COMMANDS.includes(name)) return `“${name}” has a meaning of its own.`;
-  return source.get(["tasks", name]) ? `There is a task “${name}” already.` : null;
+  if (!/^\w+$/.test(name)) return "Names can contain only letters, digits and underscores.";
+  if (COMMANDS.includes(name)) return `“${name}” is a reserved name.`;
+  return source.get(["tasks", name]) ? `Task “${name}” already exists.` : null;
 }
 
 /** Returns the name, with a number if a task has it already. */
@@ -47,7 +47,7 @@ export function connect(source: Source, from: string, to: string): Change {
   if (index < 0) return source.push(next, { when: whenSucceeded(source), do: to });
   const targets = transitions[index]?.targets ?? [];
   if (targets.some(target => target.name === to))
-    throw new EditRefused(`“${from}” leads to “${to}” already.`);
+    throw new EditRefused(`“${from}” already has a transition to “${to}”.`);
   return addTarget(source, [...next, index, "do"], targets, to);
 }
 
@@ -70,7 +70,7 @@ export function insertTask(
   check(source, name);
   const transitions = tasksOf(source).find(task => task.name === edge.from)?.transitions ?? [];
   const target = transitions.flatMap(({ targets }) => targets).find(target => target.name === edge.to);
-  if (!target) throw new EditRefused(`“${edge.from}” doesn't lead to “${edge.to}”.`);
+  if (!target) throw new EditRefused(`“${edge.from}” has no transition to “${edge.to}”.`);
   const next = [{ when: whenSucceeded(source), do: edge.to }];
   const task = source.set(["tasks", name], { action, next }, edge.from);
   return inOrder([{ from: target.from, to: target.to, insert: name }, task]);
@@ -169,7 +169,7 @@ export function pasteTasks(source: Source, yaml: string, after?: string): Change
   const names = tasksOf(copied).map(task => task.name);
   const isWorkflow = names.length > 0 && copied.errors.length === 0;
   if (!isWorkflow || names.some(name => !/^\w+$/.test(name))) {
-    throw new EditRefused("The clipboard has no tasks as YAML.");
+    throw new EditRefused("The clipboard doesn't contain YAML tasks.");
   }
   for (const name of names) {
     const free = freeName(source, name);

@@ -119,7 +119,8 @@ export class Source {
     if (isSeq(parent)) return this.replace(parent.items[Number(name)] as Node, value);
     if (isEmpty(parent))
       return above.length > 0 ? this.set(above, { [name]: value }) : this.addAtEnd({ [name]: value });
-    if (!isMap(parent)) throw new EditRefused(`“${above.at(-1)}” has a short form: change it in the text.`);
+    if (!isMap(parent))
+      throw new EditRefused(`“${above.at(-1)}” uses shorthand syntax. Edit the YAML instead.`);
     const entry = parent.items.find(entry => nameOf(entry) === name);
     if (entry) return this.replaceValue(parent, entry, value);
     return this.insert(parent, this.render({ [name]: value }), after);
@@ -129,7 +130,7 @@ export class Source {
   push(path: Path, value: unknown): Change {
     const list = this.own(path);
     if (isEmpty(list)) return this.set(path, [value]);
-    if (!isSeq(list)) throw new EditRefused(`“${path.at(-1)}” is no list: change it in the text.`);
+    if (!isSeq(list)) throw new EditRefused(`“${path.at(-1)}” is not a list. Edit the YAML instead.`);
     const last = list.items.at(-1);
     if (list.flow) return insertAt(this.endOf(last), `, ${renderInline(value)}`);
     return this.insertLines(
@@ -165,7 +166,7 @@ export class Source {
     const above = path.slice(0, -1);
     const parent = this.own(above);
     if (!isCollection(parent))
-      throw new EditRefused(`“${path.at(-1)}” isn't written here: change it in the text.`);
+      throw new EditRefused(`“${path.at(-1)}” is defined elsewhere. Edit the YAML instead.`);
     if (parent.items.length === 1) {
       return above.length > kept ? this.remove(above, kept) : this.set(above, isMap(parent) ? {} : []);
     }
@@ -199,7 +200,7 @@ export class Source {
       node = (found ?? null) as Node | null;
       const isAnchored = [...this.aliases.values()].some(meant => meant === node);
       if (isAlias(node) || isAnchored || (!node && this.get(path.slice(0, index + 1)))) {
-        throw new EditRefused(`“${name}” is shared by several parts of the workflow: change it in the text.`);
+        throw new EditRefused(`“${name}” is shared by several parts of the workflow. Edit the YAML instead.`);
       }
     });
     return node;
@@ -213,13 +214,13 @@ export class Source {
       ([alias, node]) => !isInside(rangeOf(alias)[0]) && isInside(rangeOf(node)[0]),
     )?.[1];
     if (used)
-      throw new EditRefused(`Other parts of the text use “&${used.anchor}” in it: change them first.`);
+      throw new EditRefused(`The anchor “&${used.anchor}” is used elsewhere. Remove those references first.`);
   }
 
   private entryAt(path: Path): Entry {
     const parent = this.own(path.slice(0, -1));
     const entry = isMap(parent) && parent.items.find(entry => nameOf(entry) === path.at(-1));
-    if (!entry) throw new EditRefused(`“${path.at(-1)}” isn't written here: change it in the text.`);
+    if (!entry) throw new EditRefused(`“${path.at(-1)}” is defined elsewhere. Edit the YAML instead.`);
     return entry;
   }
 

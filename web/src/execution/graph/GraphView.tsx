@@ -10,7 +10,8 @@ import { Failure, Skeleton } from "../../ui/Notice.tsx";
 import { workflowQuery } from "../queries.ts";
 import { countsText, decisiveOf } from "../timeline/tasks.ts";
 import { Lines } from "./Lines.tsx";
-import { type Box, takenOf } from "./layout.ts";
+import type { Box } from "./layout.ts";
+import { takenOf } from "./taken.ts";
 import { useLayout } from "./useLayout.ts";
 
 /** The whole definition of a workflow, with what has run and the paths that were taken. */
@@ -18,14 +19,14 @@ export function GraphView({ root, selected }: { root: Row; selected: string }): 
   const { isOlder } = useSession();
   const workflow = useQuery(workflowQuery(root.id, isOlder));
   const layout = useLayout(workflow.data?.graph);
-  const taken = useMemo(() => takenOf(workflow.data?.tasks ?? []), [workflow.data?.tasks]);
+  const taken = useMemo(() => workflow.data && takenOf(workflow.data), [workflow.data]);
   const fault = blockingError(workflow);
   if (fault) return <Failure error={fault} retry={workflow.refetch} />;
   if (!layout) return <Skeleton />;
   return (
     <div className="graph">
       <div style={{ width: layout.width, height: layout.height }}>
-        <Lines layout={layout} isStrong={line => taken.has(line.transition)} />
+        <Lines layout={layout} isStrong={line => taken?.has(line.transition) ?? false} />
         <ul>
           {layout.boxes.map(box => {
             const instances = workflow.data?.tasks.filter(task => task.name === box.name) ?? [];

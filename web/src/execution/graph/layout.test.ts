@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { type Graph, taskOf } from "../../api/workflow.ts";
-import { place, takenOf } from "./layout.ts";
+import type { Graph } from "../../api/workflow.ts";
+import { place } from "./layout.ts";
 
 function graph(edges: [string, string][]): Graph {
   const names = [...new Set(edges.flat())];
@@ -11,7 +11,7 @@ function graph(edges: [string, string][]): Graph {
   };
 }
 
-it("places tasks below those that lead to them and marks the paths that were taken", () => {
+it("places tasks below those that lead to them", () => {
   const { boxes, lines } = place(
     graph([
       ["a", "b"],
@@ -20,17 +20,11 @@ it("places tasks below those that lead to them and marks the paths that were tak
       ["c", "d"],
     ]),
   );
-  const task = (name: string, from: string) =>
-    taskOf(
-      { id: name, task: name, status: "running", started: null, ended: null, before: { [`${from}__t0`]: 0 } },
-      [],
-    );
-  const taken = takenOf([task("b", "a"), task("d", "b")]);
   const top = Object.fromEntries(boxes.map(box => [box.name, box.y]));
   expect(top.a).toBeLessThan(top.b ?? 0);
   expect(top.b).toBe(top.c);
   expect(top.c).toBeLessThan(top.d ?? 0);
-  expect(lines.map(line => taken.has(line.transition))).toEqual([true, false, true, false]);
+
   expect(lines.every(line => /^M[\d.]+,[\d.]+[QL]/.test(line.path))).toBe(true);
 });
 

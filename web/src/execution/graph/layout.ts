@@ -1,4 +1,4 @@
-import type { Graph as WorkflowGraph, WorkflowTask } from "../../api/workflow.ts";
+import type { Graph as WorkflowGraph } from "../../api/workflow.ts";
 import { placeInLayers } from "./layers.ts";
 
 export interface Box {
@@ -72,8 +72,7 @@ export function place({ nodes, edges }: WorkflowGraph): Layout {
   const lines = edges.map((edge, index) => {
     const [begin, end] = ends[index] ?? [];
     const points = begin && end ? [begin, ...(middles[index] ?? []), end] : [];
-    const transition = `${edge.from}__t${edge.transition ?? 0} ${edge.to}`;
-    return { from: edge.from, to: edge.to, transition, path: smooth(points) };
+    return { from: edge.from, to: edge.to, transition: transitionName(edge), path: smooth(points) };
   });
   const height = top(Math.max(...layer, 0)) + HEIGHT + MARGIN;
   return { boxes, lines, width: width + 2 * MARGIN, height };
@@ -122,9 +121,9 @@ function findEnds(boxes: Box[], pairs: [number, number][], middles: Point[][]): 
   return ends;
 }
 
-/** Returns the transitions that were taken. */
-export function takenOf(tasks: WorkflowTask[]): Set<string> {
-  return new Set(tasks.flatMap(task => Object.keys(task.before).map(key => `${key} ${task.name}`)));
+/** Returns a name that identifies an edge within its graph. */
+export function transitionName({ from, to, transition = 0 }: WorkflowGraph["edges"][number]): string {
+  return `${from}__t${transition} ${to}`;
 }
 
 interface Point {

@@ -3,7 +3,9 @@ import { type CSSProperties, type ReactNode, useState } from "react";
 import { clockWithMillis } from "../../time/format.ts";
 import { useZone } from "../../time/zone.ts";
 import { type Piece, parseAnsi } from "../../ui/ansi.ts";
+import { shortenPackPaths } from "../../ui/packPaths.ts";
 import type { Line } from "./buffer.ts";
+import { levelOf } from "./level.ts";
 import { useMark } from "./useMark.ts";
 
 /** Characters of a line that are shown at first. */
@@ -27,13 +29,18 @@ export function LineView({ line, index, isMarked, isHit, marked, isMerged, measu
   const mark = useMark();
   const rest = line.text.length - MAX_LINE;
   const isCut = rest > 0 && !isWhole;
-  const { pieces } = parseAnsi(isCut ? line.text.slice(0, MAX_LINE) : line.text, line.style);
+  const { pieces } = parseAnsi(
+    shortenPackPaths(isCut ? line.text.slice(0, MAX_LINE) : line.text),
+    line.style,
+  );
+  const level = line.stream === "stderr" ? levelOf(pieces.map(piece => piece.text).join("")) : undefined;
   return (
     <div
       ref={measure}
       className="line"
       data-index={index}
       data-stream={line.stream}
+      data-level={level}
       data-marked={isMarked}
       data-hit={isHit}
     >
@@ -44,7 +51,7 @@ export function LineView({ line, index, isMarked, isHit, marked, isMerged, measu
         // biome-ignore lint/a11y/useKeyWithClickEvents: see above.
         <span
           className="line-number"
-          title="Mark this line, with Shift up to this line"
+          title="Click to select this line, Shift-click to select a range"
           onClick={event => {
             if (line.number === null) return;
             mark(event.shiftKey && marked > 0 ? `${marked}-${line.number}` : String(line.number));

@@ -28,7 +28,7 @@ export function LogTools({ log, text, setText, found, shown, showHit }: Props): 
       <search>
         <Icon name="search" />
         <input
-          aria-label="Search in the log"
+          aria-label="Search log"
           placeholder="Search"
           value={text}
           onChange={event => setText(event.target.value)}
@@ -46,25 +46,25 @@ export function LogTools({ log, text, setText, found, shown, showHit }: Props): 
           replace
           activeOptions={{ exact: true }}
           aria-current={output.onlyErrors ? "true" : undefined}
-          title="Only the standard error"
+          title="Show only standard error"
         >
-          Errors
+          stderr
         </Link>
       )}
-      <Toggle state={timesSwitch} name="Times" title="When each line came" />
-      <Toggle state={wrapSwitch} name="Wrap" title="Break long lines" />
+      <Toggle state={timesSwitch} name="Timestamps" title="Show timestamps" />
+      <Toggle state={wrapSwitch} name="Wrap" title="Wrap long lines" />
       <a
         className="button quiet"
         href={outputTextAddress(output)}
         download={`${output.id}.log`}
-        aria-label="Download the log"
-        title="Download the log"
+        aria-label="Download log"
+        title="Download log"
       >
         <Icon name="download" />
       </a>
       {log.before !== null && (
         <button type="button" className="button quiet" onClick={() => void log.readEarlier()}>
-          Earlier lines
+          Load earlier lines
         </button>
       )}
       {log.error && <span role="alert">{log.error.message}</span>}
@@ -74,7 +74,7 @@ export function LogTools({ log, text, setText, found, shown, showHit }: Props): 
 
 function countText({ hits, hasMore }: Found, shown: string | null): string {
   const count = `${hits.length.toLocaleString("en")}${hasMore ? "+" : ""}`;
-  if (hits.length === 0) return hasMore ? "…" : "none";
+  if (hits.length === 0) return hasMore ? "…" : "No matches";
   const position = hits.findIndex(hit => hit.key === shown);
   return position < 0 ? `${count} found` : `${position + 1} of ${count}`;
 }

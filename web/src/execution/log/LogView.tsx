@@ -121,11 +121,7 @@ export function LogView({ log, marked }: Props): ReactNode {
   };
 
   if (lines.length === 0 && !output.onlyErrors) {
-    return (
-      <p className="log-empty">
-        {log.isComplete ? "It has written nothing." : "It has written nothing yet."}
-      </p>
-    );
+    return <p className="log-empty">{log.isComplete ? "No output." : "No output yet."}</p>;
   }
   const digits = String(lines.at(-1)?.number ?? lines.length).length;
   return (
@@ -181,18 +177,18 @@ export function LogView({ log, marked }: Props): ReactNode {
       </section>
       {log.hasLater && (
         <p className="log-state">
-          Later lines are left out.{" "}
+          Later lines aren't loaded.{" "}
           <button type="button" className="button quiet" onClick={showEnd}>
-            Go to the end
+            Jump to end
           </button>
         </p>
       )}
       {!log.isComplete && !log.hasLater && (
         <p className="log-state" role="status">
-          {log.isBroken ? "The connection broke: trying again" : "Follows the output"}
+          {log.isBroken ? "Connection lost. Reconnecting…" : "Streaming output…"}
         </p>
       )}
-      {log.isComplete && lines.length === 0 && <p className="log-state">It has written no errors.</p>}
+      {log.isComplete && lines.length === 0 && <p className="log-state">No output on stderr.</p>}
     </div>
   );
 }

@@ -14,7 +14,7 @@ export function Bars({ segments, scale }: { segments: Segment[]; scale: Scale })
         <i
           key={fold.from}
           className="fold"
-          title={`${duration(fold.to - fold.from)} without work`}
+          title={`Idle for ${duration(fold.to - fold.from)}`}
           style={{ left: percent(fold.at), width: percent(place(fold.to) - fold.at) }}
         />
       ))}

@@ -33,7 +33,7 @@ export function Ruler({ scale, whole, isOver, zoom }: Props): ReactNode {
   return (
     <th
       className="time"
-      title="Drag to see a part of the time"
+      title="Drag to zoom in"
       onPointerDown={event => {
         if (event.target instanceof HTMLButtonElement) return;
         event.currentTarget.setPointerCapture(event.pointerId);
@@ -47,24 +47,19 @@ export function Ruler({ scale, whole, isOver, zoom }: Props): ReactNode {
       <span className="zoom">
         {!isWhole && (
           <button type="button" className="button quiet" onClick={() => zoom.show(whole)}>
-            Whole time
+            Reset zoom
           </button>
         )}
         <button
           type="button"
           className="button quiet"
-          aria-label="Show more time"
+          aria-label="Zoom out"
           disabled={isWhole}
           onClick={() => zoom.by(2)}
         >
           −
         </button>
-        <button
-          type="button"
-          className="button quiet"
-          aria-label="Show less time"
-          onClick={() => zoom.by(0.5)}
-        >
+        <button type="button" className="button quiet" aria-label="Zoom in" onClick={() => zoom.by(0.5)}>
           +
         </button>
       </span>

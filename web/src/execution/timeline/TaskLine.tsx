@@ -36,7 +36,7 @@ export function TaskLine(props: Props): ReactNode {
             type="button"
             className="opener"
             aria-expanded={opener.isOpen}
-            aria-label={`Tasks of ${name}`}
+            aria-label={`Expand ${name}`}
             onClick={opener.toggle}
           >
             <Icon name="right" />
@@ -63,7 +63,7 @@ export function TaskLine(props: Props): ReactNode {
       <Bars segments={segments} scale={scale} />
       <td className="took">
         {time && <Elapsed from={time.from} to={time.to} />}
-        {!status && <small>to come</small>}
+        {!status && <small>Not started</small>}
       </td>
     </tr>
   );

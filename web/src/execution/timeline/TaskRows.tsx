@@ -74,7 +74,7 @@ const Task = memo(function Task({ row, depth, shared, leadsTo }: TaskProps): Rea
     <>
       <TaskLine
         name={row.name}
-        note={leadsTo ? `led to ${leadsTo}` : row.note}
+        note={leadsTo ? `followed by  ${leadsTo}` : row.note}
         status={task?.status ?? null}
         selects={decisive?.id}
         isSelected={!isShown && decisive !== undefined && decisive.id === shared.selected}
@@ -107,7 +107,7 @@ function Inside({ task, tries, depth, shared }: InsideProps): ReactNode {
   if (task.items) return <Items task={task} depth={depth} shared={shared} />;
   if (tries.length === 1 && only) return <TaskRows parent={only} depth={depth} shared={shared} />;
   return tries.map((row, index) => (
-    <ExecutionRow key={row.id} row={row} name={`Try ${index + 1}`} depth={depth} shared={shared} />
+    <ExecutionRow key={row.id} row={row} name={`Attempt ${index + 1}`} depth={depth} shared={shared} />
   ));
 }
 
@@ -126,7 +126,7 @@ export function ExecutionRow({ row, name, depth, shared }: ExecutionProps): Reac
     <>
       <TaskLine
         name={name}
-        note={row.error ?? row.about}
+        note={row.error ?? (row.about === name ? "" : row.about)}
         status={row.status}
         selects={row.id}
         isSelected={row.id === shared.selected}

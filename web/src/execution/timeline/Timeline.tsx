@@ -51,7 +51,7 @@ export function Timeline({ root, selected, path, zoom }: Props): ReactNode {
           <tr>
             <th>Task</th>
             <Ruler scale={scale} whole={whole} isOver={root.ended !== null} zoom={zoomed} />
-            <th className="took">Took</th>
+            <th className="took">Duration</th>
           </tr>
         </thead>
         <tbody>
@@ -60,9 +60,9 @@ export function Timeline({ root, selected, path, zoom }: Props): ReactNode {
       </table>
       {workflow.data.truncated && (
         <p>
-          These are the latest tasks.{" "}
+          Not all tasks are shown.{" "}
           <Link to="/executions" search={{ parent: root.id }}>
-            All executions of this workflow
+            View all task executions
           </Link>
         </p>
       )}

@@ -31,7 +31,7 @@ export function decisiveOf(task: WorkflowTask | null): Row | undefined {
 
 function noteOf({ items, executions }: WorkflowTask): string {
   if (items) return countsText(items);
-  return executions.length > 1 ? `${executions.length} tries` : "";
+  return executions.length > 1 ? `${executions.length} attempts` : "";
 }
 
 /** Returns how many items have which status, as `2 failed, 98 succeeded`. */

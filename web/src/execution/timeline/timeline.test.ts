@@ -40,7 +40,7 @@ describe("tasks", () => {
   it("say how often they were tried, and how their items are", () => {
     const rows = rowsOf(workflow([tried, items]), false);
     expect(rows.map(row => [row.name, row.task?.status, row.note])).toEqual([
-      ["a", "running", "2 tries"],
+      ["a", "running", "2 attempts"],
       ["b", "failed", "2 failed, 98 succeeded"],
       ["c", undefined, ""],
     ]);

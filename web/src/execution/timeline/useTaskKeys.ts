@@ -12,6 +12,6 @@ export function useTaskKeys(table: RefObject<HTMLTableElement | null>): void {
   };
   useKeys([
     { key: "j", does: "Next task", run: () => select(1) },
-    { key: "k", does: "Task before", run: () => select(-1) },
+    { key: "k", does: "Previous task", run: () => select(-1) },
   ]);
 }

@@ -29,8 +29,8 @@ export function useZoom(zoom: string | undefined, whole: Span, area: RefObject<H
   const by = (factor: number, center = (range.from + range.to) / 2): void =>
     show(zoomBy(factor, range, center, whole));
   useKeys([
-    { key: "+", does: "Show less time", run: () => by(1 / STEP) },
-    { key: "-", does: "Show more time", run: () => by(STEP) },
+    { key: "+", does: "Zoom in", run: () => by(1 / STEP) },
+    { key: "-", does: "Zoom out", run: () => by(STEP) },
   ]);
   const latest = useRef(by);
   useEffect(() => {

@@ -54,7 +54,7 @@ export function BulkDialog({ change, selection, selected, onClose }: Props): Rea
         <>
           {counted.isPending && <Skeleton />}
           {counted.error && <Failure error={counted.error} retry={counted.refetch} />}
-          {counted.data === null && <p role="alert">This node can do that after its upgrade.</p>}
+          {counted.data === null && <p role="alert">Upgrade this node to use bulk operations.</p>}
           {counted.data && <Others count={counted.data} selected={selected} />}
           {starting.error && <p role="alert">{starting.error.message}</p>}
         </>
@@ -62,10 +62,10 @@ export function BulkDialog({ change, selection, selected, onClose }: Props): Rea
       <footer>
         {starting.data ? (
           <Link className="button" to="/executions/bulk/$id" params={{ id: starting.data.id }}>
-            Open as a page
+            View details
           </Link>
         ) : (
-          <CopyButton text={() => bulkCommand(location.origin, change, selection)} name="Copy as a command" />
+          <CopyButton text={() => bulkCommand(location.origin, change, selection)} name="Copy as command" />
         )}
         <button type="button" className="button" onClick={onClose}>
           Close
@@ -91,11 +91,11 @@ function Others({ count, selected }: { count: BulkCount; selected: number }): Re
   const text = (number: number): string => number.toLocaleString("en");
   return (
     <>
-      {impossible > 0 && <p>For {text(impossible)} more, this isn't possible.</p>}
-      {count.not_permitted > 0 && <p>For {text(count.not_permitted)} more, you may not do this.</p>}
+      {impossible > 0 && <p>Skipping {text(impossible)}: not applicable.</p>}
+      {count.not_permitted > 0 && <p>Skipping {text(count.not_permitted)}: you don't have permission.</p>}
       {count.count > count.max && (
         <p role="alert">
-          At most {text(count.max)} can be changed at a time. Choose a shorter time or further conditions.
+          A bulk operation is limited to {text(count.max)} executions. Narrow the time range or add filters.
         </p>
       )}
     </>

@@ -15,17 +15,17 @@ export function BulkPage(): ReactNode {
   return (
     <div className="page narrow">
       <header>
-        <nav aria-label="Place">
+        <nav aria-label="Breadcrumb">
           <Link to="/executions">Executions</Link>
         </nav>
         <h1>
           {data
             ? `${OPERATIONS[data.change].name}: ${data.total.toLocaleString("en")} executions`
-            : "Many executions"}
+            : "Bulk operation"}
         </h1>
         {data && (
           <p>
-            By {data.user}, <Time at={Date.parse(data.created_at)} />
+            Requested by {data.user}, <Time at={Date.parse(data.created_at)} />
           </p>
         )}
       </header>

@@ -10,7 +10,7 @@ const DONE: Record<BulkChange, string> = {
   cancel: "canceled",
   pause: "asked to pause",
   resume: "resumed",
-  rerun: "started again",
+  rerun: "re-run",
 };
 
 /** How far a change of many executions has come. It goes on whether or not somebody looks. */
@@ -31,7 +31,7 @@ export function BulkProgress({ id }: { id: string }): ReactNode {
       <p role="status">
         {ended_at === null && <progress max={total} value={total - left} aria-label="Progress" />}
         {changed.toLocaleString("en")} of {total.toLocaleString("en")} {DONE[change]}
-        {ended_at !== null && left > 0 && `. Stopped: ${left.toLocaleString("en")} stay as they were`}
+        {ended_at !== null && left > 0 && `. Stopped: ${left.toLocaleString("en")} unchanged`}
       </p>
       <Failures operation={operation.data} />
       {stopping.error && <p role="alert">{stopping.error.message}</p>}
@@ -54,7 +54,7 @@ function Failures({ operation }: { operation: BulkOperation }): ReactNode {
   if (failed === 0) return null;
   return (
     <section aria-label="Failures">
-      <p role="alert">{failed.toLocaleString("en")} couldn't be changed:</p>
+      <p role="alert">{failed.toLocaleString("en")} failed:</p>
       <ul>
         {failures.map(({ execution, reason }) => (
           <li key={execution}>

@@ -92,7 +92,7 @@ function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch 
 
 const WORDS: Record<Group, string> = {
   failed: "failed",
-  asking: "paused or asking",
+  asking: "paused or awaiting approval",
   waiting: "waiting",
   active: "running",
   stopped: "canceled",

@@ -6,6 +6,7 @@ import { resultQuery } from "../../execution/queries.ts";
 import { isCompleted } from "../../status/status.ts";
 import { withoutAnsi } from "../../ui/ansi.ts";
 import { JsonTree } from "../../ui/JsonTree.tsx";
+import { shortenPackPaths } from "../../ui/packPaths.ts";
 
 const MAX_LINES = 20;
 /** How often the lines are read while more may come. */
@@ -36,8 +37,8 @@ export function Outcome({ row, size }: Props): ReactNode {
   if (text !== "") {
     return (
       <>
-        <h3>Last lines</h3>
-        <pre>{text.split("\n").slice(-MAX_LINES).join("\n")}</pre>
+        <h3>Recent output</h3>
+        <pre>{shortenPackPaths(text.split("\n").slice(-MAX_LINES).join("\n"))}</pre>
       </>
     );
   }

@@ -24,10 +24,10 @@ export function Preview({ id, onClose }: { id: string; onClose: () => void }): R
   // What was shown before stays for the moment that the next one takes.
   const { data, error, refetch } = useQuery({ ...executionQuery(id), placeholderData: keepPreviousData });
   useRunEvents(id);
-  useKeys([{ key: "Escape", does: "Close the preview", run: onClose }]);
+  useKeys([{ key: "Escape", does: "Close preview", run: onClose }]);
   return (
     <section className="preview" aria-label="Preview">
-      <button type="button" className="button quiet" aria-label="Close the preview" onClick={onClose}>
+      <button type="button" className="button quiet" aria-label="Close preview" onClick={onClose}>
         <Icon name="close" />
       </button>
       {error && <Failure error={error} retry={refetch} />}
@@ -51,7 +51,8 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
           </Link>
         </h2>
         <p>
-          <Time at={row.started} /> by {row.rule ?? row.user}, {isCompleted(row.status) ? "took " : "for "}
+          <Time at={row.started} /> by {row.rule ?? row.user},{" "}
+          {isCompleted(row.status) ? "duration " : "elapsed "}
           <Elapsed from={row.started} to={isCompleted(row.status) ? row.ended : null} />
         </p>
       </header>
@@ -73,12 +74,12 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
 
 /** Why it failed, and in which task. */
 function Reason({ root, path }: { root: Row; path: Row[] }): ReactNode {
-  const { sentence, summary } = useFault(path.at(-1) ?? root);
-  const tasks = path.map(row => row.task?.name ?? row.action).join(" › ");
+  const { task, outcome, summary } = useFault(path.at(-1) ?? root);
+  const tasks = [...path.map(row => row.task?.name ?? row.action), ...(task ? [task] : [])].join(" › ");
   return (
     <div className="preview-reason">
       <h3>
-        {tasks} {sentence}
+        {tasks ? `Task ${tasks}` : root.action} {outcome}
       </h3>
       <p>{summary}</p>
     </div>

@@ -55,7 +55,7 @@ export function CriteriaRows({ criteria, onChange, paths, refusals, root = "trig
           onChange(add(criteria, `${root}.`));
         }}
       >
-        <Icon name="plus" /> Add a condition
+        <Icon name="plus" /> Add condition
       </button>
     </div>
   );
@@ -118,7 +118,7 @@ function Row({ name, criterion, paths, refused, onField, onCriterion, onRemove }
       <button
         type="button"
         className="button quiet"
-        aria-label={`Remove the condition on ${field}`}
+        aria-label={`Remove condition on ${field}`}
         onClick={onRemove}
       >
         <Icon name="close" />
@@ -126,7 +126,7 @@ function Row({ name, criterion, paths, refused, onField, onCriterion, onRemove }
       {operator?.pattern === "criteria" && (
         <Search criterion={criterion} items={seen} onChange={onCriterion} />
       )}
-      {refused > 0 && <small>Said no to {refused === 1 ? "one event" : `${refused} events`}</small>}
+      {refused > 0 && <small>{refused === 1 ? "1 event" : `${refused} events`} didn't match</small>}
     </li>
   );
 }
@@ -170,7 +170,7 @@ function Search({ criterion, items, onChange }: SearchProps): ReactNode {
     <div className="search">
       <select
         className="input"
-        aria-label="Items that have to match"
+        aria-label="Match mode"
         value={criterion.condition ?? "any"}
         onChange={event => onChange({ ...criterion, condition: event.target.value })}
       >

@@ -33,10 +33,10 @@ describe("criteria", () => {
 
   it("say what is missing", () => {
     expect(missing(criteria)).toBeNull();
-    expect(missing(add({}, "trigger."))).toBe("A condition has no field yet.");
-    expect(missing({ "trigger.a": { type: "above", pattern: 1 } })).toBe("There is no operator “above”.");
+    expect(missing(add({}, "trigger."))).toBe("Enter a field for each condition.");
+    expect(missing({ "trigger.a": { type: "above", pattern: 1 } })).toBe("Unknown operator “above”.");
     const search = { type: "search", condition: "any", pattern: add({}, "item.") };
-    expect(missing({ "trigger.list": search })).toBe("A condition has no field yet.");
+    expect(missing({ "trigger.list": search })).toBe("Enter a field for each condition.");
   });
 });
 

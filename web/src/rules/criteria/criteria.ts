@@ -85,11 +85,11 @@ function parseItem(text: string): unknown {
 /** Returns what is missing in criteria, in words; `null` if they are complete. */
 export function missing(criteria: Criteria): string | null {
   for (const [key, criterion] of Object.entries(criteria)) {
-    if (/^(trigger|item)?\.?$/.test(fieldOf(key))) return "A condition has no field yet.";
+    if (/^(trigger|item)?\.?$/.test(fieldOf(key))) return "Enter a field for each condition.";
     const kind = findOperator(criterion.type)?.pattern;
-    if (!kind) return `There is no operator “${criterion.type}”.`;
+    if (!kind) return `Unknown operator “${criterion.type}”.`;
     if (criterion.pattern === null || criterion.pattern === undefined) {
-      return `The condition on ${fieldOf(key)} has nothing to compare with.`;
+      return `The condition on ${fieldOf(key)} requires a value.`;
     }
     const below = kind === "criteria" ? missing(criterion.pattern as Criteria) : null;
     if (below) return below;
