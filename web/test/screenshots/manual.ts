@@ -1,11 +1,13 @@
 /** Writes the pictures in `docs/images/`. They show the tutorial's pack, whose files are read from that page. */
+
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { type Api, call, type Execution, login, run } from "../api.ts";
 import { launch, openWhole, signIn, visit } from "../browser.ts";
-import { hasPages, PASSWORD, removeData, startNode } from "../node.ts";
+import { PASSWORD, removeData, startNode } from "../node.ts";
+import { servePages } from "../pages.ts";
 
 const DOCS = resolve("../docs");
 /** A listing of the tutorial that belongs to its pack: the file's name in a comment, then the contents. */
@@ -45,14 +47,15 @@ it("takes the pictures of the manual", async () => {
   onTestFinished(() => removeData(data));
   const node = await startNode(data);
   onTestFinished(node.stop);
-  if (!(await hasPages(node.base))) throw new Error("The node lacks the web UI: build that first.");
+  const pages = await servePages(node.base);
+  onTestFinished(pages.close);
   const api = await login(node.base, PASSWORD);
   await run(api, "packs.load", { packs: ["alerts"] });
   const workflow = await sendAlerts(api);
 
   const browser = await launch();
   onTestFinished(() => browser.close());
-  const { page } = await visit(browser, "/", { baseURL: node.base, viewport: VIEWPORT });
+  const { page } = await visit(browser, "/", { baseURL: pages.base, viewport: VIEWPORT });
   await signIn(page, "st2admin", PASSWORD);
   await openWhole(page, `/executions/${workflow?.id}`);
   await page.screenshot({ path: join(DOCS, "images/workflow.png"), clip: BANNER, animations: "disabled" });
