@@ -8,6 +8,7 @@ mod engine_crashes;
 #[path = "../../expr/tests/recorded/mod.rs"]
 mod expressions;
 mod inspection;
+mod mistral;
 mod round_trips;
 #[path = "../../../ports/workflow-state/tests/support/mod.rs"]
 mod support;

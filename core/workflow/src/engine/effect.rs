@@ -150,7 +150,7 @@ pub struct ChainLink {
 pub struct StatusReport {
     pub execution: Id,
     pub status: Status,
-    /// For a completed workflow: `output`, and `errors` if it has failed.
+    /// Result of a completed workflow. A Mistral workflow also has one when it pauses, and when it continues.
     pub result: Option<Value>,
     /// Set if the result may contain text from outside.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -91,7 +91,7 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Instance> {
     instance.timers = body.timers;
     instance.uuids = AtomicU64::new(body.uuids);
     instance.effects.reported = body.reported;
-    instance.contexts = Contexts::restore(loader.list("ctx").await?, loader.list("link").await?);
+    instance.contexts = Contexts::restore(loader.list("ctx").await?, loader.list("link").await?).with_roots();
     instance.invocations = loader.list("invocation").await?;
     instance.tasks = loader.tasks().await?;
     for (seq, task) in (0_u32..).zip(&instance.tasks) {

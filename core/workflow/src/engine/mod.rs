@@ -44,25 +44,24 @@ use workflow_state::{
     failpoint,
 };
 
-pub use effect::{ChainLink, ChildExecutionRequest, ControlOperation, ControlRequest, StatusReport};
+pub use effect::{
+    ChainLink, ChildExecutionRequest, ControlOperation, ControlRequest, Effect, Effects, StatusReport, Timer,
+};
 pub use error::EngineError;
 pub use host::{DatastoreValues, HostError, LaunchOutcome, WorkflowHost};
 pub use imported::{ImportedTask, ImportedWorkflow};
-pub use orquesta_instance::{ActiveExecution, Begin};
+pub use instance::{MISTRAL, WorkflowInstance};
+pub use orquesta_instance::{ActiveExecution, Begin, OrquestaInstance};
 pub use orquesta_rows::load_conductor;
 
 use self::acknowledgements::Acknowledgements;
 use self::alarm::Alarm;
 use self::cache::Cache;
-pub(crate) use self::effect::{Effect, Effects, Timer};
 use self::error::Result;
 use self::host::StepKeys;
-pub use self::instance::MISTRAL;
-pub(crate) use self::instance::WorkflowInstance;
 use self::instance::{CHAIN, ENGINES, ORQUESTA};
 use self::launcher::Launcher;
 pub(crate) use self::message::MessageBody;
-use self::orquesta_instance::OrquestaInstance;
 use self::storage::WriteRows as _;
 use crate::chain::{self, Chain};
 use crate::mistral;

@@ -8,7 +8,7 @@ use expr::workflow::is_expression;
 use model::{Object, texts};
 use serde_json::{Value, json};
 
-use crate::orquesta::spec::{Join, split_action, split_pairs};
+use crate::orquesta::spec::{Join, split_pairs};
 
 /// Sections whose values `task-defaults` may provide.
 const DEFAULTS: &str = "on-success on-error on-complete requires retry wait-before wait-after timeout pause-before \
@@ -49,8 +49,8 @@ pub struct Task {
     pub call: Call,
     /// Mapping, expression or null.
     pub input: Value,
-    pub publish: Object,
-    pub publish_on_error: Object,
+    pub publish: Publication,
+    pub publish_on_error: Publication,
     /// Names of variables with their lists. Empty for a task that runs once.
     pub items: Vec<(String, Value)>,
     pub join: Option<Join>,
@@ -60,6 +60,15 @@ pub struct Task {
     pub requires: Vec<String>,
     pub policies: Policies,
     pub keep_result: bool,
+}
+
+/// Variables that a task publishes, by scope.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Publication {
+    /// Variables for the tasks that follow.
+    pub branch: Object,
+    /// Variables for all tasks of the workflow.
+    pub global: Object,
 }
 
 /// Action or workflow that a task runs. The name may be an expression.
@@ -218,8 +227,11 @@ impl Task {
             given(task.get(key).or_else(policy).or_else(default))
         };
         let published = |key: &str, clauses: [&str; 2]| {
-            let mut published = object(task, key);
-            published.extend(clauses.into_iter().filter_map(get).flat_map(|clause| published_by(&clause)));
+            let mut published = Publication { branch: object(task, key), global: Object::new() };
+            for clause in clauses.into_iter().filter_map(get).filter(is_extended) {
+                published.branch.extend(object(&clause["publish"], "branch"));
+                published.global.extend(object(&clause["publish"], "global"));
+            }
             published
         };
         let clause = |key: &str| {
@@ -273,6 +285,13 @@ impl Task {
         }
     }
 
+    /// Returns the variables of all scopes that the task publishes after a success or a failure, with their values.
+    pub fn published_values(&self) -> impl Iterator<Item = (&String, &Value)> {
+        [&self.publish, &self.publish_on_error]
+            .into_iter()
+            .flat_map(|publish| publish.branch.iter().chain(&publish.global))
+    }
+
     /// Returns all targets with the name of their section.
     pub fn transitions(&self) -> impl Iterator<Item = (&'static str, &Target)> {
         let clauses =
@@ -303,9 +322,25 @@ impl Retry {
 
 /// Splits an action or a workflow into its name and its inline parameters, which are null if there are none.
 fn split_call(text: &str) -> (String, Value) {
-    let (name, parameters) = split_action(text);
-    let parameters = if parameters.is_empty() { Value::Null } else { parameters.into_iter().collect() };
-    (name, parameters)
+    let (name, rest) = text.split_at(name_length(text));
+    match split_pairs(rest) {
+        parameters if parameters.is_empty() => (text.to_owned(), Value::Null),
+        parameters => (name.to_owned(), parameters.into_iter().collect()),
+    }
+}
+
+/// Returns the length of the name that a call begins with. It ends at the first whitespace outside of expressions.
+fn name_length(call: &str) -> usize {
+    let mut rest = call;
+    while let Some(first) = rest.chars().next().filter(|first| !first.is_whitespace()) {
+        let delimiters =
+            [("<%", "%>"), ("{{", "}}"), ("{%", "%}")].into_iter().find(|(open, _)| rest.starts_with(open));
+        rest = match delimiters {
+            Some((_, close)) => rest.split_once(close).map_or("", |(_, after)| after),
+            None => &rest[first.len_utf8()..],
+        };
+    }
+    call.len() - rest.len()
 }
 
 /// Returns `true` for a transition clause of the form `{publish: …, next: …}`. Tasks with these names have conditions.
@@ -320,12 +355,6 @@ fn is_extended(clause: &Value) -> bool {
 /// Returns the part of a transition clause that names its targets.
 fn targets_of(clause: &Value) -> &Value {
     if is_extended(clause) { clause.get("next").unwrap_or(&Value::Null) } else { clause }
-}
-
-/// Returns the variables that a transition clause publishes.
-fn published_by(clause: &Value) -> Object {
-    let publish = clause.get("publish").filter(|_| is_extended(clause));
-    publish.map(|publish| object(publish, "branch")).unwrap_or_default()
 }
 
 /// Returns the targets of a transition clause in any of its forms.

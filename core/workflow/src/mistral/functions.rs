@@ -23,8 +23,7 @@ impl ExpressionScope<'_> {
             ("execution", _) => Ok(instance.workflow_record(self.invocation)),
             ("executions", [id, root, state, from, to]) => instance.workflow_records(id, root, state, from, to),
             ("global", [Value::String(name)]) => {
-                let workflow = &instance.invocations[self.invocation as usize];
-                Ok(instance.contexts.merged(workflow.ctx).get(name).cloned().unwrap_or_default())
+                Ok(instance.global_variables(self.invocation).get(name).cloned().unwrap_or_default())
             }
             ("global", _) => Err("\"global\" needs the name of a variable.".to_owned()),
             ("json_pp", [data]) => {

@@ -18,6 +18,9 @@ use crate::orquesta::{InspectionFault, Join};
 static SCHEMAS: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_str(include_str!("schema.json")).expect("the schemas of definitions"));
 
+/// Scopes in which transitions publish variables.
+const SCOPES: [&str; 2] = ["branch", "global"];
+
 #[derive(Debug, Default)]
 struct Faults(Vec<InspectionFault>);
 
@@ -78,12 +81,13 @@ pub fn inspect(document: &Value) -> Vec<InspectionFault> {
     faults
 }
 
-/// Checks that the transitions of a task publish variables only in their branch.
+/// Checks that the transitions of a task publish variables only in the scopes that exist.
 fn check_published_scopes(faults: &mut Faults, path: &str, task: &Value) {
     for clause in ["on-success", "on-error", "on-complete"] {
         let publish = task.get(clause).and_then(|clause| clause.get("publish")).and_then(Value::as_object);
-        for scope in publish.into_iter().flat_map(Object::keys).filter(|scope| *scope != "branch") {
-            let message = format!("Variables can't be published in the scope \"{scope}\": use \"branch\".");
+        for scope in publish.into_iter().flat_map(Object::keys).filter(|scope| !SCOPES.contains(&scope.as_str())) {
+            let message =
+                format!("Variables can't be published in the scope \"{scope}\": use \"branch\" or \"global\".");
             faults.add("semantic", &format!("{path}.{clause}.publish.{scope}"), message);
         }
     }
@@ -97,12 +101,12 @@ fn check_references(faults: &mut Faults, path: &str, workflow: &Workflow, workbo
         for (clause, target) in task.transitions() {
             targets.entry(&target.name).or_default().insert(name);
             if !workflow.tasks.contains_key(&target.name) && !COMMANDS.contains(&target.name.as_str()) {
-                let message = format!("The task \"{}\" does not exist.", target.name);
+                let message = format!("Task '{}' not found.", target.name);
                 faults.add("semantic", &format!("{path}.{clause}"), message);
             }
         }
         for required in task.requires.iter().filter(|name| !workflow.tasks.contains_key(*name)) {
-            faults.add("semantic", &format!("{path}.requires"), format!("The task \"{required}\" does not exist."));
+            faults.add("semantic", &format!("{path}.requires"), format!("Task '{required}' not found."));
         }
         check_call(faults, &path, task, workbook);
     }
@@ -144,7 +148,7 @@ fn check_standard_action(
 ) {
     if name == "st2.callback" {
         faults.add("semantic", &format!("{path}.{key}"), "st2.callback is deprecated.");
-    } else if name.starts_with("std.") && !workbook.actions.contains_key(name) {
+    } else if name.starts_with("std.") && !is_expression(name) && !workbook.actions.contains_key(name) {
         let inputs = input.as_object().into_iter().flat_map(Object::keys);
         for (input, message) in find_faults(name, inputs) {
             let place = if input.is_empty() { key.to_owned() } else { format!("{input_key}.{input}") };

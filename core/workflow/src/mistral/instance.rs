@@ -11,7 +11,9 @@ use workflow_state::WorkflowChanges;
 
 use super::index::Index;
 use super::tasks::ItemSource;
-use super::{ActiveExecution, Begin, Caller, Control, Invocation, Plan, Stage, Task, TaskInstance, Workbook};
+use super::{
+    ActiveExecution, Begin, Caller, Control, Invocation, Plan, Stage, Task, TaskInstance, Workbook, failure_result,
+};
 use crate::engine::{
     ControlOperation, Effect, Effects, EngineError, MessageBody, Timer, WorkflowInstance, mistral_rows,
 };
@@ -76,7 +78,7 @@ impl Instance {
             tasks: Vec::new(),
             items: BTreeMap::new(),
             // Each invocation has a context of its own on top of an empty one.
-            contexts: Contexts::new(Object::new()),
+            contexts: Contexts::new(Object::new()).with_roots(),
             running: BTreeMap::new(),
             control: Control::Run,
             is_held: false,
@@ -104,6 +106,7 @@ impl Instance {
     /// Computes the lookup tables and plans of a workflow that was loaded.
     pub fn restore(&mut self) {
         self.index = Index::new(&self.tasks);
+        self.item_sources.clear();
         let mut known: HashMap<(&str, Option<&str>), Arc<Plan>> = HashMap::new();
         let plan = |invocation: &Invocation| {
             // An invocation whose workflow doesn't exist has failed.
@@ -152,6 +155,25 @@ impl Instance {
             let (status, result) = self.convert_result(&ad_hoc, caller.task, status, result, env);
             self.take_result(caller, status, result, None, env);
         }
+    }
+
+    /// Returns the task that still waits for the result of an execution.
+    fn waiting_task(&self, execution: Id) -> Option<u32> {
+        let caller = self.running.get(&execution)?.caller;
+        let task = &self.tasks[caller.task as usize];
+        (task.stage == Stage::Running && task.runs == caller.run && !self.is_over(task.route)).then_some(caller.task)
+    }
+
+    /// Takes the reason why an execution can't be requested. An action that doesn't exist is a fault of the definition,
+    /// which no transition handles.
+    fn take_refusal(&mut self, source: Id, reason: String, is_known: bool, env: Env<'_>) {
+        if self.control == Control::Cancel {
+            return self.take_status(source, Status::Canceled, Some(reason.into()), env);
+        }
+        if let Some(seq) = self.waiting_task(source).filter(|_| !is_known) {
+            self.fail_task(seq, format!("Failed to find action: {reason}"), env);
+        }
+        self.take_status(source, Status::Failed, Some(reason.into()), env);
     }
 
     /// Pauses, resumes or cancels the workflow, and forwards the request to its executions.
@@ -213,7 +235,9 @@ impl Instance {
             self.cancel_inquiries();
         }
         let status = self.status();
-        let result = status.is_completed().then(|| self.result());
+        let continues = status == Status::Running && matches!(self.effects.reported, Status::Paused | Status::Resuming);
+        let pauses = status == Status::Paused && status != self.effects.reported;
+        let result = (status.is_completed() || pauses || continues).then(|| self.result());
         self.effects.report(status, result, env.now);
     }
 
@@ -317,24 +341,31 @@ impl WorkflowInstance for Instance {
     }
 
     fn handle_message(&mut self, source: Id, body: MessageBody, env: Env<'_>) {
+        let open_tasks = self.index.open.len();
         match body {
-            MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
-            MessageBody::Refused { reason, .. } => {
-                let is_canceling = self.control == Control::Cancel;
-                let status = if is_canceling { Status::Canceled } else { Status::Failed };
-                self.take_status(source, status, Some(reason.into()), env);
+            // Only Mistral workflows report this status: their cancellation is that of their parent too.
+            MessageBody::Status { status: Status::Canceling, .. } => {
+                if self.control != Control::Cancel && self.waiting_task(source).is_some() {
+                    self.handle_control_request(ControlOperation::Cancel);
+                }
             }
+            MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
+            MessageBody::Refused { reason, known } => self.take_refusal(source, reason, known, env),
             MessageBody::Wish { wish } => self.handle_control_request(wish),
             MessageBody::Rerun { execution, rerun } => self.take_rerun(execution, rerun, env),
             MessageBody::UntrustedResult => self.untrusted.is_all = true,
             MessageBody::Timer { task, number } => self.take_timer(task, number, env),
+        }
+        if self.effects.reported == Status::Paused && self.index.open.len() != open_tasks {
+            // A task has completed, so the result is reported again even if the workflow stays paused.
+            self.effects.reported = Status::Resuming;
         }
         self.proceed(env);
     }
 
     fn fail(&mut self, source: Id, body: &MessageBody, reason: &str, now: Timestamp) {
         self.effects.note("failure", json!({"source": source, "reason": reason}));
-        let result = json!({"result": reason, "extra": {"state": "ERROR", "state_info": reason}, "tasks": []});
+        let result = failure_result(reason);
         let is_over = match body {
             MessageBody::Rerun { execution, .. } => return self.effects.reject_rerun(*execution, result, now),
             MessageBody::Status { status, .. } => status.is_completed(),

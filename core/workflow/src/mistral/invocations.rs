@@ -6,7 +6,7 @@ use model::Object;
 use serde_json::Value;
 
 use super::instance::number;
-use super::{Caller, Instance, Invocation, Plan, Result, Stage};
+use super::{Caller, Instance, Invocation, Plan, Result};
 use crate::orquesta::{Env, Status, merge};
 
 /// Maximum number of workflows that run each other.
@@ -149,7 +149,7 @@ impl Instance {
         env: Env<'_>,
     ) -> (Status, Option<String>, Object) {
         let plan = &self.plans[invocation as usize].workflow;
-        let ctx = self.final_context(invocation);
+        let ctx = self.final_variables(invocation);
         let evaluate = |output: &Object| -> Result<Object> {
             match self.scope_of_workflow(invocation).evaluate(&Value::Object(output.clone()), &ctx, None, env)? {
                 Value::Object(output) => Ok(output),
@@ -169,6 +169,7 @@ impl Instance {
             Status::Failed => {
                 let mut output = failure(info.as_deref().unwrap_or_default());
                 match evaluate(&plan.output_on_error) {
+                    Ok(further) if further.is_empty() => output.extend(self.published_variables(invocation)),
                     Ok(further) => output.extend(further),
                     Err(error) => tracing::debug!(error, "the output of a failed workflow can't be evaluated"),
                 }
@@ -176,18 +177,5 @@ impl Instance {
             }
             _ => (status, info, Object::new()),
         }
-    }
-
-    /// Returns the merged contexts of the completed tasks that no other task follows.
-    fn final_context(&self, invocation: u32) -> Object {
-        let tasks = &self.plans[invocation as usize].workflow.tasks;
-        let mut merged = Object::clone(&self.contexts.merged(self.invocations[invocation as usize].ctx));
-        for seq in self.index.members(invocation) {
-            let task = &self.tasks[*seq as usize];
-            if task.stage == Stage::Done && !task.next.iter().any(|next| tasks.contains_key(&next.name)) {
-                merge(&mut merged, &self.contexts.merged(task.ctx_out));
-            }
-        }
-        merged
     }
 }

@@ -23,15 +23,17 @@ mod scope;
 mod standard_actions;
 mod state;
 mod tasks;
-#[cfg(test)]
-mod tests;
 mod translation;
+mod variables;
 
 pub use convert::{Conversion, convert};
-pub use definition::{AdHocAction, COMMANDS, Call, Policies, Retry, Target, Task, Workbook, Workflow, is_mistral};
+pub use definition::{
+    AdHocAction, COMMANDS, Call, Policies, Publication, Retry, Target, Task, Workbook, Workflow, is_mistral,
+};
 pub use inspect::inspect;
 pub use instance::{Instance, Unstored};
 pub use plan::Plan;
+pub use records::failure_result;
 pub use standard_actions::is_standard_action;
 pub use state::{ActiveExecution, AppliedPolicy, Begin, Caller, Control, Invocation, Stage, Successor, TaskInstance};
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use model::Object;
 use serde_json::Value;
 
-use super::{AppliedPolicy, Caller, Instance, Policies, Result, Stage, Successor, Target, Task};
+use super::{AppliedPolicy, Caller, Instance, Policies, Result, Stage, Successor, Target, Task, TaskInstance};
 use crate::engine::ControlOperation;
-use crate::orquesta::{Env, Status};
+use crate::orquesta::{Env, Status, merge};
 
 impl Instance {
     /// Takes the result of an action or workflow. Results of earlier runs and of completed tasks are ignored.
@@ -73,7 +73,7 @@ impl Instance {
 
     /// Applies `fail-on`, then returns the delay in seconds before the next retry, or `None` if the outcome stands.
     fn retry_delay(&mut self, seq: u32, policies: &Policies, env: Env<'_>) -> Result<Option<u64>> {
-        let ctx = self.contexts.merged(self.tasks[seq as usize].ctx_in);
+        let ctx = self.variables_of_task(seq);
         let holds = |instance: &Self, condition: Option<&Value>| {
             let value = condition.map(|condition| instance.evaluate(condition, &ctx, seq, env)).transpose()?;
             Ok::<_, String>(value.map(|value| pycompat::is_truthy(&value)))
@@ -126,20 +126,24 @@ impl Instance {
 
     /// Publishes the variables of a completed task and evaluates its transitions.
     fn find_successors(&mut self, seq: u32, definition: &Task, env: Env<'_>) -> Result<()> {
-        let (status, ctx_in) = (self.tasks[seq as usize].status, self.tasks[seq as usize].ctx_in);
+        let TaskInstance { status, ctx_in, route, .. } = self.tasks[seq as usize];
         let has_succeeded = status == Status::Succeeded;
         let publish = if has_succeeded { &definition.publish } else { &definition.publish_on_error };
-        let ctx = self.contexts.merged(ctx_in);
-        let mut published = Object::new();
-        for (name, value) in publish {
-            published.insert(name.clone(), self.evaluate(value, &ctx, seq, env)?);
+        let ctx = self.variables(route, ctx_in);
+        let evaluate = |values: &Object| -> Result<Object> {
+            values.iter().map(|(name, value)| Ok((name.clone(), self.evaluate(value, &ctx, seq, env)?))).collect()
+        };
+        let (published, globals) = (evaluate(&publish.branch)?, evaluate(&publish.global)?);
+        if !globals.is_empty() {
+            merge(&mut self.invocations[route as usize].globals, &globals);
+            self.unstored.invocations.insert(route);
         }
         if !published.is_empty() {
             let (context, list) = self.contexts.push(ctx_in, published);
             let task = &mut self.tasks[seq as usize];
             (task.published, task.ctx_out) = (Some(context), list);
         }
-        let ctx = self.contexts.merged(self.tasks[seq as usize].ctx_out);
+        let ctx = self.variables(route, self.tasks[seq as usize].ctx_out);
         let by_status = if has_succeeded { &definition.on_success } else { &definition.on_error };
         let mut next = self.fired(by_status, &ctx, seq, env)?;
         let is_handled = !has_succeeded && !next.is_empty();

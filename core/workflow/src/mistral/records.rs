@@ -20,6 +20,11 @@ pub(super) const fn state_name(status: Status) -> &'static str {
     }
 }
 
+/// Returns the result of an execution that has failed without output and tasks.
+pub fn failure_result(reason: &str) -> Value {
+    json!({"result": reason, "extra": {"state": "ERROR", "state_info": reason}, "tasks": []})
+}
+
 impl TaskInstance {
     /// Returns the status as the API shows it.
     pub fn shown_status(&self) -> Status {
@@ -134,8 +139,15 @@ impl Instance {
     pub(super) fn result(&self) -> Value {
         let Some(main) = self.invocations.first() else { return Value::Null };
         let mut result = main.output.clone();
-        result.insert("extra".to_owned(), json!({"state": state_name(main.status), "state_info": main.info}));
-        let tasks = self.index.members(0).iter().map(|seq| self.task_record(*seq));
+        let status = self.status();
+        result.insert("extra".to_owned(), json!({"state": state_name(status), "state_info": main.info}));
+        let tasks = self.index.members(0).iter().map(|seq| {
+            let mut record = self.task_record(*seq);
+            if status == Status::Paused && self.tasks[*seq as usize].stage == Stage::Running {
+                record["state"] = state_name(status).into();
+            }
+            record
+        });
         result.insert("tasks".to_owned(), tasks.collect());
         Value::Object(result)
     }

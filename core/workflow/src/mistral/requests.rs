@@ -182,7 +182,7 @@ fn mapping(input: Value) -> Result<Object> {
 
 /// Returns `true` for a parameter that reads the datastore by attributes, such as `{{ st2kv.system.x }}`: it is
 /// rendered when the action starts. Fails if it reads the workflow's context too.
-fn is_for_action(parameter: &str, value: &Value, action: &str) -> Result<bool> {
+pub(super) fn is_for_action(parameter: &str, value: &Value, action: &str) -> Result<bool> {
     let (mut reads_keys, mut reads_context) = (false, false);
     each_text(value, &mut |text| {
         if text.contains("{{") {

@@ -4,7 +4,7 @@ use model::Id;
 use serde_json::json;
 
 use super::instance::number;
-use super::{Caller, Control, Instance, Result, Stage};
+use super::{Caller, Control, Instance, Result, Stage, failure_result};
 use crate::engine::WorkflowInstance as _;
 use crate::engine::message::{Rerun, TaskRerun};
 use crate::orquesta::{Env, Status};
@@ -15,8 +15,7 @@ impl Instance {
         self.effects.note("rerun", json!({ "execution": execution }));
         match self.find_tasks(rerun.tasks.as_deref()) {
             Err(info) => {
-                let result = json!({"result": info, "extra": {"state": "ERROR", "state_info": info}, "tasks": []});
-                self.effects.reject_rerun(execution, result, env.now);
+                self.effects.reject_rerun(execution, failure_result(&info), env.now);
             }
             Ok(tasks) => {
                 for (seq, reset_items) in tasks {

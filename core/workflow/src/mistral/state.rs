@@ -39,6 +39,9 @@ pub struct Invocation {
     pub target: Option<String>,
     /// Inputs and variables.
     pub ctx: ListId,
+    /// Variables that tasks have published for all branches.
+    #[serde(default, skip_serializing_if = "Object::is_empty")]
+    pub globals: Object,
     /// `running` or a completed status.
     pub status: Status,
     /// Reason for the status.
@@ -129,6 +132,9 @@ pub struct TaskInstance {
     pub is_handled: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item_count: Option<u32>,
+    /// Global variables when the items began. The lists are evaluated again after the workflow is loaded.
+    #[serde(default, skip_serializing_if = "Object::is_empty")]
+    pub item_globals: Object,
     /// Statuses of the items, once the task has completed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub items: Option<Vec<Status>>,
@@ -165,9 +171,10 @@ impl TaskInstance {
     /// Prepares another run of a completed instance.
     pub fn reset(&mut self, stage: Stage) {
         let status = if stage == Stage::Running { Status::Running } else { Status::Unset };
-        let Self { id, route, prev, ctx_in, runs, applied, item_count, created, started, .. } = std::mem::take(self);
+        let Self { id, route, prev, ctx_in, runs, applied, item_count, item_globals, created, started, .. } =
+            std::mem::take(self);
         let kept = Self { id, route, prev, ctx_in, runs, applied, item_count, created, started, ..Self::default() };
-        *self = Self { stage, status, ctx_out: ctx_in, ..kept };
+        *self = Self { stage, status, ctx_out: ctx_in, item_globals, ..kept };
     }
 
     /// Returns `true` the first time that it is called for a policy.

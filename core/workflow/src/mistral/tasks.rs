@@ -25,7 +25,7 @@ impl Instance {
 
     /// Applies the policies before the start of a task. Returns `false` if it doesn't start now.
     fn apply_policies(&mut self, seq: u32, policies: &Policies, env: Env<'_>) -> Result<bool> {
-        let ctx = self.contexts.merged(self.tasks[seq as usize].ctx_in);
+        let ctx = self.variables_of_task(seq);
         if let Some(pause) = &policies.pause_before
             && pycompat::is_truthy(&self.evaluate(pause, &ctx, seq, env)?)
             && self.tasks[seq as usize].applies(AppliedPolicy::PauseBefore)
@@ -48,7 +48,7 @@ impl Instance {
     /// Evaluates a policy's value, which is 0 if it is absent.
     pub(super) fn natural_number(&self, policy: &str, value: Option<&Value>, seq: u32, env: Env<'_>) -> Result<u64> {
         let Some(value) = value else { return Ok(0) };
-        let ctx = self.contexts.merged(self.tasks[seq as usize].ctx_in);
+        let ctx = self.variables_of_task(seq);
         let value = self.evaluate(value, &ctx, seq, env)?;
         value.as_u64().ok_or_else(|| format!("The value of \"{policy}\" is not a non-negative integer: {value}."))
     }
@@ -68,9 +68,8 @@ impl Instance {
         task.status = Status::Running;
         task.runs += 1;
         task.started.get_or_insert(env.now);
-        let ctx_in = task.ctx_in;
         if definition.items.is_empty() {
-            let ctx = self.contexts.merged(ctx_in);
+            let ctx = self.variables_of_task(seq);
             self.call(self.caller(seq, None), definition, &ctx, env);
         } else {
             self.begin_items(seq, definition, env);
@@ -126,6 +125,8 @@ pub(super) struct ItemSource {
 
 impl Instance {
     pub(super) fn begin_items(&mut self, seq: u32, definition: &Task, env: Env<'_>) {
+        let task = &mut self.tasks[seq as usize];
+        task.item_globals.clone_from(&self.invocations[task.route as usize].globals);
         let source = match self.item_source(seq, definition, env) {
             Ok(source) => source,
             Err(info) => return self.fail_task(seq, info, env),
@@ -139,7 +140,8 @@ impl Instance {
     }
 
     fn item_source(&self, seq: u32, definition: &Task, env: Env<'_>) -> Result<ItemSource> {
-        let ctx = self.contexts.merged(self.tasks[seq as usize].ctx_in);
+        let task = &self.tasks[seq as usize];
+        let ctx = self.variables_with(task.route, task.ctx_in, &task.item_globals);
         let concurrency = definition.policies.concurrency.as_ref();
         let concurrency = match self.natural_number("concurrency", concurrency, seq, env)? {
             0 => usize::MAX,
@@ -149,12 +151,12 @@ impl Instance {
         for (name, list) in &definition.items {
             match self.evaluate(list, &ctx, seq, env)? {
                 Value::Array(list) => lists.push((name, list)),
-                other => return Err(format!("The items for \"{name}\" are not a list: {other}.")),
+                other => return Err(format!("Wrong input format: the items for \"{name}\" are not a list: {other}.")),
             }
         }
         let count = lists.first().map_or(0, |(_, list)| list.len());
         if lists.iter().any(|(_, list)| list.len() != count) {
-            return Err("All arrays must have the same length.".to_owned());
+            return Err("Wrong input format. All arrays must have the same length.".to_owned());
         }
         let mut variables = vec![Object::new(); count];
         // As in Mistral, a variable of the context hides an item of the same name.

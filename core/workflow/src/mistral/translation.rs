@@ -1,209 +1,266 @@
 //! Translation of expressions to those of Orquesta.
 
+mod code;
+mod tokens;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use expr::workflow::{Language, is_expression};
+use model::Object;
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-/// Functions of YAQL that evaluate their arguments for each item of a collection, which `$` then stands for.
-const ITEM_FUNCTIONS: &str = "where filter select map selectMany orderBy orderByDescending thenBy thenByDescending groupBy toDict any all \
-     takeWhile skipWhile aggregate reduce accumulate indexWhere lastIndexWhere splitWhere sliceWhere distinct generate \
-     generateMany";
-const UNKNOWN_FUNCTIONS: [&str; 9] =
-    ["env(", "execution(", "executions(", "tasks(", "global(", "uuid(", "json_pp(", "to_complex(", "yaml_pp("];
+pub use self::code::{Code, delimited};
+use self::tokens::{Brackets, optional_field, split_field, split_name, split_token, split_word};
 
+const UNKNOWN_FUNCTIONS: [&str; 8] =
+    ["env", "execution", "executions", "tasks", "global", "uuid", "json_pp", "yaml_pp"];
+
+const EVALUATED_AGAIN: &str = "Orquesta evaluates expressions in the result of an expression too.";
+
+/// Expressions in a text without blocks; a block of Jinja; and the parts of a template with blocks, which may have
+/// several lines.
 #[expect(clippy::expect_used, reason = "constant patterns, compiled by every test")]
-static PATTERNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
+static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
     [
-        // Expressions of both languages.
-        r"<%(?P<yaql>.*?)%>|(?P<open>\{\{|\{%)(?P<jinja>.*?)(?P<close>\}\}|%\})",
-        // A variable of the context in Jinja.
-        r"(?P<before>^|[^\w.])_\.(?P<name>\w+)",
-        // A datastore key by its attributes.
-        r"\bst2kv\.(?P<key>(?:system|user)\.\w+)(?P<secret>\s*\|\s*decrypt_kv\b)?",
-        // A field of a task.
-        r#"\btask\(['"]?(?P<task>[\w-]*)['"]?\)\.(?P<field>\w+)"#,
+        r"<%(?P<yaql>.*?)%>|(?P<open>\{\{)(?P<jinja>.*?)(?P<close>\}\})",
+        r"\{%.*?%\}",
+        r#"(?sx) \{%-?\s*raw\s*-?%\} .*? \{%-?\s*endraw\s*-?%\}
+            | (?P<open>\{[{%]) (?P<jinja>(?:'[^']*'|"[^"]*"|\{[^{}]*\}|.)*?) (?P<close>[}%]\})"#,
     ]
     .map(|pattern| Regex::new(pattern).expect("valid"))
 });
 
+/// Names in Orquesta of the tasks of a workflow.
+pub type TaskNames = BTreeMap<String, String>;
+
+/// Replacement for some tokens, and the code after them.
+type Replacement<'c> = (String, &'c str);
+
 /// Translator for the expressions of one task, or of the workflow itself.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone)]
 pub struct Translator<'a> {
+    names: &'a TaskNames,
     /// Task whose result is `result()`.
     pub task: Option<&'a str>,
     /// Variables of `with-items`.
     pub items: Vec<&'a str>,
-    /// Tasks of the workflow that run for each item of a list.
-    pub lists: Vec<&'a str>,
-    /// Variables that Orquesta publishes later than Mistral, with the YAQL expressions of their values.
-    pub published: Vec<(String, String)>,
-    /// Parts without an equivalent.
+    /// Variables that Orquesta publishes later than Mistral, with their translated values.
+    pub published: Object,
+    /// Set for a parameter that is rendered when its action starts, and reads the datastore by attributes.
+    pub is_for_action: bool,
+    pub findings: Findings,
+}
+
+/// Data that the translated expressions read, and their parts without an equivalent.
+#[derive(Debug, Clone, Default)]
+pub struct Findings {
+    pub variables: BTreeSet<String>,
+    /// Other tasks whose results they read.
+    pub tasks: BTreeSet<String>,
+    pub reads_own_result: bool,
     pub notes: Vec<String>,
 }
 
-impl Translator<'_> {
+impl<'a> Translator<'a> {
+    pub fn new(names: &'a TaskNames, task: Option<&'a str>) -> Self {
+        let (items, published, findings) = Default::default();
+        Self { names, task, items, published, is_for_action: false, findings }
+    }
+
+    fn note(&mut self, note: impl Into<String>) {
+        self.findings.notes.push(note.into());
+    }
+
     pub fn value(&mut self, value: &Value) -> Value {
         match value {
             Value::String(text) => Value::String(self.text(text)),
             Value::Array(items) => items.iter().map(|item| self.value(item)).collect(),
-            Value::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), self.value(field))).collect(),
+            Value::Object(fields) => {
+                for name in fields.keys().filter(|name| is_expression(name)) {
+                    self.note(format!("Orquesta evaluates the key \"{name}\", and Mistral doesn't."));
+                }
+                fields.iter().map(|(name, field)| (name.clone(), self.value(field))).collect()
+            }
             other => other.clone(),
         }
     }
 
     pub fn text(&mut self, text: &str) -> String {
-        let translated = PATTERNS[0].replace_all(text, |found: &Captures<'_>| match found.name("yaql") {
-            Some(code) => format!("<%{}%>", self.yaql(code.as_str())),
-            None => format!("{}{}{}", &found["open"], self.jinja(&found["jinja"]), &found["close"]),
-        });
+        let [inline, block, template] = &*PATTERNS;
+        let pattern = if block.is_match(text) { template } else { inline };
+        let translated =
+            pattern.replace_all(text, |found: &Captures<'_>| match (found.name("yaql"), found.name("jinja")) {
+                (Some(code), _) => format!("<%{}%>", self.code(code.as_str(), Language::Yaql)),
+                (_, Some(code)) => {
+                    format!("{}{}{}", &found["open"], self.code(code.as_str(), Language::Jinja), &found["close"])
+                }
+                (None, None) => {
+                    self.note(EVALUATED_AGAIN);
+                    found[0].to_owned()
+                }
+            });
         translated.into_owned()
     }
 
-    /// Translates the inside of `<% %>`.
-    pub fn yaql(&mut self, code: &str) -> String {
-        let mut out = String::new();
-        // Tells for each open bracket whether `$` stands for an item in it.
-        let mut brackets = vec![false];
-        let mut rest = code;
-        while let Some(c) = rest.chars().next() {
-            let mut end = c.len_utf8();
-            match c {
-                '\'' | '"' | '`' => end = rest[1..].find(c).map_or(rest.len(), |at| at + 2),
-                '(' | '[' | '{' => {
-                    let name = out.rsplit(|c: char| !is_word(c)).next().unwrap_or_default();
-                    let has_items = c == '(' && ITEM_FUNCTIONS.split(' ').any(|function| function == name);
-                    brackets.push(has_items || brackets.last() == Some(&true));
-                }
-                ')' | ']' | '}' => {
-                    brackets.pop();
-                }
-                '$' if brackets.last() != Some(&true) && !rest[1..].starts_with(is_word) => {
-                    let name = rest[1..].strip_prefix('.').unwrap_or_default();
-                    let name = &name[..name.find(|c: char| !is_word(c)).unwrap_or(name.len())];
-                    match self.variable(name) {
-                        Some(value) => {
-                            out.push_str(&value);
-                            rest = &rest[2 + name.len()..];
-                        }
-                        None => {
-                            out.push_str("ctx()");
-                            rest = &rest[1..];
-                        }
+    /// Translates a value that is one expression or a constant, which is then written in the given language.
+    pub fn expression(&mut self, value: &Value, language: Language) -> Option<Code> {
+        let Code { language, text } = Code::from_value(value, language)?;
+        Some(Code { language, text: self.code(&text, language) })
+    }
+
+    /// Translates the inside of an expression or block.
+    fn code(&mut self, code: &str, language: Language) -> String {
+        let is_yaql = language == Language::Yaql;
+        let is_key = || code.trim().strip_prefix("st2kv").and_then(split_key).is_some_and(|key| key.rest.is_empty());
+        if self.is_for_action && !is_key() {
+            self.note(
+                "StackStorm renders a parameter with \"st2kv.\" as text, when the action starts: check its value.",
+            );
+        }
+        let (mut out, mut rest, mut brackets) = (String::new(), code, Brackets::default());
+        // Set among the names that `set` or `for` assigns.
+        let mut is_target = false;
+        while let Some((token, after)) = split_token(rest) {
+            let is_call = after.starts_with('(');
+            let replacement = match token {
+                "unpack" | "with" | "def" | "let" if is_yaql && is_call => {
+                    let is_named =
+                        token == "let" && split_word(after[1..].trim_start()).1.trim_start().starts_with("=>");
+                    if !is_named {
+                        self.note(format!(
+                            "\"{token}\" may change what \"$\" stands for: check each \"ctx()\" after it."
+                        ));
                     }
-                    continue;
+                    None
                 }
-                _ => {}
-            }
-            out.push_str(&rest[..end]);
-            rest = &rest[end..];
-        }
-        self.functions(&out)
-    }
-
-    /// Returns what stands for `$.name` if it isn't a variable of the context. Without a name, `$` stands for all
-    /// variables.
-    fn variable(&self, name: &str) -> Option<String> {
-        if name.is_empty() {
-            return None;
-        }
-        if self.items.contains(&name) {
-            return Some(format!("item({name})"));
-        }
-        let (_, value) = self.published.iter().find(|(published, _)| published == name)?;
-        let is_simple = value.chars().all(|c| is_word(c) || "().".contains(c));
-        Some(if is_simple { value.clone() } else { format!("({value})") })
-    }
-
-    /// Translates the inside of `{{ }}` and `{% %}`.
-    pub fn jinja(&mut self, code: &str) -> String {
-        let out = PATTERNS[1].replace_all(code, |found: &Captures<'_>| {
-            let (before, name) = (&found["before"], &found["name"]);
-            if self.items.contains(&name) { format!("{before}item('{name}')") } else { format!("{before}ctx().{name}") }
-        });
-        self.functions(&out)
-    }
-
-    fn functions(&mut self, code: &str) -> String {
-        let out = PATTERNS[2].replace_all(code, |found: &Captures<'_>| {
-            let decrypt = if found.name("secret").is_some() { ", decrypt=true" } else { "" };
-            format!("st2kv('{}'{decrypt})", &found["key"])
-        });
-        let mut out = out.replace("task().result", "result()");
-        if let Some(task) = self.task {
-            for own in [format!("task({task})"), format!("task('{task}')"), format!("task(\"{task}\")")] {
-                out = out.replace(&format!("{own}.result"), "result()");
-            }
-        }
-        for found in PATTERNS[3].captures_iter(&out) {
-            let (task, field) = (&found["task"], &found["field"]);
-            match field {
-                "result" if self.lists.contains(&task) => {
-                    let shape = "{items: [{result: …, status: …}, …]}";
-                    self.notes.push(format!("In Orquesta, \"task({task}).result\" has the form {shape}."));
+                _ if token.starts_with(['\'', '"', '`']) => {
+                    if ["<%", "{{", "{%"].iter().any(|open| token.contains(open)) {
+                        self.note(EVALUATED_AGAIN);
+                    }
+                    None
                 }
-                "result" => {}
-                "state" => {
-                    let status = "\"status\", such as \"succeeded\" or \"failed\"";
-                    self.notes.push(format!("In Orquesta, \"task({task})\" has no \"state\", but a {status}."));
+                _ if out.trim_end().ends_with('.') => None,
+                "$" | "$1" if is_yaql && !brackets.is_in_lambda() => Some(self.variable(after, language)),
+                "_" if !is_yaql && !is_target => Some(self.variable(after, language)),
+                "st2kv" if !is_yaql && !is_call => self.key(after),
+                "task" if is_call => self.task_call(&after[1..], language),
+                "to_complex" if is_call => Some(("to_json_string".to_owned(), after)),
+                _ if is_call && UNKNOWN_FUNCTIONS.contains(&token) => {
+                    self.note(format!("Orquesta has no function \"{token}()\"."));
+                    None
                 }
-                _ => self.notes.push(format!("In Orquesta, \"task({task})\" has no \"{field}\".")),
-            }
-        }
-        for name in UNKNOWN_FUNCTIONS {
-            let mut calls = out.match_indices(name).map(|(at, _)| out[..at].chars().next_back());
-            if calls.any(|before| before.is_none_or(|before| !is_word(before) && before != '.')) {
-                self.notes.push(format!("Orquesta has no function \"{name})\"."));
-            }
+                _ => None,
+            };
+            is_target = match token {
+                "set" | "for" => out.trim_matches([' ', '\n', '-', '+']).is_empty(),
+                "=" | "in" => false,
+                _ => is_target,
+            };
+            brackets.advance(token, &out);
+            let (text, after) = replacement.unwrap_or_else(|| (token.to_owned(), after));
+            out.push_str(&text);
+            rest = after;
         }
         out
     }
-}
 
-fn is_word(c: char) -> bool {
-    c.is_alphanumeric() || c == '_'
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn expressions_read_the_context_with_ctx() {
-        for (mistral, orquesta) in [
-            ("<% $.a + len($.b) %> and <% $ %>", "<% ctx().a + len(ctx().b) %> and <% ctx() %>"),
-            ("<% $.hosts.where($.up = true).select($.name) %>", "<% ctx().hosts.where($.up = true).select($.name) %>"),
-            ("<% $.get(a) + '$.b' %>", "<% ctx().get(a) + '$.b' %>"),
-            ("<% task(t).result.stdout + task(u).result %>", "<% result().stdout + task(u).result %>"),
-            ("{{ _.a.b }}-{{ my_.c }}", "{{ ctx().a.b }}-{{ my_.c }}"),
-            ("{{ st2kv.system.x }}", "{{ st2kv('system.x') }}"),
-            ("{{ st2kv.user.x | decrypt_kv }}", "{{ st2kv('user.x', decrypt=true) }}"),
-            ("<% $.i %>{{ _.i }}", "<% item(i) %>{{ item('i') }}"),
-            ("costs $5", "costs $5"),
-        ] {
-            let mut translator = Translator { task: Some("t"), items: vec!["i"], ..Translator::default() };
-            assert_eq!(translator.text(mistral), orquesta);
-            assert!(translator.notes.is_empty());
+    /// Translates the context, `$` or `_`, with the access that follows it.
+    fn variable<'c>(&mut self, access: &'c str, language: Language) -> Replacement<'c> {
+        let context = ("ctx()".to_owned(), access);
+        let field = split_field(access, language);
+        let Some(name) = field.map(|(name, _)| name).or_else(|| optional_field(access, language)) else {
+            self.note("In Orquesta, the whole context has \"st2\" and \"parent\", but no items: name the variables.");
+            return context;
+        };
+        let is_item = self.items.contains(&name);
+        if !is_item {
+            self.findings.variables.insert(name.to_owned());
         }
-        let mut translator = Translator::default();
-        translator.text("<% env().st2_execution_id %>");
-        assert_eq!(translator.notes, ["Orquesta has no function \"env()\"."]);
+        let published = self.published.get(name).map(|value| Code::from_value(value, language));
+        match (field, published) {
+            (Some((_, rest)), _) if is_item && self.items.len() == 1 => return ("item()".to_owned(), rest),
+            (Some((_, rest)), _) if is_item => return (format!("item('{name}')"), rest),
+            (None, _) if is_item => self.note(format!("In Orquesta, \"{name}\" is not a variable: use \"item()\".")),
+            (Some((_, rest)), Some(Some(code))) if code.language == language => return (code.operand(), rest),
+            (_, Some(_)) => {
+                self.note(format!(
+                    "The condition reads \"{name}\" before Orquesta publishes it: use the published value."
+                ));
+            }
+            (_, None) => {}
+        }
+        context
     }
 
-    #[test]
-    fn dollar_without_name_is_never_an_item() {
-        let published = vec![(String::new(), "result()".to_owned())];
-        let mut translator = Translator { items: vec![""], published, ..Translator::default() };
-        assert_eq!(translator.text("<% $%>, <% $. %>, <% $ä %>"), "<% ctx()%>, <% ctx(). %>, <% $ä %>");
+    /// Translates the attributes after `st2kv`.
+    fn key<'c>(&mut self, attributes: &'c str) -> Option<Replacement<'c>> {
+        let Some(Key { name, is_secret, rest }) = split_key(attributes) else {
+            self.note("Orquesta reads the datastore with a function: st2kv('system.name').");
+            return None;
+        };
+        if !self.is_for_action {
+            self.note("Mistral reads \"st2kv.\" only in a task's parameter that reads no variables, and fails here.");
+        }
+        // A key that doesn't exist is an empty text in a parameter.
+        let option = if is_secret { "decrypt=true" } else { "default=''" };
+        Some((format!("st2kv('{name}', {option})"), rest))
     }
 
-    #[test]
-    fn differences_in_the_data_of_tasks_are_noted() {
-        let mut translator = Translator { task: Some("t"), lists: vec!["t", "each"], ..Translator::default() };
-        translator.text("<% task(t).result + task(one).result %>");
-        assert!(translator.notes.is_empty(), "{:?}", translator.notes);
-        translator.text("<% task(one).state = 'ERROR' %>{{ task('each').result }}");
-        let [state, result] = translator.notes.as_slice() else { panic!("{:?}", translator.notes) };
-        assert!(state.contains("status") && result.contains("items"), "{state} {result}");
+    /// Translates a call of `task`, from its arguments on.
+    fn task_call<'c>(&mut self, arguments: &'c str, language: Language) -> Option<Replacement<'c>> {
+        let own = self.task.map(|task| (task, arguments.trim_start()));
+        let named = split_name(arguments, language).or(own);
+        let Some((task, rest)) = named.and_then(|(task, rest)| Some((task, rest.strip_prefix(')')?))) else {
+            self.note("In Orquesta, \"task()\" needs the task's new name, and has other fields than in Mistral.");
+            return None;
+        };
+        match split_field(rest, language) {
+            Some(("result", rest)) if self.task == Some(task) => {
+                self.findings.reads_own_result = true;
+                return Some(("result()".to_owned(), rest));
+            }
+            Some(("result", _)) => {
+                self.findings.tasks.insert(task.to_owned());
+            }
+            Some(("state", _)) => {
+                let status = "\"status\", such as \"succeeded\" or \"failed\"";
+                self.note(format!("In Orquesta, \"task({task})\" has no \"state\", but a {status}."));
+            }
+            Some((field, _)) => self.note(format!("In Orquesta, \"task({task})\" has no \"{field}\".")),
+            None => {
+                self.note(format!("In Orquesta, \"task({task})\" has other fields, and fails if the task hasn't run."))
+            }
+        }
+        Some((format!("task('{}')", self.names.get(task).map_or(task, String::as_str)), rest))
     }
+}
+
+/// Datastore key that is read by attributes.
+struct Key<'c> {
+    /// Name with its scope.
+    name: String,
+    /// Set if `decrypt_kv` is applied to it.
+    is_secret: bool,
+    /// Code after it.
+    rest: &'c str,
+}
+
+/// Reads the attributes after `st2kv`: the scope, and the parts of a name with dots.
+fn split_key(mut rest: &str) -> Option<Key<'_>> {
+    let mut parts = Vec::new();
+    while let Some((part, after)) = split_field(rest, Language::Jinja) {
+        parts.push(part);
+        rest = after;
+    }
+    let name = parts.join(".");
+    if !matches!(parts[..], ["system" | "user", _, ..]) || rest.starts_with('[') || name.contains('\'') {
+        return None;
+    }
+    let filter = rest.trim_start().strip_prefix('|').map(|filter| split_word(filter.trim_start()));
+    Some(match filter {
+        Some(("decrypt_kv", rest)) => Key { name, is_secret: true, rest },
+        _ => Key { name, is_secret: false, rest },
+    })
 }

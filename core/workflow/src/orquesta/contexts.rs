@@ -58,6 +58,9 @@ impl Link {
 pub struct Contexts {
     values: Vec<Arc<Object>>,
     links: Vec<Link>,
+    /// Set if lists begin with a root instead of the initial context: see [`Self::with_roots`].
+    #[serde(skip)]
+    has_roots: bool,
     /// Merged contexts of lists; the last one that was added is at the end.
     #[serde(skip)]
     merged: Mutex<Vec<(ListId, Arc<Object>)>>,
@@ -66,11 +69,36 @@ pub struct Contexts {
 impl Contexts {
     /// Creates contexts with an initial one, which list 0 contains.
     pub fn new(initial: Object) -> Self {
-        Self { values: vec![Arc::new(initial)], links: vec![Link::Initial], merged: Mutex::default() }
+        Self::restore(vec![Arc::new(initial)], vec![Link::Initial])
     }
 
     pub(crate) fn restore(values: Vec<Arc<Object>>, links: Vec<Link>) -> Self {
-        Self { values, links, merged: Mutex::default() }
+        Self { values, links, has_roots: false, merged: Mutex::default() }
+    }
+
+    /// Lets each context that is added to list 0 be a root, for several workflows that share the contexts. A root takes the
+    /// place of the initial context in the lists that extend it, so a join doesn't repeat it.
+    #[must_use]
+    pub fn with_roots(self) -> Self {
+        Self { has_roots: true, merged: Mutex::default(), ..self }
+    }
+
+    /// Returns the list that another one extends, and what it adds. Returns `None` for a list with only its root.
+    fn parts(&self, list: ListId) -> Option<(ListId, Part)> {
+        self.links[list as usize].parts().filter(|(base, _)| !self.has_roots || *base != 0)
+    }
+
+    /// Returns the context that a list begins with.
+    fn root(&self, mut list: ListId) -> &Arc<Object> {
+        while self.has_roots
+            && let Some((base, _)) = self.parts(list)
+        {
+            list = base;
+        }
+        match self.links[list as usize] {
+            Link::Push { context, .. } if self.has_roots => &self.values[context as usize],
+            _ => &self.values[0],
+        }
     }
 
     /// Returns `true` if there is no initial context, because `input` or `vars` could not be evaluated.
@@ -135,8 +163,8 @@ impl Contexts {
             return merged;
         }
         // Most lists extend one that was merged a short time ago.
-        let extended = self.links[list as usize].parts().and_then(|(base, rest)| Some((find(&cache, base)?, rest)));
-        let (begin, rest) = extended.unwrap_or_else(|| (Arc::clone(&self.values[0]), Part::List(list)));
+        let extended = self.parts(list).and_then(|(base, rest)| Some((find(&cache, base)?, rest)));
+        let (begin, rest) = extended.unwrap_or_else(|| (Arc::clone(self.root(list)), Part::List(list)));
         let mut merged = Object::clone(&begin);
         self.merge_part(&mut merged, rest);
         let merged = Arc::new(merged);
@@ -147,7 +175,7 @@ impl Contexts {
         merged
     }
 
-    /// Merges all contexts of a list except context 0 into `merged`.
+    /// Merges all contexts of a list except context 0 and roots into `merged`.
     pub fn merge_rest(&self, merged: &mut Object, list: ListId) {
         self.merge_part(merged, Part::List(list));
     }
@@ -179,7 +207,7 @@ impl Contexts {
             match part {
                 Part::Context(context) => found.push(context),
                 Part::List(list) => {
-                    if let Some((base, rest)) = self.links[list as usize].parts() {
+                    if let Some((base, rest)) = self.parts(list) {
                         todo.extend(if from_end { [Part::List(base), rest] } else { [rest, Part::List(base)] });
                     }
                 }
@@ -191,7 +219,7 @@ impl Contexts {
 
 impl Clone for Contexts {
     fn clone(&self) -> Self {
-        Self::restore(self.values.clone(), self.links.clone())
+        Self { has_roots: self.has_roots, ..Self::restore(self.values.clone(), self.links.clone()) }
     }
 }
 

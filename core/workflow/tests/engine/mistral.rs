@@ -88,3 +88,23 @@ async fn uuids_of_different_steps_differ() {
     let [one, two] = ["one", "two"].map(|name| last.input[name].as_str().unwrap().to_owned());
     assert!(one.len() == 36 && one != two, "{one} {two}");
 }
+
+const GLOBALS: &str = "
+version: '2.0'
+acme.flow:
+  vars: {list: [0]}
+  tasks:
+    fill: {action: x.y, on-success: {publish: {global: {list: [1, 2, 3]}}, next: [each, clear]}}
+    each: {with-items: x in <% $.list %>, concurrency: 1, action: x.y v=<% $.x %>}
+    clear: {action: x.y, on-success: {publish: {global: {list: []}}}}
+  output: {list: <% $.list %>, items: <% task(each).result.v %>}
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn global_variables_are_stored_and_leave_running_items_alone() {
+    let (_database, _state, world, engine) = setup(World::default(), 0).await;
+    engine.begin_mistral(begin_mistral(GLOBALS, Object::new())).await.unwrap();
+    let end = play(&engine, &world, |order| (Status::Succeeded, order.input.clone())).await;
+    let result = end.result.unwrap();
+    assert_eq!((&result["list"], &result["items"]), (&json!([]), &json!([1, 2, 3])), "{result}");
+}

@@ -6,14 +6,12 @@ use std::path::Path;
 
 use expr::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource};
 use model::{Id, Object, Scope, Timestamp};
-use proptest::prelude::*;
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-use super::{Begin, Conversion, Instance, Workbook, convert, inspect, is_mistral};
-use crate::engine::message::{MessageBody, Rerun, TaskRerun};
-use crate::engine::{ChildExecutionRequest, ControlOperation, Effect, Timer, WorkflowInstance as _};
-use crate::orquesta::{Env, Status};
+use workflow::engine::message::{MessageBody, Rerun, TaskRerun};
+use workflow::engine::{ChildExecutionRequest, ControlOperation, Effect, StatusReport, Timer, WorkflowInstance as _};
+use workflow::mistral::{Begin, Instance, Workbook, inspect, is_mistral};
+use workflow::orquesta::{Env, Status};
 
 const START: Timestamp = Timestamp::from_micros(1_700_000_000_000_000);
 
@@ -38,7 +36,8 @@ struct Case {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Completion {
-    /// A status of executions, or `late` for an action that succeeds when nothing else is left to do.
+    /// A status of executions, `unknown` for an action that doesn't exist, or `late` for one that succeeds when nothing
+    /// else is left to do.
     #[serde(default)]
     status: Option<String>,
     #[serde(default)]
@@ -154,6 +153,10 @@ impl Player {
         let completion = results.get(*run).or(results.last());
         *run += 1;
         let status = completion.and_then(|completion| completion.status.as_deref()).unwrap_or("succeeded");
+        if status == "unknown" {
+            let reason = format!("Action \"{}\" cannot be found.", order.action);
+            return self.send(order.id, MessageBody::Refused { reason, known: false });
+        }
         if status == "late" && !self.late.iter().any(|late| late.id == order.id) {
             return self.late.push_back(order.clone());
         }
@@ -287,6 +290,60 @@ fn result_has_only_tasks_of_the_main_workflow() {
     assert_eq!(tasks.iter().map(|task| &task["name"]).collect::<Vec<_>>(), ["all"]);
 }
 
+/// Returns the last report of a step, which must have one.
+fn last_report(instance: &mut Instance) -> StatusReport {
+    let mut effects = instance.effects.take().into_iter().rev();
+    effects.find_map(|effect| if let Effect::Report(report) = effect { Some(report) } else { None }).unwrap()
+}
+
+/// Sends the status of a task's execution.
+fn send_status(instance: &mut Instance, task: &str, status: Status) {
+    let mut running = instance.running.iter();
+    let (id, _) = running.find(|(_, running)| &*instance.tasks[running.caller.task as usize].id == task).unwrap();
+    let body = MessageBody::Status { status, result: None, has_waited: false };
+    instance.handle_message(*id, body, Env { keys: &EmptyKeySource, now: START });
+}
+
+#[test]
+fn paused_workflow_lists_its_tasks() {
+    let ask = json!({"action": "core.ask"});
+    let mut instance = start(&json!({"a": {"on-success": ["b", "c"]}, "b": ask, "c": ask}), &EmptyKeySource);
+    send_status(&mut instance, "b", Status::Pending);
+    for (task, status, expected) in [
+        ("c", Status::Pending, json!(["PAUSED", ["SUCCESS", "PAUSED", "PAUSED"]])),
+        ("b", Status::Succeeded, json!(["PAUSED", ["SUCCESS", "SUCCESS", "PAUSED"]])),
+        ("c", Status::Running, json!(["RUNNING", ["SUCCESS", "SUCCESS", "RUNNING"]])),
+    ] {
+        send_status(&mut instance, task, status);
+        let result = last_report(&mut instance).result.unwrap();
+        let states: Vec<&Value> = result["tasks"].as_array().unwrap().iter().map(|task| &task["state"]).collect();
+        assert_eq!(json!([result["extra"]["state"], states]), expected);
+    }
+}
+
+#[test]
+fn canceling_child_workflow_cancels_all_branches() {
+    let run = json!({"action": "acme.run", "on-complete": ["later"]});
+    let mut instance = start(&json!({"child": run, "other": run, "later": {"action": "acme.run"}}), &EmptyKeySource);
+    send_status(&mut instance, "child", Status::Canceling);
+    assert_eq!(last_report(&mut instance).status, Status::Canceling);
+    send_status(&mut instance, "other", Status::Succeeded);
+    send_status(&mut instance, "child", Status::Canceled);
+    assert_eq!((last_report(&mut instance).status, instance.effects.launches), (Status::Canceled, 2));
+}
+
+#[test]
+fn canceling_child_workflow_after_its_timeout_changes_nothing() {
+    let child = json!({"action": "acme.run", "timeout": 1, "on-error": ["other"]});
+    let mut instance = start(&json!({"child": child, "other": {"action": "acme.run"}}), &EmptyKeySource);
+    let timer = MessageBody::Timer { task: 0, number: 0 };
+    instance.handle_message(Id::of_content(b"timer"), timer, Env { keys: &EmptyKeySource, now: START });
+    send_status(&mut instance, "child", Status::Canceling);
+    send_status(&mut instance, "child", Status::Canceled);
+    send_status(&mut instance, "other", Status::Succeeded);
+    assert_eq!(last_report(&mut instance).status, Status::Succeeded);
+}
+
 #[test]
 fn inquiry_that_waits_after_a_cancellation_is_canceled() {
     let (_, case) = cases().into_iter().find(|(name, _)| name == "inquiry").unwrap();
@@ -338,7 +395,7 @@ fn items_that_are_no_longer_in_the_list_fail_the_task() {
     };
     let mut instance = start(&json!({"a": task}), &stored("a,b"));
     let first = *instance.running.keys().next().unwrap();
-    instance.item_sources.clear();
+    instance.restore();
     let succeeded = MessageBody::Status { status: Status::Succeeded, result: None, has_waited: false };
     instance.handle_message(first, succeeded, Env { keys: &stored("a"), now: START });
     assert_eq!(instance.status(), Status::Failed);
@@ -375,7 +432,7 @@ acme.flow:
     three: {join: 2, on-success: [two]}
     four: {action: acme.run, with-items: [" in <% $ %>", "x in <% $ %>"]}
     five: {action: std.echo output=1 color="red"}
-    six: {on-success: {publish: {branch: {x: 1}, global: {y: 2}}, next: [lost]}}
+    six: {on-success: {publish: {branch: {x: 1}, global: {y: 2}, atomic: {z: 3}}, next: [lost]}}
 "#;
     let faults = inspect(&pycompat::yaml::load(text).unwrap());
     let mut places: Vec<&str> = faults.iter().filter_map(|fault| fault.spec_path.as_deref()).collect();
@@ -391,7 +448,7 @@ acme.flow:
         format!("{tasks}.one.retry"),
         format!("{tasks}.one.with-items"),
         format!("{tasks}.six.on-success"),
-        format!("{tasks}.six.on-success.publish.global"),
+        format!("{tasks}.six.on-success.publish.atomic"),
         format!("{tasks}.three.join"),
         format!("{tasks}.two.publish.x"),
         format!("{tasks}.two.workflow"),
@@ -422,119 +479,4 @@ fn orquesta_workflow_isnt_mistral() {
     assert!(!is_mistral(&json!({"version": 1.0, "tasks": {}})));
     assert!(is_mistral(&json!({"version": "2.0", "acme.flow": {}})));
     assert!(is_mistral(&json!({"version": 2.0, "workflows": {}})));
-}
-
-#[test]
-fn conversion_keeps_meaning_or_notes_difference() {
-    let text = r#"
-version: '2.0'
-acme.flow:
-  input: [host]
-  tasks:
-    ping:
-      action: core.local cmd="ping <% $.host %>"
-      retry: {count: 2, delay: 1}
-      publish: {out: <% task(ping).result.stdout %>}
-      on-success: [report]
-      on-error: [{report: <% $.host != 'x' %>}]
-    report: {action: core.noop, timeout: 5, on-complete: [fail]}
-  output: {out: <% $.out %>}
-"#;
-    let conversions = convert(&pycompat::yaml::load(text).unwrap());
-    assert_eq!(conversions.len(), 1);
-    let expected = json!({
-        "version": 1.0,
-        "input": ["host"],
-        "output": [{"out": "<% ctx().out %>"}],
-        "tasks": {
-            "ping": {
-                "action": "core.local",
-                "input": {"cmd": "ping <% ctx().host %>"},
-                "retry": {"count": 2, "delay": 1},
-                "next": [
-                    {"when": "<% succeeded() %>", "publish": [{"out": "<% result().stdout %>"}], "do": ["report"]},
-                    {"when": "<% failed() and (ctx().host != 'x') %>", "do": ["report"]},
-                ],
-            },
-            "report": {
-                "action": "core.noop",
-                "next": [{"when": "<% succeeded() %>", "do": ["fail"]}, {"when": "<% failed() %>", "do": ["fail"]}],
-            },
-        },
-    });
-    assert_eq!(conversions[0].definition, expected);
-    assert!(conversions[0].notes.iter().any(|(path, _)| path == "tasks.report.timeout"), "{conversions:?}");
-}
-
-#[test]
-fn conversion_follows_data_and_requirements() {
-    let text = r#"
-version: '2.0'
-name: acme.flow
-workflows:
-  find:
-    input: [address]
-    tasks:
-      look: {action: acme.look, publish: {found: <% task(look).result.result %>}, on-success: [{each: <% $.found %>}]}
-      each: {with-items: 'item in {{ _.found }}', action: acme.mac, input: {macs: "<% [$.item.get('mac', null)] %>"}}
-    output: {macs: <% task(each).result %>}
-  deploy:
-    type: reverse
-    tasks:
-      server: {action: acme.run, requires: [network]}
-      network: {action: acme.run}
-    output: {done: true}
-"#;
-    let conversions = convert(&pycompat::yaml::load(text).unwrap());
-    let [deploy, find] = conversions.as_slice() else { panic!("{conversions:?}") };
-    let paths =
-        |conversion: &Conversion| -> Vec<String> { conversion.notes.iter().map(|(path, _)| path.clone()).collect() };
-    let next = json!([{"when": "<% succeeded() %>", "do": ["server"]}]);
-    assert_eq!(deploy.definition["tasks"]["network"]["next"], next);
-    assert_eq!(deploy.definition["tasks"]["server"]["join"], "all");
-    assert_eq!(paths(deploy)[0], "type");
-
-    let tasks = &find.definition["tasks"];
-    assert_eq!(tasks["look"]["next"][0]["when"], "<% succeeded() and (result().result) %>");
-    assert_eq!(tasks["each"]["with"]["items"], "item in {{ ctx().found }}");
-    assert_eq!(tasks["each"]["input"]["macs"], "<% [item(item).get('mac', null)] %>");
-    let paths = paths(find);
-    assert!(paths.contains(&String::new()), "the result of a task with items has another form: {:?}", find.notes);
-    assert!(paths.contains(&"tasks.look".to_owned()), "nothing is published without a transition: {:?}", find.notes);
-}
-
-#[test]
-fn conversion_notes_that_a_failure_stops_other_branches() {
-    let run = json!({"action": "acme.run"});
-    for (tasks, is_noted) in [(json!({"a": run}), false), (json!({"a": run, "b": run}), true)] {
-        let document = json!({"version": "2.0", "acme.flow": {"tasks": tasks, "output": {"done": true}}});
-        let conversions = convert(&document);
-        let notes = &conversions[0].notes;
-        assert_eq!(notes.iter().any(|(path, _)| path == "tasks"), is_noted, "{notes:?}");
-    }
-}
-
-/// Parts of texts that could mislead the translation.
-const PARTS: [&str; 16] =
-    ["<%", "%>", "{{", "}}", "{%", "%}", "$", "$.", "_.", "x", "ä", " in ", " ", "(", "'", "task(x)."];
-
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
-
-    #[test]
-    fn conversion_accepts_every_text(parts in prop::collection::vec(prop::sample::select(PARTS.to_vec()), 0..12)) {
-        let text = parts.concat();
-        let text = text.as_str();
-        let task = json!({
-            "with-items": [text, format!(" in {text}"), format!("x in {text}")],
-            "action": format!("acme.run x={text}"),
-            "input": {text: text},
-            "publish": {text: text},
-            "concurrency": text,
-            "retry": {"count": text, "delay": 1, "break-on": text},
-            "on-success": [{text: text}],
-        });
-        let document = json!({"version": "2.0", "acme.flow": {"vars": {text: text}, "tasks": {"a": task}}});
-        prop_assert_eq!(convert(&document).len(), 1);
-    }
 }

@@ -1,0 +1,7 @@
+//! Mistral workflows without the engine: how they proceed, and their translation to Orquesta.
+
+mod conductor;
+mod conversion;
+mod equivalence;
+mod generator;
+mod runs;
