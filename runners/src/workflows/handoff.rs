@@ -16,7 +16,7 @@ use workflow_state::StateError;
 
 use super::Workflows;
 use super::authors::store_authors;
-use super::inspect::{examine, examine_mistral};
+use super::inspect::{MistralFile, examine, examine_mistral};
 use super::reconcile::LOST_STATE;
 use super::rerun::Rerun;
 use crate::pool::until_store_answers;
@@ -41,6 +41,7 @@ impl Runner for WorkflowRunner {
         let work = Work::WorkflowStart(run.execution.id);
         let delay = match guard(run.services, work, since, Box::pin(self.begin(run))).await {
             Ok(GuardOutcome::Done(Err(HandoffError::Refused(result)))) => {
+                let result = if matches!(self, Self::Mistral(_)) { with_mistral_reason(result) } else { result };
                 return Ok(AttemptOutcome::new(Status::Failed, result));
             }
             Ok(GuardOutcome::Done(Err(
@@ -112,9 +113,12 @@ impl Workflows {
     /// Reads and inspects a workflow or workbook of `mistral-v2`, and begins it.
     async fn begin_mistral(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
         let examined = examine_mistral(run.services, definition_text(run).await?).await?;
-        let (document, faults) = examined.map_err(|error| HandoffError::refused(&error))?;
-        if !faults.is_empty() {
-            return Err(HandoffError::faults(&json!(faults)));
+        let MistralFile { document, errors, warnings } = examined.map_err(|error| HandoffError::refused(&error))?;
+        if !errors.is_empty() {
+            return Err(HandoffError::faults(&json!(errors)));
+        }
+        for warning in &warnings {
+            tracing::warn!(action = %run.execution.action, warning = describe(warning), "the workflow has a fault");
         }
         let parameters = &run.parameters.runner;
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));
@@ -134,6 +138,23 @@ impl Workflows {
         };
         Ok(self.engine.begin_mistral(begin).await?)
     }
+}
+
+/// Adds the errors of a result as text, where clients of Mistral workflows look for the reason of a failure.
+fn with_mistral_reason(mut result: Value) -> Value {
+    let errors: Vec<String> = result["errors"].as_array().into_iter().flatten().map(describe).collect();
+    let reason = errors.join("\n");
+    if let (Value::Object(result), Value::Object(failure)) = (&mut result, mistral::failure_result(&reason)) {
+        result.extend(failure);
+        result.insert("error".to_owned(), reason.into());
+    }
+    result
+}
+
+/// Returns the message of a fault, after its place if it has one.
+fn describe(fault: &Value) -> String {
+    let message = fault["message"].as_str().unwrap_or_default();
+    fault["spec_path"].as_str().map_or_else(|| message.to_owned(), |place| format!("{place}: {message}"))
 }
 
 fn unknown_tasks(document: &Document, names: Option<&Value>) -> Vec<String> {

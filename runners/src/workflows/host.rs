@@ -30,6 +30,7 @@ use workflow::engine::{
 use workflow_state::WorkflowState;
 
 use super::control::control_request;
+use super::interim_result::InterimResult;
 use super::nesting::{trim_context, trim_result};
 use super::{domain_error, reconcile, recursion};
 
@@ -217,12 +218,13 @@ impl NodeHost {
         Ok(LaunchOutcome::Requested)
     }
 
-    /// Moves a workflow's execution to a status that isn't final, by way of `running` if necessary. Does nothing if the
-    /// request is outdated, which `hears` checks by its revision.
+    /// Moves a workflow's execution to a status that isn't final, by way of `running` if necessary, and gives it the result
+    /// so far. Does nothing if the request is outdated, which `hears` checks by its revision.
     async fn show(
         &self,
         execution: Id,
         status: Status,
+        result: Option<&InterimResult>,
         hears: impl Fn(&mut WorkflowRevisions) -> bool + Send + Sync,
     ) -> Result<Arc<Versioned<Execution>>, DomainError> {
         executions::update(&self.services, execution, |execution, now| {
@@ -237,14 +239,25 @@ impl NodeHost {
             if !steps.is_empty() {
                 execution.check_at = None;
             }
+            if let Some(result) = result.filter(|_| execution.status == status) {
+                result.assign_to(execution);
+            }
             Ok(!steps.is_empty() || execution.heard != known)
         })
         .await
     }
 
+    /// Tells the parent workflow of a status that isn't final. A repeated call counts once.
+    async fn notify_parent(&self, execution: &Execution, at: Timestamp) -> Result<(), HostError> {
+        let Some(above) = execution.workflow_execution else { return Ok(()) };
+        let attempt = u32::try_from(execution.log.len()).unwrap_or(u32::MAX);
+        let message = message::status(execution.id, attempt, execution.status.into(), None, at);
+        self.state.deliver(above, &message).await.map(drop).map_err(failed)
+    }
+
     /// Passes a pause or resume on to a child workflow.
     async fn forward_control_request(&self, execution: Id, status: Status, revision: u64) -> Result<(), DomainError> {
-        let changed = self.show(execution, status, |heard| heard.accept_parent(revision)).await?;
+        let changed = self.show(execution, status, None, |heard| heard.accept_parent(revision)).await?;
         self.store_control_request(&changed).await
     }
 
@@ -306,7 +319,7 @@ impl NodeHost {
         let mut races = ConflictRetries::default();
         while !execution.status.is_completed() {
             if !execution.status.can_transition_to(status) && execution.status != Status::Canceling {
-                let shown = self.show(execution.id, Status::Running, |_| true).await.map_err(failed)?;
+                let shown = self.show(execution.id, Status::Running, None, |_| true).await.map_err(failed)?;
                 execution = Versioned::clone(&*shown);
             }
             let outcome = Outcome { status, result: result.clone(), context: Object::new() };
@@ -361,6 +374,12 @@ fn goes_on(execution: &Execution) -> bool {
     execution.status == Status::Running && matches!(before, Some(Status::Pausing | Status::Paused | Status::Resuming))
 }
 
+/// Returns `true` for a Mistral workflow that is being canceled and belongs to a task of another one.
+fn cancels_parent(execution: &Execution) -> bool {
+    let is_mistral_task = execution.context.get("mistral").is_some_and(|link| link.get("task_name").is_some());
+    execution.status == Status::Canceling && execution.is_mistral() && is_mistral_task
+}
+
 fn shown(status: workflow::orquesta::Status) -> Option<Status> {
     Status::parse(&status.to_string())
 }
@@ -404,6 +423,9 @@ impl WorkflowHost for NodeHost {
         let Some(status) = shown(report.status) else { return Ok(()) };
         let Some(execution) = self.execution(report.execution).await? else { return Ok(()) };
         if status.is_completed() {
+            if cancels_parent(&execution) {
+                self.notify_parent(&execution, report.at).await?;
+            }
             let execution = if report.is_untrusted { self.distrust_result(execution).await? } else { execution };
             return self.end(execution, status, report.result.as_ref().unwrap_or(&Value::Null)).await;
         }
@@ -414,17 +436,16 @@ impl WorkflowHost for NodeHost {
         let execution = if report.first && before == status {
             Arc::new(execution)
         } else {
-            self.show(report.execution, status, |heard| heard.accept_own(report.revision)).await.map_err(failed)?
+            let max_bytes = self.services.settings.inline_result_limit;
+            let result = report.result.clone().map(|result| InterimResult::new(result, max_bytes));
+            let shown = self.show(report.execution, status, result.as_ref(), |heard| heard.accept_own(report.revision));
+            shown.await.map_err(failed)?
         };
-        // Tells the parent workflow, which learns of completions by other means. A repeated report is sent again,
-        // because the first one may have been cut short; it counts once.
-        if let Some(above) = execution.workflow_execution
-            && execution.status == status
-            && (status == Status::Paused || goes_on(&execution))
+        // The parent workflow learns of completions by other means. A repeated report is sent again, because the first
+        // one may have been cut short.
+        if execution.status == status && (status == Status::Paused || goes_on(&execution) || cancels_parent(&execution))
         {
-            let attempt = u32::try_from(execution.log.len()).unwrap_or(u32::MAX);
-            let message = message::status(execution.id, attempt, status.into(), None, report.at);
-            self.state.deliver(above, &message).await.map_err(failed)?;
+            self.notify_parent(&execution, report.at).await?;
         }
         Ok(())
     }

@@ -64,7 +64,8 @@ pub async fn examine(
         let (place, keys) = (format!("tasks.{name}"), ["action", "input"]);
         Some(ActionCall { place, keys, action: task.action.as_deref()?, input: &task.input })
     });
-    let mut faults = content(services, calls.collect()).await?;
+    let ContentFaults { actions, inputs } = content(services, calls.collect()).await?;
+    let mut faults = [actions, inputs].concat();
     faults.sort_by_key(|fault| {
         ["schema_path", "spec_path"].map(|key| fault[key].as_str().unwrap_or_default().to_owned())
     });
@@ -72,22 +73,29 @@ pub async fn examine(
     Ok(Ok((inspected.document.clone(), faults)))
 }
 
+/// Mistral workflow or workbook with its faults.
+#[derive(Debug)]
+pub struct MistralFile {
+    pub document: Value,
+    /// Faults that keep it from starting.
+    pub errors: Vec<Value>,
+    /// Faults that Mistral tolerates: a duplicate key, and actions that don't exist, which fail when they are reached.
+    pub warnings: Vec<Value>,
+}
+
 /// Reads a Mistral workflow or workbook and looks for faults. Returns the reason if it is neither.
-pub async fn examine_mistral(
-    services: &Services,
-    text: String,
-) -> Result<Result<(Value, Vec<Value>), String>, DomainError> {
+pub async fn examine_mistral(services: &Services, text: String) -> Result<Result<MistralFile, String>, DomainError> {
     let work = move || {
-        let document = pycompat::yaml::load_rejecting_duplicates(&text).map_err(|error| error.to_string())?;
+        let (document, duplicate) = pycompat::yaml::load_with_duplicate(&text).map_err(|error| error.to_string())?;
         if !mistral::is_mistral(&document) {
             return Err("The file is not a Mistral workflow or workbook with the version '2.0'.".to_owned());
         }
         let faults: Vec<Value> = mistral::inspect(&document).iter().map(|fault| json!(fault)).collect();
-        Ok((Workbook::read(&document), document, faults))
+        Ok((Workbook::read(&document), document, faults, duplicate))
     };
     let done = tokio::task::spawn_blocking(move || budget::compute_blocking(work)).await;
     let read = done.map_err(|error| DomainError::Internal(format!("The definition can't be inspected: {error}")))?;
-    let (workbook, document, further) = match read {
+    let (workbook, document, further, duplicate) = match read {
         Ok(read) => read,
         Err(error) => return Ok(Err(error)),
     };
@@ -112,12 +120,18 @@ pub async fn examine_mistral(
         let (place, keys) = (format!("actions.{name}"), ["base", "base-input"]);
         calls.push(ActionCall { place, keys, action: &action.base, input: &action.base_input });
     }
-    let mut faults = content(services, calls).await?;
-    for fault in &mut faults {
+    let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, calls).await?;
+    warnings.extend(duplicate.map(|duplicate| {
+        json!({"type": "syntax", "message": format!("{duplicate}; its last value is used."), "spec_path": null})
+    }));
+    for fault in warnings.iter_mut().chain(&mut errors) {
         fault["schema_path"] = Value::Null;
     }
-    faults.extend(further);
-    Ok(Ok((document, faults)))
+    for warning in &mut warnings {
+        warning["severity"] = "warning".into();
+    }
+    errors.extend(further);
+    Ok(Ok(MistralFile { document, errors, warnings }))
 }
 
 struct ActionCall<'a> {
@@ -129,31 +143,40 @@ struct ActionCall<'a> {
     input: &'a Value,
 }
 
+/// Faults in the use of actions from packs.
+#[derive(Default)]
+struct ContentFaults {
+    /// Actions that don't exist.
+    actions: Vec<Value>,
+    /// Missing and unexpected parameters.
+    inputs: Vec<Value>,
+}
+
 /// Reports tasks whose actions don't exist or don't accept the given parameters.
-async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<Vec<Value>, DomainError> {
-    let mut found = Vec::new();
+async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<ContentFaults, DomainError> {
+    let mut found = ContentFaults::default();
+    let fault = |message: String, spec_path: String, below: &str| {
+        json!({
+            "type": "content",
+            "message": message,
+            "spec_path": spec_path,
+            "schema_path": format!("{TASK}.properties.{below}"),
+        })
+    };
     for ActionCall { place, keys: [key, input_key], action: reference, input } in calls {
         if is_expression(reference) {
             continue;
         }
-        let mut report = |message: String, spec_path: String, below: &str| {
-            found.push(json!({
-                "type": "content",
-                "message": message,
-                "spec_path": spec_path,
-                "schema_path": format!("{TASK}.properties.{below}"),
-            }));
-        };
         if !reference.split_once('.').is_some_and(|(pack, action)| !pack.is_empty() && !action.is_empty()) {
             let message = format!("The action reference \"{reference}\" is not formatted correctly.");
-            report(message, format!("{place}.{key}"), "action");
+            found.actions.push(fault(message, format!("{place}.{key}"), "action"));
             continue;
         }
         let Some(action) = services.catalog.action(reference).await? else {
             // The scanner leaves parameters in the name if it recognises none of them.
             let advice = if reference.contains('=') { " Write inline parameters as name=\"value\"." } else { "" };
             let message = format!("The action \"{reference}\" is not registered in the database.{advice}");
-            report(message, format!("{place}.{key}"), "action");
+            found.actions.push(fault(message, format!("{place}.{key}"), "action"));
             continue;
         };
         let none = Object::new();
@@ -167,14 +190,15 @@ async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<Vec<
         let of_runner = runner.as_ref().map(|runner| &runner.runner_parameters);
         for parameter in missing(&action.parameters, of_runner, input) {
             let message = format!("Action \"{reference}\" is missing required input \"{parameter}\".");
-            report(message, format!("{place}.{input_key}"), "input");
+            found.inputs.push(fault(message, format!("{place}.{input_key}"), "input"));
         }
         let known = |name: &String| {
             action.parameters.contains_key(name) || of_runner.is_some_and(|runner| runner.contains_key(name))
         };
         for parameter in input.keys().filter(|name| !known(name)) {
             let message = format!("Action \"{reference}\" has unexpected input \"{parameter}\".");
-            report(message, format!("{place}.{input_key}.{parameter}"), r"input.patternProperties.^\w+$");
+            let place = format!("{place}.{input_key}.{parameter}");
+            found.inputs.push(fault(message, place, r"input.patternProperties.^\w+$"));
         }
     }
     Ok(found)

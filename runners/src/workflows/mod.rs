@@ -6,6 +6,7 @@ mod control;
 mod handoff;
 mod host;
 mod inspect;
+mod interim_result;
 mod nesting;
 mod past_values;
 mod reconcile;
@@ -138,8 +139,8 @@ impl domain::workflows::WorkflowService for Workflows {
             );
             return Err(DomainError::Invalid(text));
         }
-        if let Ok((_, faults)) = inspect::examine_mistral(&self.services, definition.to_owned()).await? {
-            return Ok(faults);
+        if let Ok(file) = inspect::examine_mistral(&self.services, definition.to_owned()).await? {
+            return Ok([file.errors, file.warnings].concat());
         }
         let inspected = inspect::examine(&self.services, definition.to_owned()).await?;
         Ok(inspected.map_err(|error| DomainError::Invalid(error.to_string()))?.1)

@@ -435,9 +435,8 @@ workflows:
       c: {action: p.plain, input: {color: red}}
       d: {action: std.sleep}
 ";
-    let (_, faults) = super::inspect::examine_mistral(&bench.services, text.to_owned()).await.unwrap().unwrap();
-    let places: Vec<&str> = faults.iter().filter_map(|fault| fault["spec_path"].as_str()).collect();
-    let tasks = "workflows.main.tasks";
-    let expected = [format!("{tasks}.b.workflow"), format!("{tasks}.c.input.color"), "actions.own.base".to_owned()];
-    assert_eq!(places, expected, "{faults:?}");
+    let file = super::inspect::examine_mistral(&bench.services, text.to_owned()).await.unwrap().unwrap();
+    let places = |faults: &[Value]| faults.iter().map(|fault| fault["spec_path"].clone()).collect::<Vec<_>>();
+    assert_eq!(places(&file.errors), ["workflows.main.tasks.c.input.color"], "{file:?}");
+    assert_eq!(places(&file.warnings), ["workflows.main.tasks.b.workflow", "actions.own.base"], "{file:?}");
 }

@@ -3,7 +3,8 @@
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use e2e::binary;
+use e2e::{binary, eventually};
+use reqwest::Method;
 use serde_json::json;
 
 use crate::workflows::bed::{Bed, TEST_TIMEOUT, path, text};
@@ -102,5 +103,97 @@ async fn translated_mistral_workflow_has_the_same_output() -> Result<()> {
     assert_eq!(reverse["result"]["greeting"], "Hello Ana", "{reverse:#}");
     let direct = bed.ends("older.direct", json!({"name": "Ana"})).await?;
     assert_eq!(direct["result"]["output"]["greeting"], "Hello Ana", "{direct:#}");
+    Ok(())
+}
+
+/// Creates the action `default.<name>` from the body of a workflow.
+async fn create(bed: &Bed, name: &str, workflow: &str) -> Result<String> {
+    let definition = format!("version: '2.0'\ndefault.{name}: {workflow}\n");
+    bed.workflow(name, "mistral-v2", json!({}), &definition).await?;
+    Ok(definition)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn faults_that_mistral_tolerates_are_warnings() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let workflow = "{tasks: {
+      t: {action: core.echo, input: {message: a, message: b}, on-error: [u]},
+      u: {action: absent.notify}}}";
+    let definition = create(&bed, "tolerated", workflow).await?;
+    let ended = bed.ends("default.tolerated", json!({})).await?;
+    assert_eq!(ended["status"], "succeeded", "{ended:#}");
+    assert_eq!(ended["result"]["tasks"][0]["result"]["stdout"], "b");
+    let faults = bed.api.post("/v1/workflows/inspect", &json!(definition)).await?;
+    for (fault, expected) in [(&faults[0], "absent.notify"), (&faults[1], "duplicate key \"message\"")] {
+        assert!(fault["severity"] == "warning" && text(&fault["message"]).contains(expected), "{faults:#}");
+    }
+
+    create(&bed, "reached", "{tasks: {t: {action: absent.notify, on-error: [noop]}}}").await?;
+    let ended = bed.ends("default.reached", json!({})).await?;
+    assert_eq!(ended["status"], "failed", "{ended:#}");
+    assert!(text(&ended["result"]["extra"]["state_info"]).contains("Failed to find action"), "{ended:#}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_inspection_has_its_reason_where_mistral_has_it() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    create(&bed, "lost", "{tasks: {t: {on-success: [task3]}}}").await?;
+    let result = &bed.ends("default.lost", json!({})).await?["result"];
+    let reason = "default.lost.tasks.t.on-success: Task 'task3' not found.";
+    assert_eq!(result["error"], reason, "{result:#}");
+    assert_eq!(result["extra"], json!({"state": "ERROR", "state_info": reason}));
+    assert_eq!(result["errors"][0]["type"], "semantic");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn paused_mistral_workflow_lists_its_tasks_with_masked_secrets() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    // A result that is too large for the execution's document appears only at the end.
+    for (name, padding, shown) in [("small", 1, json!("x")), ("large", 100_000, json!(null))] {
+        let definition = format!(
+            "version: '2.0'\ndefault.{name}: {{input: [password], tasks: {{
+               t: {{action: std.echo, input: {{output: \"<% [$.password, 'x' * {padding}] %>\"}}, on-success: [u]}},
+               u: {{pause-before: true}}}}}}\n"
+        );
+        bed.workflow(name, "mistral-v2", json!({"password": {"type": "string", "secret": true}}), &definition).await?;
+        let id = bed.api.run(&format!("default.{name}"), json!({"password": "correct horse"})).await?;
+        let paused = bed.becomes(&id, "paused").await;
+        let task = &paused["result"]["tasks"][0];
+        assert_eq!((&task["name"], &task["state"]), (&json!("t"), &json!("SUCCESS")), "{paused:#}");
+        assert_eq!(task["result"][1], shown);
+        assert!(!paused.to_string().contains("correct horse"), "{paused:#}");
+        bed.set(&id, "resuming").await?;
+        let ended = bed.becomes(&id, "succeeded").await;
+        assert_eq!(text(&ended["result"]["tasks"][0]["result"][1]).len(), padding);
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn canceled_mistral_workflow_cancels_those_above_it() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let file = bed.file("wait", "")?;
+    let wait = format!("while [ -e {} ]; do sleep 0.1; done", path(&file));
+    create(&bed, "inner", &format!("{{tasks: {{t: {{action: core.local, input: {{cmd: '{wait}'}}}}}}}}")).await?;
+    create(&bed, "middle", "{tasks: {t: {action: default.inner}}}").await?;
+    create(&bed, "outer", "{tasks: {t: {action: default.middle}, later: {action: core.noop, wait-before: 3600}}}")
+        .await?;
+    let mut ids = vec![bed.api.run("default.outer", json!({})).await?];
+    for level in 0..3 {
+        let first_child = || async { Some(text(&bed.children(&ids[level]).await.ok()?.first()?["id"])) };
+        let child = eventually("the task has an execution", TEST_TIMEOUT, first_child).await;
+        bed.becomes(&child, "running").await;
+        ids.push(child);
+    }
+    bed.api.call(Method::DELETE, &format!("/v1/executions/{}", ids[2]), None).await?;
+    for id in &ids[..3] {
+        bed.becomes(id, "canceling").await;
+    }
+    std::fs::remove_file(&file)?;
+    for id in &ids[..3] {
+        bed.becomes(id, "canceled").await;
+    }
     Ok(())
 }

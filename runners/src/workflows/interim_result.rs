@@ -1,0 +1,46 @@
+//! Result of a workflow that hasn't completed. It is always part of the execution's document: the next result would delete
+//! a blob while clients still read it.
+
+use model::{Execution, ResultValue, stored_json};
+use serde_json::Value;
+
+use super::nesting::trim_result;
+
+#[derive(Debug)]
+pub(super) struct InterimResult {
+    value: Value,
+    /// Size as JSON, in bytes.
+    size: usize,
+}
+
+impl InterimResult {
+    /// Fits a result into `max_bytes`. Its tasks lose their results and variables first, then the earliest are left out.
+    pub(super) fn new(mut value: Value, max_bytes: usize) -> Self {
+        trim_result(&mut value);
+        stored_json::flatten_result(&mut value);
+        if json_size(&value) > max_bytes
+            && let Some(Value::Array(mut tasks)) = value.get_mut("tasks").map(Value::take)
+        {
+            for task in tasks.iter_mut().filter_map(Value::as_object_mut) {
+                task.retain(|name, _| !matches!(name.as_str(), "result" | "published"));
+            }
+            let mut size = json_size(&value);
+            let fitting = tasks.iter().rev().take_while(|task| {
+                size += json_size(task) + 1;
+                size <= max_bytes
+            });
+            let first = tasks.len() - fitting.count();
+            value["tasks"] = tasks.split_off(first).into();
+        }
+        Self { size: json_size(&value), value }
+    }
+
+    pub(super) fn assign_to(&self, execution: &mut Execution) {
+        execution.result = Some(ResultValue::Inline(self.value.clone()));
+        execution.result_size = self.size as u64;
+    }
+}
+
+fn json_size(value: &Value) -> usize {
+    value.to_string().len()
+}
