@@ -44,7 +44,7 @@ pub(super) fn require_rule(ctx: &RequestContext, permission: Permission, input: 
     Ok(())
 }
 
-/// Returns 403 unless rules of the caller may run this action.
+/// Returns 403 unless the caller's rules and aliases may run this action. They run it with the rights of others.
 pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
     ctx.require(Permission::ActionExecute, Target::action(action)).map_err(|_| {
         let user = &ctx.identity.user;

@@ -10,6 +10,7 @@ use content::checks;
 use domain::aliases::{keep_secrets, masked};
 use model::{ActionAlias, Object, Versioned};
 
+use super::rules::require_action;
 use crate::http::{ApiError, List, Reply, RequestContext, Result, View};
 
 fn parse(ctx: &RequestContext) -> Result<ActionAlias> {
@@ -43,6 +44,7 @@ pub async fn get(ctx: RequestContext) -> Result<Reply> {
 pub async fn create(ctx: RequestContext) -> Result<Reply> {
     let alias = parse(&ctx)?;
     ctx.require(Permission::ActionAliasCreate, target(&alias))?;
+    require_action(&ctx, &alias.action_ref)?;
     let shown = masked(ctx.services(), &alias).await?;
     ctx.insert(&alias).await.map_err(nameless)?;
     announce(&ctx, Change::Create, &shown);
@@ -62,6 +64,7 @@ pub async fn update(ctx: RequestContext) -> Result<Reply> {
     let mut doc = ActionAlias { id: old.id, ..parse(&ctx)? };
     // The route's permission covers the stored alias; its new name needs the permission as well.
     ctx.require(Permission::ActionAliasModify, target(&doc))?;
+    require_action(&ctx, &doc.action_ref)?;
     keep_secrets(ctx.services(), &old, &mut doc).await?;
     let shown = masked(ctx.services(), &doc).await?;
     let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;
