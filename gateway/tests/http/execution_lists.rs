@@ -126,6 +126,7 @@ async fn the_advanced_filter_selects_by_any_field() {
         assert!(ids(&server, &format!("filter={filter}")).await.is_empty(), "{filter}");
     }
     assert_eq!(ids(&server, "action=acme.noop&filter=action.ref:acme.other").await, [other.as_str()]);
+    assert_eq!(ids(&server, "filter=parameters.host:h1&filter=action.pack:acme").await, [first.as_str()]);
     assert_eq!(ids(&server, "filter=").await.len(), 5);
     for (filter, fault) in [
         ("h2", "invalid format for filter \"h2\""),

@@ -47,7 +47,7 @@ impl FieldFilter {
     pub fn parse(ctx: &RequestContext, list: &mut List) -> Result<Option<Self>> {
         let known = ctx.list_spec()?.attributes.known;
         let mut terms = Vec::new();
-        for text in ctx.query.text("filter").unwrap_or_default().split_whitespace() {
+        for text in ctx.query.all("filter").flat_map(str::split_whitespace) {
             let (path, value) = text.split_once(':').ok_or_else(|| {
                 ApiError::bad_request(format!("invalid format for filter \"{text}\" (expected FIELD:VALUE)"))
             })?;
