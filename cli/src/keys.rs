@@ -143,8 +143,15 @@ async fn load(context: &Context) -> Result<()> {
         let place = |error| Error::failed(format!("{file}, entry {}: {error}", index + 1));
         bodies.push(body(item, context.matches.has("convert")).map_err(place)?);
     }
-    for body in &bodies {
-        context.client.put(&format!("/keys/{}", segment(value::text(body, "name"))), body).await?;
+    for (index, body) in bodies.iter().enumerate() {
+        let stored = context.client.put(&format!("/keys/{}", segment(value::text(body, "name"))), body).await;
+        stored.map_err(|error| match error {
+            Error::Http { status, text } if index > 0 => {
+                let place = format!("{file}, entry {}; those before it were stored", index + 1);
+                Error::Http { status, text: format!("{text} ({place})") }
+            }
+            other => other,
+        })?;
     }
     context.show_list(&bodies, &["name", "value", "secret", "scope", "user", "ttl"]);
     Ok(())
@@ -157,6 +164,15 @@ fn body(item: &Value, convert: bool) -> Result<Value> {
     };
     if name.is_empty() {
         return Err(Error::failed("the key's \"name\" is empty"));
+    }
+    // Other unknown fields are harmless, and exported keys have some.
+    let is_misspelled = |field: &&String| {
+        !["secret", "encrypted"].contains(&field.as_str())
+            && ["secret", "crypt"].iter().any(|part| field.to_lowercase().contains(part))
+    };
+    if let Some(field) = item.as_object().into_iter().flat_map(|fields| fields.keys()).find(is_misspelled) {
+        let field = pycompat::str_repr(field);
+        return Err(Error::failed(format!("unknown field {field}: write `secret: true` to encrypt the value")));
     }
     let value = match item.get("value") {
         Some(Value::String(text)) => text.clone(),
@@ -192,6 +208,10 @@ mod tests {
             json!({"name": "k", "value": "{\"a\": [1, \"\\u00e9\"]}", "scope": "system", "secret": true, "ttl": 5})
         );
         assert!(body(&json!({"value": "x"}), true).is_err());
+        for field in ["encrypt", "Secret", "secret\u{a0}"] {
+            let error = body(&json!({"name": "k", "value": "x", field: true}), true).unwrap_err();
+            assert!(error.to_string().contains("write `secret: true`"), "{field}");
+        }
         assert!(body(&json!({"name": "", "value": "x"}), true).unwrap_err().to_string().contains("is empty"));
     }
 }
