@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use pycompat::yaml::{Style, load_rejecting_duplicates};
+use pycompat::yaml::{Style, load_with_duplicate};
 use workflow::mistral;
 
 use crate::command::print;
@@ -16,7 +16,10 @@ const WIDTH: usize = 120;
 pub fn run(file: &Path) -> Result<()> {
     let place = file.display();
     let text = std::fs::read_to_string(file).with_context(|| format!("can't read {place}"))?;
-    let document = load_rejecting_duplicates(&text).with_context(|| format!("{place} is not valid YAML"))?;
+    let (document, duplicate) = load_with_duplicate(&text).with_context(|| format!("{place} is not valid YAML"))?;
+    if let Some(duplicate) = duplicate {
+        writeln!(std::io::stderr(), "{place}, {duplicate}: the last value is used")?;
+    }
     ensure!(mistral::is_mistral(&document), "{place} is not a Mistral workflow or workbook with the version '2.0'");
     let faults = mistral::inspect(&document);
     for fault in &faults {

@@ -63,7 +63,7 @@ fn task_names(workflow: &Workflow) -> TaskNames {
     let mut names = TaskNames::new();
     for name in workflow.tasks.keys() {
         let mut new = name.replace('-', "_");
-        while !is_valid(name) && !(is_valid(&new) && taken.insert(new.clone())) {
+        while !(is_valid(name) || is_valid(&new) && taken.insert(new.clone())) {
             new.push('_');
         }
         names.insert(name.clone(), new);
