@@ -158,7 +158,7 @@ async fn html_of_teams_becomes_what_was_typed() {
     }
 }
 
-/// A name in several mentions is reported in issue 6617 of microsoft/botframework-sdk.
+/// Teams may split a name of several words into one mention for each word.
 #[tokio::test]
 async fn bot_is_found_among_the_mentions_of_teams() {
     let mut bot = Bot::start(ServiceKind::Teams).await;

@@ -7,6 +7,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use store::StoreExt;
 
+use super::rbac;
 use super::support::Server;
 
 async fn with_aliases() -> Server {
@@ -205,4 +206,25 @@ async fn secret_immutable_parameters_are_masked() {
     // The secret stays only where it was meant to go.
     made["immutable_parameters"]["host"] = json!("elsewhere");
     assert_eq!(server.call(Method::PUT, &path, Some(made)).await.status, 400);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn saving_an_alias_requires_the_right_to_run_its_action() {
+    let server = rbac::server(false).await;
+    let definitions = serde_json::from_value(json!({
+        "roles": [{"name": "chat", "permission_grants": [
+            {"resource_uid": "pack:acme", "permission_types": ["action_execute", "action_alias_all"]},
+        ]}],
+        "assignments": [{"username": "ana", "roles": ["chat"], "file_path": "assignments/b.yaml"}],
+    }));
+    auth::rbac::apply(server.services.store.as_ref(), &definitions.unwrap()).await.unwrap();
+    let alias = |action: &str| json!({"pack": "acme", "name": "say", "action_ref": action, "formats": ["say"]});
+    for (action, status) in [("other.noop", 403), ("acme.noop", 201)] {
+        assert_eq!(
+            rbac::call(&server, "ana", Method::POST, "/v1/actionalias", Some(alias(action))).await.status,
+            status
+        );
+    }
+    let refused = rbac::call(&server, "ana", Method::PUT, "/v1/actionalias/acme.say", Some(alias("other.noop"))).await;
+    assert!(refused.status == 403 && refused.fault().contains("to use action other.noop"), "{}", refused.text);
 }

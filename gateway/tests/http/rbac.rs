@@ -585,20 +585,3 @@ async fn roles_are_shown_and_applied() {
     let again = call(&server, "st2admin", Method::PUT, "/v1/rbac/definitions", Some(less)).await.json();
     assert!(again.as_object().unwrap().values().all(|count| count == 0), "{again}");
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn aliases_need_their_action() {
-    let server = server(false).await;
-    let definitions = serde_json::from_value(json!({
-        "roles": [{"name": "chat", "permission_grants": [
-            {"resource_uid": "pack:acme", "permission_types": ["action_execute", "action_alias_all"]},
-        ]}],
-        "assignments": [{"username": "ana", "roles": ["chat"], "file_path": "assignments/b.yaml"}],
-    }));
-    auth::rbac::apply(server.services.store.as_ref(), &definitions.unwrap()).await.unwrap();
-    let alias = |action: &str| json!({"pack": "acme", "name": "say", "action_ref": action, "formats": ["say"]});
-    assert_eq!(post(&server, "ana", "/v1/actionalias", alias("other.noop")).await.status, 403);
-    assert_eq!(post(&server, "ana", "/v1/actionalias", alias("acme.noop")).await.status, 201);
-    let refused = call(&server, "ana", Method::PUT, "/v1/actionalias/acme.say", Some(alias("other.noop"))).await;
-    assert!(refused.status == 403 && refused.fault().contains("to use action other.noop"), "{}", refused.text);
-}
