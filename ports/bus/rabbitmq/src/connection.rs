@@ -10,8 +10,8 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
+use lapin::Channel;
 use lapin::options::ConfirmSelectOptions;
-use lapin::{Channel, Connection};
 use model::Backoff;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
@@ -19,6 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::Adapter;
 use crate::options::Broker;
+use crate::session::Session;
 use crate::topology::is_recent;
 
 /// First and longest delay between attempts to connect.
@@ -35,7 +36,7 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) type CurrentConnection = Result<Arc<OpenConnection>, String>;
 
 pub(crate) struct OpenConnection {
-    pub connection: Connection,
+    pub connection: Session,
     /// Channel with confirms.
     pub publishing: Mutex<Channel>,
     /// `true` from the moment when the other nodes' events arrive on this connection.
@@ -144,6 +145,6 @@ impl Adapter {
             Err(_) => return Err("can't declare the queues: no answer".to_owned()),
         };
         let (receives_events, given_up) = (AtomicBool::new(false), CancellationToken::new());
-        Ok(Arc::new(OpenConnection { connection, publishing, receives_events, given_up }))
+        Ok(Arc::new(OpenConnection { connection: Session::new(connection), publishing, receives_events, given_up }))
     }
 }

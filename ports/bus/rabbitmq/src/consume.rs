@@ -35,7 +35,7 @@ impl OpenConnection {
         decode: impl Fn(&Delivery) -> Option<T>,
         max_ack_delay: Duration,
     ) -> lapin::Result<()> {
-        let channel = in_time(self.connection.create_channel()).await?;
+        let channel = in_time(self.connection.consuming_channel()).await?;
         let (mut consumers, mut tag, mut prefetch) = (SelectAll::new(), None, 0);
         let mut unacknowledged: VecDeque<(Instant, DeliveryTag)> = VecDeque::new();
         let (mut idle_since, mut missed) = (Instant::now(), 0);

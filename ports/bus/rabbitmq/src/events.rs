@@ -89,7 +89,7 @@ impl Adapter {
 
     /// Receives the events of other processes over one connection.
     pub async fn receive_events(&self, live: &OpenConnection) -> lapin::Result<()> {
-        let channel = in_time(live.connection.create_channel()).await?;
+        let channel = in_time(live.connection.consuming_channel()).await?;
         let subscribing = async {
             channel.basic_qos(PREFETCH, BasicQosOptions::default()).await?;
             let queue = declare_inbox(&channel, &self.name("events")).await?;

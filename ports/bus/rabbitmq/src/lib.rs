@@ -16,7 +16,7 @@
 //!
 //! | module | content |
 //! |---|---|
-//! | `options`, `connect`, `connection` | the brokers' addresses; opening a connection; restoring it |
+//! | `options`, `connect`, `connection`, `session` | the brokers' addresses; opening, restoring and ending a connection |
 //! | `topology`, `wire` | exchanges and queues on the broker; message formats |
 //! | `publish`, `consume` | publishing with confirms; receiving with acknowledgements |
 //! | `jobs` | jobs and dead letters between this process's queues and the broker's |
@@ -30,6 +30,7 @@ mod events;
 mod jobs;
 mod options;
 mod publish;
+mod session;
 mod topology;
 mod wire;
 

@@ -171,3 +171,29 @@ async fn events_dropped_by_sender_are_reported_as_lost() {
     .await;
     assert_eq!(received_count + lost, total);
 }
+
+/// The client library can deadlock when a connection ends in the middle of a delivery. The deadlock blocks a worker of
+/// the runtime for good, so the test then doesn't end.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nodes_leave_in_a_flood_of_events() {
+    let Some(url) = servers::shared::address(servers::shared::RABBITMQ) else { return };
+    let cluster = fresh_cluster();
+    let sender = TestBus::open(options(vec![url.clone()], &cluster)).await;
+    let flood = async {
+        for n in 0.. {
+            sender.publish(cancel(n));
+            tokio::task::yield_now().await;
+        }
+    };
+    let leaving = tokio::spawn(async move {
+        for _ in 0..20 {
+            let receiver = TestBus::open(options(vec![url.clone()], &cluster)).await;
+            let mut events = receiver.subscribe(&[Topic::Cancel]);
+            while !matches!(received(&mut events).await, SubscriptionItem::Event(_)) {}
+        }
+    });
+    tokio::select! {
+        () = flood => {}
+        left = leaving => left.unwrap(),
+    }
+}
