@@ -208,7 +208,10 @@ async fn output(mut command: Command, timeout: Duration) -> Result<std::io::Resu
     tokio::time::timeout(timeout, run).await
 }
 
-/// Creates a git command that executes nothing from the repository and never asks for input.
+/// Creates a git command that runs no hooks and never asks for input. One that runs in a repository fetches nothing.
+///
+/// No option turns off the filters that a repository's configuration names. A command that reads or writes a work tree
+/// must therefore run in a repository that this node has created.
 fn command(environment: &[(String, String)], directory: Option<&Path>, args: &[&str]) -> Command {
     let mut command = Command::new("git");
     if let Some(directory) = directory {
@@ -224,7 +227,10 @@ fn command(environment: &[(String, String)], directory: Option<&Path>, args: &[&
         .envs(environment.iter().map(|(name, value)| (name, value)))
         .env("GIT_TERMINAL_PROMPT", "0")
         .env("GIT_ASKPASS", "/bin/echo")
-        .env("GIT_ALLOW_PROTOCOL", "file:git:http:https:ssh")
+        // A partial clone would fetch missing objects, with programs that its configuration names. Versions of git that
+        // don't know the first variable find no protocol for that.
+        .env("GIT_NO_LAZY_FETCH", "1")
+        .env("GIT_ALLOW_PROTOCOL", if directory.is_some() { "none" } else { "file:git:http:https:ssh" })
         .env("GIT_LFS_SKIP_SMUDGE", "1")
         .env("GIT_TEMPLATE_DIR", "")
         .stdin(Stdio::null())

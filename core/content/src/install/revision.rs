@@ -1,7 +1,9 @@
 //! Other revisions of a pack than the active one, for actions that are run with `content_version`.
 //!
 //! The files of a commit are written once, beside the pack's other revisions, and are kept as long as they are used.
-//! The pack's repository is only read.
+//!
+//! Others may be able to write the pack's repository, and its configuration can name programs. So only `git rev-parse`
+//! opens it, which runs none. The files are written from an empty repository that borrows its objects.
 
 use std::path::{Path, PathBuf};
 
@@ -13,6 +15,9 @@ use super::fetch::{check_size, find_commit, git};
 use super::managed_link::mark_used;
 use super::pack_path::PackPath;
 use super::validation;
+
+/// Length of a commit's hash in a repository that uses SHA-256.
+const SHA256_DIGITS: usize = 64;
 
 /// Returns the directory with the pack's files at `version`: a commit, tag or branch of the pack's repository.
 pub async fn checkout(services: &Services, pack: &str, directory: &Path, version: &str) -> Result<PathBuf> {
@@ -54,16 +59,19 @@ async fn commit(directory: &Path, version: &str) -> Option<String> {
 /// Writes the files of a commit. The directory appears complete or not at all.
 async fn write(repo: &Path, commit: &str, target: &Path) -> Result<()> {
     let (limits, target) = (validation::Limits::default(), target.to_owned());
-    check_size(&[], repo, commit, limits).await?;
+    let objects = git(&[], Some(repo), &["rev-parse", "--git-path", "objects"]).await?;
+    let objects = std::path::absolute(repo.join(objects.trim_end_matches('\n')));
+    let objects = objects.map_err(InstallError::disk("can't find the repository's objects"))?;
     let parent = target.parent().unwrap_or(&target).to_owned();
     let failed = InstallError::disk("can't create a directory for the revision");
     let draft = blocking(move || Draft::new_in(&parent).map_err(failed)).await?;
-    // With a separate index, the repository's own stays as it is.
-    let (files, index) = (draft.path().join("files"), draft.path().join("index"));
-    let own_index = [("GIT_INDEX_FILE".to_owned(), index.to_string_lossy().into_owned())];
-    git(&own_index, Some(repo), &["read-tree", commit]).await?;
-    let prefix = format!("--prefix={}/", files.display());
-    git(&own_index, Some(repo), &["checkout-index", "--all", "--force", &prefix]).await?;
+    let (own, files) = (Some(draft.path()), draft.path().join("files"));
+    let format = if commit.len() == SHA256_DIGITS { "--object-format=sha256" } else { "--object-format=sha1" };
+    git(&[], own, &["init", "--quiet", format]).await?;
+    let borrowed = [("GIT_OBJECT_DIRECTORY".to_owned(), objects.to_string_lossy().into_owned())];
+    check_size(&borrowed, draft.path(), commit, limits).await?;
+    git(&borrowed, own, &["read-tree", commit]).await?;
+    git(&borrowed, own, &["checkout-index", "--all", "--force", "--prefix=files/"]).await?;
     blocking(move || {
         validation::entries(&files, limits)?;
         draft::publish(&files, &target).map_err(InstallError::disk("can't keep the revision"))

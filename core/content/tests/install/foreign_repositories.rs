@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Bench, MORE, write};
 
-fn git(repo: &Path, args: &[&str]) -> String {
+pub(super) fn git(repo: &Path, args: &[&str]) -> String {
     let identity = ["-c", "user.name=t", "-c", "user.email=t@t.example"];
     let done = Command::new("git").arg("-C").arg(repo).args(identity).args(args).output().unwrap();
     assert!(done.status.success(), "{args:?}: {}", String::from_utf8_lossy(&done.stderr));
@@ -45,7 +45,7 @@ async fn install(bench: &Bench, repo: &Path, suffix: &str) -> Result<String, Ins
 }
 
 /// Writes a program that creates the file `ran` beside itself, and returns both paths.
-fn witness(bench: &Bench) -> (String, PathBuf) {
+pub(super) fn witness(bench: &Bench) -> (String, PathBuf) {
     let (program, mark) = (bench.dir.path().join("witness"), bench.dir.path().join("ran"));
     write(&program, &format!("#!/bin/sh\necho \"$0 $*\" >> {}\nexit 1\n", mark.display()));
     std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();

@@ -1,6 +1,7 @@
 //! Installation of packs. One that fails or is stopped leaves files, resources, and people's changes as they were.
 
 mod foreign_repositories;
+mod repository_programs;
 mod virtualenvs;
 
 use std::os::unix::fs::PermissionsExt;
