@@ -118,13 +118,16 @@ async fn faults_that_mistral_tolerates_are_warnings() -> Result<()> {
     let bed = Bed::with_settings(&[]).await?;
     let workflow = "{tasks: {
       t: {action: core.echo, input: {message: a, message: b}, on-error: [u]},
-      u: {action: absent.notify}}}";
+      u: {action: absent.notify, on-success: [v]},
+      v: {action: core.local cmd='ls' cwd=/tmp}}}";
     let definition = create(&bed, "tolerated", workflow).await?;
     let ended = bed.ends("default.tolerated", json!({})).await?;
     assert_eq!(ended["status"], "succeeded", "{ended:#}");
     assert_eq!(ended["result"]["tasks"][0]["result"]["stdout"], "b");
     let faults = bed.api.post("/v1/workflows/inspect", &json!(definition)).await?;
-    for (fault, expected) in [(&faults[0], "absent.notify"), (&faults[1], "duplicate key \"message\"")] {
+    let expected = ["absent.notify", "duplicate key \"message\"", "inline parameter \"cwd\" is ignored"];
+    for (index, expected) in expected.into_iter().enumerate() {
+        let fault = &faults[index];
         assert!(fault["severity"] == "warning" && text(&fault["message"]).contains(expected), "{faults:#}");
     }
 

@@ -15,6 +15,8 @@ use model::Object;
 use serde_json::{Value, json};
 
 use self::flow::Flow;
+use super::definition::workflows;
+use super::inline::workflow_warnings;
 use super::plan::follow_requirements;
 use super::translation::{Findings, TaskNames, Translator};
 use super::{Workbook, Workflow};
@@ -37,7 +39,9 @@ pub struct Conversion {
 pub fn convert(document: &Value) -> Vec<Conversion> {
     let workbook = Workbook::read(document);
     let mut conversions = Vec::new();
+    let written = workflows(document);
     for (name, workflow) in &workbook.workflows {
+        let written = written.iter().find(|(_, other, _)| *other == name.as_str());
         let mut workflow = workflow.clone();
         if workflow.is_reverse {
             follow_requirements(&mut workflow);
@@ -47,7 +51,7 @@ pub fn convert(document: &Value) -> Vec<Conversion> {
             workflow: &workflow,
             names: &task_names(&workflow),
             flow: Flow::new(&workflow),
-            notes: Vec::new(),
+            notes: written.map(|(.., workflow)| workflow_warnings(workflow)).unwrap_or_default(),
             reads: Vec::new(),
         };
         let definition = converter.definition();

@@ -330,7 +330,7 @@ fn split_call(text: &str) -> (String, Value) {
 }
 
 /// Returns the length of the name that a call begins with. It ends at the first whitespace outside of expressions.
-fn name_length(call: &str) -> usize {
+pub(super) fn name_length(call: &str) -> usize {
     let mut rest = call;
     while let Some(first) = rest.chars().next().filter(|first| !first.is_whitespace()) {
         let delimiters =
@@ -353,7 +353,7 @@ fn is_extended(clause: &Value) -> bool {
 }
 
 /// Returns the part of a transition clause that names its targets.
-fn targets_of(clause: &Value) -> &Value {
+pub(super) fn targets_of(clause: &Value) -> &Value {
     if is_extended(clause) { clause.get("next").unwrap_or(&Value::Null) } else { clause }
 }
 

@@ -10,6 +10,7 @@ mod convert;
 mod definition;
 mod functions;
 mod index;
+mod inline;
 mod inspect;
 mod instance;
 mod invocations;
@@ -30,6 +31,7 @@ pub use convert::{Conversion, convert};
 pub use definition::{
     AdHocAction, COMMANDS, Call, Policies, Publication, Retry, Target, Task, Workbook, Workflow, is_mistral,
 };
+pub use inline::inline_warnings;
 pub use inspect::inspect;
 pub use instance::{Instance, Unstored};
 pub use plan::Plan;

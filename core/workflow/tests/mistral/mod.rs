@@ -4,4 +4,5 @@ mod conductor;
 mod conversion;
 mod equivalence;
 mod generator;
+mod inline;
 mod runs;

@@ -47,6 +47,38 @@ pub fn split_pairs(text: &str) -> Vec<Pair> {
         .collect()
 }
 
+/// Inline parameter whose value has none of the forms that [`split_pairs`] reads, with its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Misread<'a> {
+    /// It is left out, like `cwd=/tmp`.
+    Dropped(&'a str),
+    /// Only the beginning of its value is read, like `10.0` of `host=10.0.0.1`.
+    Truncated(&'a str),
+}
+
+/// Returns the parameters of a text that [`split_pairs`] doesn't read as they are written, in order.
+pub fn misread_pairs(text: &str) -> Vec<Misread<'_>> {
+    let (mut misread, mut rest) = (Vec::new(), 0);
+    for found in PAIR.captures_iter(text) {
+        let (Some(pair), Some(name)) = (found.get(0), found.name("name")) else { continue };
+        misread.extend(assigned_names(&text[rest..pair.start()]).map(Misread::Dropped));
+        rest = pair.end();
+        let starts_next_pair = || PAIR.find_at(text, rest).is_some_and(|next| next.start() == rest);
+        if text[rest..].starts_with(|c: char| !c.is_whitespace() && !",;)".contains(c)) && !starts_next_pair() {
+            misread.push(Misread::Truncated(name.as_str()));
+        }
+    }
+    misread.extend(assigned_names(&text[rest..]).map(Misread::Dropped));
+    misread
+}
+
+/// Returns the names of the words that begin with `name=`.
+fn assigned_names(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|c: char| c.is_whitespace() || ",;(".contains(c));
+    let is_name = |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "_-".contains(c));
+    words.filter_map(|word| Some(word.split_once('=')?.0)).filter(is_name)
+}
+
 /// Splits an action into its name and its inline parameters. Without parameters, the whole text is the name.
 pub fn split_action(text: &str) -> (String, Vec<Pair>) {
     let pairs = split_pairs(text);

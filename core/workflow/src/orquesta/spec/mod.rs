@@ -8,7 +8,7 @@ mod inline;
 mod load;
 
 pub use definition::{Assignment, Definition, Join, Retry, Task, Transition, WithItems};
-pub use inline::{Pair, split_action, split_pairs};
+pub use inline::{Misread, Pair, misread_pairs, split_action, split_pairs};
 pub use load::{Document, LoadError};
 
 /// Engine commands, which `do` accepts in addition to names of tasks.
