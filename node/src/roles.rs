@@ -18,16 +18,13 @@ use model::Duty;
 use parking_lot::Mutex;
 use runners::process::GroupLimits;
 use runners::remote::options::SshOptions;
-use runners::sensors::{restrict_to_python_nodes, watch_enabled_sensors};
 use runners::workflows::{WorkflowRunner, Workflows};
-use runners::{
-    ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, RunnerPool, SensorContainer, SensorOptions,
-    SessionSource,
-};
+use runners::{ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, RunnerPool, SessionSource};
 use scheduler::{
     RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings, TimerStats, run_backup_scheduler,
     run_dead_letter_handler, run_garbage_collector, run_notifier, run_rules_engine, run_scheduler, run_timers,
 };
+use sensors::{SensorContainer, SensorOptions, restrict_to_python_nodes, watch_enabled_sensors};
 use telemetry::Exporter;
 use tokio::net::UnixListener;
 use tokio::task::{JoinError, JoinSet};

@@ -4,7 +4,7 @@
 //! its final parameters → its [`runner::Runner`] runs it, with live output to the store → the outcome is stored in one
 //! compare-and-set.
 //!
-//! A new runner is a folder here and a line in [`registry`]. The [`sensors`] are another role.
+//! A new runner is a folder here and a line in [`registry`].
 
 pub mod announcement;
 mod blocking_read;
@@ -24,7 +24,6 @@ pub mod registry;
 pub mod remote;
 pub mod runner;
 pub mod sdk;
-pub mod sensors;
 pub mod shell;
 pub mod stop;
 mod tls;
@@ -35,4 +34,3 @@ pub mod workflows;
 pub use host::{ApiAccess, PythonOptions, RunnerOptions};
 pub use pool::{LeaseOptions, RunnerLoad, RunnerPool, SessionSource};
 pub use registry::Registry;
-pub use sensors::{SensorContainer, SensorOptions, SensorStates};

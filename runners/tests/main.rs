@@ -17,6 +17,5 @@ mod pool;
 mod process;
 mod python;
 mod remote;
-mod sensors;
 #[cfg(feature = "winrm")]
 mod winrm;

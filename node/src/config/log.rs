@@ -11,8 +11,8 @@ const CHOICES: &str = "error, warn, info, debug, trace or off, or a filter such 
 
 /// Crates whose name alone is a filter: it logs everything of that crate, and nothing else.
 const CRATES: &str = "auth backup bus bus_rabbitmq chatops content coordinator coordinator_redis coordinator_zookeeper domain \
-                      expr gateway hyper model openraft raft runners scheduler squall store store_mongodb \
-                      telemetry workflow workflow_state";
+                      expr gateway hyper model openraft raft runners scheduler sensors squall store \
+                      store_mongodb telemetry workflow workflow_state";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
@@ -43,7 +43,8 @@ impl Log {
             .map(|directive| {
                 let (target, level) = directive.split_at(directive.rfind('=').map_or(0, |at| at + 1));
                 let level = if level.trim().eq_ignore_ascii_case("warning") { "warn" } else { level.trim() };
-                format!("{target}{level}")
+                // Earlier releases log the sensor container under this name.
+                format!("{target}{level}").replace("runners::sensors", "sensors")
             })
             .collect();
         let is_level = |word: &String| word.parse::<LevelFilter>().is_ok();
@@ -76,6 +77,7 @@ mod tests {
             ("gateway=debug", "gateway=debug"),
             ("warn, gateway=debug", "gateway=debug,warn"),
             ("gateway", "gateway=trace"),
+            ("runners::sensors::supervisor=debug", "sensors::supervisor=debug"),
         ] {
             assert_eq!(filter(level).unwrap().to_string(), expected, "{level}");
         }

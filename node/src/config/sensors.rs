@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use runners::sensors::Partition;
-use runners::sensors::partition::Ranges;
+use sensors::Partition;
+use sensors::partition::Ranges;
 use serde::{Deserialize, Serialize};
 
 use super::ConfigError;

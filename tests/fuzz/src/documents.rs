@@ -2,7 +2,7 @@
 
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
-use runners::sensors::protocol::SensorMessage;
+use sensors::protocol::SensorMessage;
 
 use crate::{Target, two_parts};
 

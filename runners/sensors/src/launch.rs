@@ -7,22 +7,22 @@
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
+use domain::Services;
+use domain::action_token::ActionTokens;
 use domain::masking::SecretTexts;
 use domain::pack_config::{config_secrets, pack_config};
+use runners::process::spawn::{Environment, own_environment};
+use runners::process::{Command, SystemUser};
+use runners::python_script::control;
+use runners::python_script::host::{PythonHost, Started};
+use runners::python_script::interpreter::Interpreter;
+use runners::python_script::zygote::CONTROL_FD;
+use runners::runner::AttemptError;
 use serde_json::{Value, json};
 
 use super::file_watch::Files;
 use super::specs::Spec;
 use super::{SensorOptions, protocol};
-use crate::process::spawn::{Environment, own_environment};
-use crate::process::{Command, SystemUser};
-use crate::python_script::control;
-use crate::python_script::host::{PythonHost, Started};
-use crate::python_script::interpreter::Interpreter;
-use crate::python_script::zygote::CONTROL_FD;
-use crate::runner::AttemptError;
-use domain::Services;
-use domain::action_token::ActionTokens;
 
 /// User of the sensors' API tokens, the same as in StackStorm.
 const USER: &str = "sensor_service";
@@ -140,7 +140,7 @@ impl Launcher {
         let own =
             [("ST2_ACTION_API_URL", api.url.as_str()), ("ST2_AUTH_TOKEN", token), ("ST2_ACTION_AUTH_TOKEN", token)];
         let own = own.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let settings = crate::sdk::settings(&services.settings);
+        let settings = runners::sdk::settings(&services.settings);
         api.variables(&services.settings.base_path).chain(own).chain(settings).collect()
     }
 }

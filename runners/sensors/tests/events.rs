@@ -10,8 +10,8 @@ use model::{Collection, Id, SensorState, SensorType, Trigger, TriggerInstance};
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, WriteOutcome};
 
+use crate::bed::{Bed, LONG, object};
 use crate::intercept::{Intercept, Intercepted};
-use crate::sensors::bed::{Bed, LONG, object};
 
 const POLLING: &str = "
 class Polling(Rest, PollingSensor):

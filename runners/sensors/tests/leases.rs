@@ -7,7 +7,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use serde_json::json;
 
-use crate::sensors::bed::{Bed, LONG, Node, exists};
+use crate::bed::{Bed, LONG, Node, exists};
 
 /// Safety margin before the end of a lease, long enough for the tests to see that the process ended in time.
 const MARGIN: Duration = Duration::from_secs(10);
@@ -23,7 +23,7 @@ class Stubborn(Rest, Sensor):
             time.sleep(0.01)
 ";
 
-async fn stubborn(adjust: impl FnOnce(&mut runners::SensorOptions)) -> Option<Bed> {
+async fn stubborn(adjust: impl FnOnce(&mut sensors::SensorOptions)) -> Option<Bed> {
     let bed = Bed::with(|store| store, adjust).await?;
     bed.add_sensor("Stubborn", STUBBORN, json!({})).await;
     Some(bed)
@@ -216,7 +216,7 @@ async fn owners_follow_each_other_whatever_becomes_of_them() {
     let seed = seed.unwrap_or_else(|| u64::from(std::process::id()));
     println!("SQUALL_TEST_SEED={seed}");
     let mut dice = Dice(seed);
-    let adjust = |options: &mut runners::SensorOptions| {
+    let adjust = |options: &mut sensors::SensorOptions| {
         (options.stop_grace, options.kill_margin) = (Duration::from_millis(200), MARGIN);
     };
     let Some(bed) = stubborn(adjust).await else { return };

@@ -1,9 +1,13 @@
 //! The sensor container with real processes on a real store. These tests are skipped without a `python3`.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
 mod bed;
 mod changes;
 mod events;
 mod examples;
+#[path = "../../../ports/store/tests/intercept/mod.rs"]
+mod intercept;
 mod leases;
 mod many_sensors;
 mod packs;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use crate::process::Exit;
+use runners::process::Exit;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RespawnOptions {

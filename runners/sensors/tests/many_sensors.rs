@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use serde_json::json;
 
-use crate::sensors::bed::{Bed, LONG};
+use crate::bed::{Bed, LONG};
 
 const COUNT: usize = 50;
 

@@ -15,8 +15,7 @@ use model::{
 };
 use parking_lot::Mutex;
 use runners::python_script::interpreter;
-use runners::sensors::{Owned, RespawnOptions};
-use runners::{SensorContainer, SensorOptions, SensorStates};
+use sensors::{Owned, RespawnOptions, SensorContainer, SensorOptions, SensorStates};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Batch, Query, Store, StoreExt};

@@ -4,13 +4,13 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::json;
 
-use crate::sensors::bed::{Bed, LONG};
+use crate::bed::{Bed, LONG};
 
 const PAGE: &str = include_str!("../../../docs/reference/sensor-protocol.md");
 
 #[allow(unsafe_code)] // the example wraps a descriptor, and says why that is safe
 mod rust_sensor {
-    include!("rust_sensor.rs");
+    include!("programs/rust_sensor.rs");
 
     pub fn run() {
         main().unwrap();
@@ -51,9 +51,9 @@ async fn in_shell() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn in_rust() {
-    assert_eq!(block("rust", "use std::io"), include_str!("rust_sensor.rs"), "the page shows what is run here");
+    assert_eq!(block("rust", "use std::io"), include_str!("programs/rust_sensor.rs"), "the page shows what is run here");
     let program = std::env::current_exe().unwrap();
-    let script = format!("#!/bin/sh\nexec '{}' --exact sensors::examples::itself --ignored\n", program.display());
+    let script = format!("#!/bin/sh\nexec '{}' --exact examples::itself --ignored\n", program.display());
     let Some(bed) = running(&script).await else { return };
     let events = bed.payloads_once("my.minute", 2).await;
     assert_eq!(events[..2], [json!({"n": 1}), json!({"n": 2})]);

@@ -12,7 +12,7 @@
 //!
 //! The [`container`] runs a supervisor for each lease. That starts the sensor's process (`launch`), serves its connection
 //! in messages of the [`protocol`] (docs/reference/sensor-protocol.md), stores its events (`dispatching`), and starts it again after
-//! failures ([`respawn`]) and changes.
+//! failures ([`respawn`]) and changes. Processes and warm Python interpreters are those of `runners`, as for actions.
 
 mod changes;
 mod connection;
@@ -43,9 +43,8 @@ pub use python_nodes::restrict_to_python_nodes;
 pub use respawn::RespawnOptions;
 pub use states::SensorStates;
 
+use runners::host::{ApiAccess, PythonOptions};
 use tokio::sync::watch;
-
-use crate::host::{ApiAccess, PythonOptions};
 
 /// Leases of the sensors that this node may run, by ref.
 pub type Owned = Arc<BTreeMap<String, model::Lease>>;

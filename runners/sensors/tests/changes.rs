@@ -6,12 +6,12 @@ use std::sync::Arc;
 use bus::Change;
 use model::{ConfigSchema, Id, Pack, SensorLine, SensorLogLevel, SensorOutput, SensorReport, SensorState, SensorType};
 use parking_lot::Mutex;
-use runners::sensors::{enabled_sensors, watch_enabled_sensors};
+use sensors::{enabled_sensors, watch_enabled_sensors};
 use serde_json::json;
 use store::{Query, StoreExt};
 use tokio_util::sync::CancellationToken;
 
-use crate::sensors::bed::{Bed, LONG, object};
+use crate::bed::{Bed, LONG, object};
 
 fn waiting(name: &str) -> String {
     format!("\nclass {name}(Rest, Sensor):\n    def run(self): threading.Event().wait()\n")

@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 
 use domain::triggers::NewTriggerInstance;
 use model::{Id, Lease, SensorLogLevel, SensorState, TriggerInstance};
+use runners::process::session_signals::Signal;
+use runners::process::{Exit, Pipes, Process, signal_session};
 use serde_json::{Value, json};
 use store::{Batch, Fence, StoreError};
 use tokio::sync::{mpsc, watch};
@@ -27,8 +29,6 @@ use super::recent_output::RecentOutput;
 use super::respawn::Respawn;
 use super::specs::{SensorSpecs, Spec, Triggers};
 use super::{Owned, SensorStates, changed};
-use crate::process::session_signals::Signal;
-use crate::process::{Exit, Pipes, Process, signal_session};
 use domain::Services;
 
 /// Delay before the fence is raised again after the store was unavailable.

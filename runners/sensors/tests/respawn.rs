@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use model::{SensorReport, SensorState};
 use nix::sys::signal::Signal;
-use runners::sensors::RespawnOptions;
+use sensors::RespawnOptions;
 use serde_json::json;
 
-use crate::sensors::bed::{Bed, LONG, exists};
+use crate::bed::{Bed, LONG, exists};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crash_loop_backs_off_and_says_why() {
@@ -89,7 +89,7 @@ async fn a_killed_process_comes_back_and_one_that_returned_rests() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_process_that_gives_no_sign_of_life_is_replaced() {
-    let adjust = |options: &mut runners::SensorOptions| {
+    let adjust = |options: &mut sensors::SensorOptions| {
         options.heartbeat_limit = Duration::from_millis(500);
         options.respawn = RespawnOptions { first: Duration::from_millis(10), ..options.respawn };
     };

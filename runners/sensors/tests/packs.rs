@@ -7,10 +7,10 @@ use model::{SensorState, Trigger};
 use serde_json::json;
 use store::StoreExt;
 
-use crate::sensors::bed::{Bed, LONG, exists};
+use crate::bed::{Bed, LONG, exists};
 
 fn copy_sensors(bed: &Bed, pack: &str) -> bool {
-    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../packs").join(pack).join("sensors");
+    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../packs").join(pack).join("sensors");
     let to = bed.pack(pack).join("sensors");
     let Ok(entries) = std::fs::read_dir(from) else { return false };
     for entry in entries {
