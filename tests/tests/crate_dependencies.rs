@@ -15,6 +15,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("model", &["budget", "pycompat"]),
     ("expr", &["budget", "model", "pycompat"]),
     ("api", &["model"]),
+    ("api-client", &["api"]),
     ("store", &["model"]),
     ("store-mongodb", &["model", "store"]),
     ("bus", &["model"]),
@@ -50,13 +51,14 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("sensors", &["api", "budget", "model", "store", "bus", "domain", "content", "runners"]),
     ("gateway", &["api", "budget", "model", "pycompat", "expr", "store", "bus", "domain", "content", "auth", "files"]),
-    ("chatops", &["api", "model", "store", "bus", "domain"]),
+    ("chatops", &["api", "api-client", "model", "store", "bus", "domain"]),
     ("backup", &["model", "store", "bus", "coordinator", "domain", "workflow-state", "files"]),
     ("import", &["model", "pycompat", "store", "domain", "workflow", "workflow-state", "auth", "files"]),
     (
         "squall",
         &[
             "api",
+            "api-client",
             "backup",
             "budget",
             "import",
@@ -85,7 +87,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "files",
         ],
     ),
-    ("st2", &["api", "model", "pycompat", "expr", "files"]),
+    ("st2", &["api", "api-client", "model", "pycompat", "expr", "files"]),
     ("servers", &["reference"]),
     ("pypi", &[]),
     ("reference", &[]),
@@ -121,6 +123,21 @@ fn dependencies_point_one_way() -> Result<()> {
             }
             let used = dependency["name"].as_str().unwrap_or_default();
             assert!(allowed.contains(&used), "{name} must not depend on {used}");
+        }
+    }
+    Ok(())
+}
+
+/// Filters use the mutable lists and mappings, so these must not use the filters.
+#[test]
+fn mutable_values_use_no_filters() -> Result<()> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/expr/src/jinja/mutable");
+    let files = std::fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+    assert!(!files.is_empty());
+    for file in files {
+        let source = std::fs::read_to_string(file.path())?;
+        for module in ["filters::", "engine::"] {
+            assert!(!source.contains(module), "{} uses {module}", file.path().display());
         }
     }
     Ok(())

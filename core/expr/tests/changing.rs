@@ -38,6 +38,18 @@ fn changes_last_as_long_as_a_rendering() {
 }
 
 #[test]
+fn method_that_is_called_later_modifies_its_value() {
+    let vars = json!({"l": [1], "d": {"a": 1}});
+    let context = Context { vars: vars.as_object().unwrap(), keys: &Names };
+    for (text, expected) in [
+        ("{% set add = l.append %}{% set _ = add(2) %}{{ l }}", "[1, 2]"),
+        ("{% set take = d.pop %}{{ take('a') }} {{ d }}", "1 {}"),
+    ] {
+        assert_eq!(render_text(text, &context).as_deref(), Ok(expected), "{text}");
+    }
+}
+
+#[test]
 fn workflows_change_values_too() {
     let ctx = json!({"l": [1, 2], "d": {"a": {"b": []}}, "rows": [{"k": "x", "n": 1}, {"k": "y", "n": 2}, {"k": "x", "n": 3}]});
     let result = json!({"out": ["a"]});

@@ -6,7 +6,7 @@ use pycompat::strings;
 
 use crate::error::{failed, raised};
 use crate::jinja::arguments::{Args, bind, flag, not_none};
-use crate::jinja::guards::{check_printable, check_search};
+use crate::jinja::guards::{check_method_call, check_printable};
 use crate::jinja::limits::{charge, check_time};
 use crate::jinja::mutable;
 use crate::jinja::values::{input, repr, type_name};
@@ -21,8 +21,6 @@ const LARGE: usize = 4_096;
 const PART_BYTES: usize = 64;
 /// Maximum width for the padding methods.
 const MAX_WIDTH: usize = 1 << 16;
-/// Methods that look for their first argument.
-const SEARCHING_METHODS: [&str; 6] = ["count", "get", "index", "pop", "remove", "setdefault"];
 
 /// Calls a method that MiniJinja doesn't know.
 pub(crate) fn call_method(
@@ -31,9 +29,7 @@ pub(crate) fn call_method(
     method: &str,
     args: &[Value],
 ) -> Result<Value, Error> {
-    if let Some(wanted) = args.first().filter(|_| SEARCHING_METHODS.contains(&method)) {
-        check_search(wanted, value)?;
-    }
+    check_method_call(value, method, args)?;
     let ours = match value.as_str() {
         Some(text) => {
             if text.len() > LARGE {
@@ -58,7 +54,7 @@ pub(crate) fn call_method(
 }
 
 /// Returns a method of a value as a function that can be called later.
-pub(crate) fn bound_method(value: &Value, method: String) -> Value {
+pub(super) fn bound_method(value: &Value, method: String) -> Value {
     let value = value.clone();
     Value::from_function(move |state: &mut State<'_, '_>, args: Args| {
         call_method(state, &value, &method, &args.into_values())

@@ -16,7 +16,7 @@ mod versions;
 
 use minijinja::Environment;
 
-pub(crate) use methods::{bound_method, call_method};
+pub(crate) use methods::call_method;
 pub(crate) use text::MAGIC_NONE;
 
 /// Adds the filters of modules under the names of their functions.

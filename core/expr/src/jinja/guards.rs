@@ -21,6 +21,8 @@ const MAX_PRINTED_MIB: usize = 16;
 /// Bytes that a printed value takes at least, with its separator.
 const MIN_VALUE_BYTES: usize = 3;
 const MAX_DEPTH: usize = 256;
+/// Methods that look for their first argument.
+const SEARCHING_METHODS: [&str; 6] = ["count", "get", "index", "pop", "remove", "setdefault"];
 
 pub(super) fn register(env: &mut Environment<'_>) {
     let (printable, searched) = (filter_name(Check::Printable), filter_name(Check::Searched));
@@ -98,6 +100,11 @@ pub(crate) fn check_search(value: &Value, items: &Value) -> Result<(), Error> {
     }
     check_printable(value)?;
     check_searched(items)
+}
+
+/// Fails if a method looks for its argument in the value, and that could take too long.
+pub(crate) fn check_method_call(value: &Value, method: &str, args: &[Value]) -> Result<(), Error> {
+    args.first().filter(|_| SEARCHING_METHODS.contains(&method)).map_or(Ok(()), |wanted| check_search(wanted, value))
 }
 
 /// A search compares with each item of a list, but with few keys of a mapping.

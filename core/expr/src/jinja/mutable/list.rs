@@ -7,9 +7,8 @@ use std::sync::Arc;
 use minijinja::value::{Enumerator, Object, ObjectRepr, ValueKind};
 use minijinja::{Error, State, Value as Jinja};
 
-use super::{MOVED, Mutable, paid, to_mutable};
+use super::{MOVED, Mutable, bound_method, paid, to_mutable};
 use crate::error::raised;
-use crate::filters::bound_method;
 use crate::jinja::arguments::{bind, flag, not_iterable, not_none, required};
 use crate::jinja::limits::count_iteration;
 use crate::jinja::values;
@@ -174,7 +173,7 @@ impl Object for List {
     }
 
     fn get_value_by_str(self: &Arc<Self>, name: &str) -> Option<Jinja> {
-        METHODS.contains(&name).then(|| bound_method(&Jinja::from_dyn_object(self.clone()), name.to_owned()))
+        METHODS.contains(&name).then(|| bound_method(Jinja::from_dyn_object(self.clone()), name.to_owned()))
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {

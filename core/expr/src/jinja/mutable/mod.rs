@@ -20,7 +20,9 @@ use minijinja::value::{ObjectRepr, Tuple, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, Value as Jinja};
 use parking_lot::Mutex;
 
+use super::arguments::Args;
 use super::datastore::Node;
+use super::guards::check_method_call;
 use super::values::Group;
 use crate::error::raised;
 
@@ -193,6 +195,15 @@ fn bind_below(state: &State<'_, '_>, value: &Jinja, level: u32) -> Result<Jinja,
         return Ok(value.clone());
     }
     paid(state, |room| to_mutable(value, level, room))
+}
+
+/// Returns a method that modifies a list or mapping as a function that can be called later.
+fn bound_method(value: Jinja, method: String) -> Jinja {
+    Jinja::from_function(move |state: &mut State<'_, '_>, args: Args| {
+        let args = args.into_values();
+        check_method_call(&value, &method, &args)?;
+        call_method(state, &value, &method, &args)?.ok_or_else(|| Error::from(ErrorKind::UnknownMethod))
+    })
 }
 
 /// Calls a method that modifies a list or mapping. Returns `None` for any other method.
