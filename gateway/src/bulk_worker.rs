@@ -14,7 +14,7 @@ use store::{Condition, Order, Query, StoreError, StoreExt};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use crate::api::executions::change::cancel_fault;
+use crate::api::executions::status::cancel_fault;
 use crate::http::ApiError;
 use crate::shared::Shared;
 

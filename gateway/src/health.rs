@@ -6,15 +6,15 @@
 
 use std::sync::Arc;
 
+use api::cluster::NodeReadiness;
 use axum::Router;
 use axum::extract::State;
 use axum::routing::any;
 use http::header::{ACCEPT, CACHE_CONTROL, HeaderMap, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
-use serde_json::json;
 
 use crate::http::error::RETRY_AFTER_SECONDS;
-use crate::http::{ApiError, Reply, Result};
+use crate::http::{ApiError, Reply, Response, Result};
 use crate::options::Readiness;
 
 /// Returns the checks that a node answers from its start.
@@ -50,7 +50,7 @@ async fn ready(State(readiness): State<Arc<dyn Readiness>>, headers: HeaderMap) 
     let all = dependencies.iter().all(|dependency| dependency.ready);
     let wants_json = headers.get(ACCEPT).and_then(|v| v.to_str().ok()).is_some_and(|v| v.contains("json"));
     let mut reply = if wants_json {
-        Reply::json(&json!({"ready": all, "dependencies": dependencies}))?
+        Response::json(&NodeReadiness { ready: all, dependencies })?.into()
     } else {
         let lines = dependencies
             .iter()

@@ -2,8 +2,8 @@
 //!
 //! * [`Gateway::build`] takes [`GatewayOptions`]; [`Gateway::serve`] serves listeners, each with a [`Mount`] that says
 //!   which of StackStorm's services the port provides.
-//! * [`routes`] lists all endpoints: method, path, permission, handler. To add one, add a row and a function, and
-//!   describe it in `http/operations.json`.
+//! * [`routes`] lists all endpoints. To add one, declare it in the crate `api`, implement [`route::Handler`] for it, and
+//!   name it in its module's `routes`.
 //! * A request comes from [`server`] through [`gateway`] and [`router`] to [`request`], which calls the handler.
 //! * [`audit`] records who changed what; [`bulk_worker`] carries out changes of many executions.
 //! * [`http`] parses parameters and bodies and converts errors; [`auth`] authenticates callers and checks permissions;

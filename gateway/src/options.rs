@@ -4,12 +4,12 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::cluster::ClusterStatus;
 use async_trait::async_trait;
 use domain::Services;
 use domain::action_token::ActionTokens;
 pub use model::Dependency;
 use model::{NodeState, Timestamp};
-use serde_json::Value;
 
 use crate::auth::AuthOptions;
 use crate::metrics::Metrics;
@@ -176,7 +176,7 @@ pub trait Readiness: Debug + Send + Sync {
 #[async_trait]
 pub trait Cluster: Debug + Send + Sync {
     /// Returns leader, term, members, sessions, duties, partitions, lag and state hash.
-    async fn status(&self) -> Result<Value, ClusterError>;
+    async fn status(&self) -> Result<ClusterStatus, ClusterError>;
 
     /// Removes a member by name; other nodes take over its duties and sensors.
     async fn remove(&self, member: &str) -> Result<(), ClusterError>;

@@ -68,7 +68,7 @@ async fn serve(
             return Err(error);
         }
     };
-    let (is_read, is_public) = (route.method == Method::GET, route.access == RouteAccess::Public);
+    let (is_read, is_public) = (route.method == Method::GET, route.spec.access == RouteAccess::Public);
     let mut budget = Budget::default();
     if !is_read {
         let limits = &shared.options.limits;
@@ -119,12 +119,12 @@ async fn admit(
     shared.check_readiness()?;
     // A parameter isn't UTF-8.
     let params = Params(Arc::new(params.map_err(|_| ApiError::no_route())?));
-    if is_conditional_change(&route.method, &parts.headers) && !route.description.versioned {
+    if is_conditional_change(&route.method, &parts.headers) && !route.spec.is_versioned {
         return Err(etag::precondition_failed());
     }
     let query = Query::parse(parts.uri.query());
     let admission = &shared.admission;
-    let (identity, cookie) = match route.access {
+    let (identity, cookie) = match route.spec.access {
         RouteAccess::Public => {
             admission.charge(address, Instant::now())?;
             (Identity::default(), None)
@@ -150,11 +150,11 @@ async fn admit(
     if !can_use_route {
         return Err(ApiError::forbidden("This API key can only be used to send to its webhooks."));
     }
-    require_access(shared, route.access, &identity, &params).await?;
-    if identity.is_action && route.callers == Callers::People {
+    require_access(shared, route.spec.access, &identity, &params).await?;
+    if identity.is_action && route.spec.callers == Callers::People {
         return Err(ApiError::forbidden("An action's token can't be used for this request."));
     }
-    let upload = match route.access {
+    let upload = match route.spec.access {
         _ if route.method == Method::GET => None,
         RouteAccess::Public => Some(admission.receive_anonymous(address)?),
         // The node's own actions and sensors connect without an address, all as one user.
@@ -197,7 +197,7 @@ async fn call(mut ctx: RequestContext, uri: &Uri) -> Result<Reply> {
     let (shared, route) = (ctx.gateway.clone(), ctx.route);
     let services = &shared.options.services;
     let known = ctx.headers.get(IF_NONE_MATCH).filter(|_| route.method == Method::GET).cloned();
-    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| route.access != RouteAccess::Public);
+    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| route.spec.access != RouteAccess::Public);
     let has_secrets = ["show_secrets", "decrypt"].iter().any(|name| ctx.query.flag(name).unwrap_or(false));
     let reply = match key {
         None => run(ctx).await?,
@@ -246,7 +246,7 @@ async fn run(ctx: RequestContext) -> Result<Reply> {
 async fn run_handler(ctx: RequestContext) -> Result<Reply> {
     let (route, is_permitted) = (ctx.route, ctx.is_permitted.clone());
     let reply = (route.handler)(ctx).await?;
-    require_check(route.access, is_permitted.load(Ordering::Relaxed)).map(|()| reply)
+    require_check(route.spec.access, is_permitted.load(Ordering::Relaxed)).map(|()| reply)
 }
 
 fn require_check(access: RouteAccess, is_permitted: bool) -> Result<()> {

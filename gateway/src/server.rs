@@ -217,7 +217,7 @@ fn redirect<B>(request: &Request<B>, port: u16) -> Response<Body> {
     let location = location.and_then(|location| HeaderValue::from_str(&location).ok());
     let status = if location.is_some() { StatusCode::PERMANENT_REDIRECT } else { StatusCode::BAD_REQUEST };
     let headers = location.into_iter().map(|location| (LOCATION, location)).collect();
-    Reply { status, headers, ..Reply::no_content() }.into_response()
+    Reply { status, headers, body: Body::empty() }.into_response()
 }
 
 type Stream = Either<TcpStream, UnixStream>;

@@ -7,10 +7,12 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use api::Endpoint;
+use api::rbac::{Applied, ApplyRbacDefinitions};
+use api_client::IntoRequest;
+use auth::rbac::definitions::read as read_definitions;
 use auth::rbac::{Definitions, apply};
-use http::Method;
 use model::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Clock, Id, SystemClock};
-use serde_json::Value;
 use store::{Store, StoreError, StoreExt};
 
 use crate::api_client::ApiClient;
@@ -30,20 +32,20 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     let (dir, target) = match command {
         RbacCommand::Apply { dir, target } => (dir, target),
         RbacCommand::Check { dir } => {
-            let Definitions { roles, assignments, mappings, .. } = Definitions::read(&dir)?;
+            let Definitions { roles, assignments, mappings, .. } = read_definitions(&dir)?;
             let (roles, assignments, mappings) = (roles.len(), assignments.len(), mappings.len());
             return print(&format!("{roles} roles, {assignments} assignments, {mappings} mappings: no errors"));
         }
     };
     if let Some(api) = target.api_client()? {
         let dir = dir.context("specify the definitions directory with --dir")?;
-        return send(&api, &Definitions::read(&dir)?).await;
+        return send(&api, &read_definitions(&dir)?).await;
     }
     let config = config::load_local(target.data_dir.as_deref(), target.config.as_deref())?
         .context("no target for the roles: specify --config, --data-dir or --url")?;
     let base = config.content.base_path.as_ref().unwrap_or(&config.node.data_dir);
     let dir = dir.or_else(|| config.rbac.definitions_dir.clone()).unwrap_or_else(|| base.join("rbac"));
-    let definitions = Definitions::read(&dir)?;
+    let definitions = read_definitions(&dir)?;
     if config.store.is_embedded()
         && let Some(node) = LocalAccess::find(&config.node.data_dir, TOKEN_TTL)?
     {
@@ -54,7 +56,7 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     let applied = apply(store.port.as_ref(), &definitions).await;
     let recorded = if applied.is_ok() { record(store.port.as_ref()).await } else { Ok(()) };
     store.close.await;
-    report(&serde_json::to_value(applied?)?)?;
+    report(&applied?)?;
     recorded.context("the audit log has no entry of this change")
 }
 
@@ -66,8 +68,8 @@ async fn record(store: &dyn Store) -> Result<(), StoreError> {
         outcome: AuditOutcome::Succeeded,
         user: Some("operator".to_owned()),
         address: None,
-        method: Method::PUT.to_string(),
-        route: "/rbac/definitions".to_owned(),
+        method: ApplyRbacDefinitions::METHOD.to_string(),
+        route: ApplyRbacDefinitions::PATH.to_owned(),
         resource_type: "rbac".to_owned(),
         resource: None,
         status: 200,
@@ -76,21 +78,19 @@ async fn record(store: &dyn Store) -> Result<(), StoreError> {
 }
 
 async fn send(api: &ApiClient, definitions: &Definitions) -> Result<()> {
-    let body = serde_json::to_value(definitions)?;
-    report(&api.call(Method::PUT, &["rbac", "definitions"], Some(body)).await?)
+    report(&api.call(ApplyRbacDefinitions.body(definitions)).await?)
 }
 
-fn report(applied: &Value) -> Result<()> {
-    let count = |name: &str| applied[name].as_u64().unwrap_or_default();
+fn report(applied: &Applied) -> Result<()> {
     print(&format!(
         "roles: {} changed, {} removed\nassignments: {} added, {} removed\nmappings: {} changed, {} removed\nusers: {} \
          changed",
-        count("roles_changed"),
-        count("roles_removed"),
-        count("assignments_added"),
-        count("assignments_removed"),
-        count("mappings_changed"),
-        count("mappings_removed"),
-        count("users_changed")
+        applied.roles_changed,
+        applied.roles_removed,
+        applied.assignments_added,
+        applied.assignments_removed,
+        applied.mappings_changed,
+        applied.mappings_removed,
+        applied.users_changed
     ))
 }

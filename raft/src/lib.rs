@@ -40,6 +40,6 @@ mod storage;
 mod types;
 
 pub use error::RaftError;
-pub use group::{DutyStatus, LeaseStatus, MemberStatus, RaftGroup, SensorStatus, SessionStatus, Status};
+pub use group::{RaftGroup, Status};
 pub use options::{ClusterOptions, Options, TlsFiles};
 pub use types::SupportedVersions;

@@ -41,7 +41,7 @@ async fn three_nodes_elect_replicate_and_forward() {
         voters.sort();
         assert_eq!(voters, ["n0", "n1", "n2"]);
         assert!(status.members.iter().all(|member| member.voter && member.address.is_some()));
-        assert!(status.members.iter().all(|member| member.reads == raft::SupportedVersions::current()));
+        assert!(status.members.iter().all(|member| member.reads == raft::SupportedVersions::current().into()));
     }
     stop_all(&groups).await;
 }

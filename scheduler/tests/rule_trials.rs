@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::common::{Bench, Role};
-use domain::rule_trials::{Trial, TrialResult, TriedRule, try_rules};
+use api::rules::TrialResult;
+use domain::rule_trials::{Trial, TriedRule, try_rules};
 use model::schema::MASK;
 use model::{Execution, Id, Invocation, KeyValue, Object, Rule, RuleEnforcement, Scope};
 use rand::prelude::*;
@@ -197,7 +198,7 @@ async fn dry_runs_agree_with_the_engine() {
 
 /// Returns `true` if the dry run has shown the parameters that the execution got.
 fn has_parameters(trial: &Trial, execution: &Execution) -> bool {
-    let shown = trial.parameters.clone().unwrap_or_default();
+    let shown = serde_json::json!(trial.parameters);
     let is_shown = |(name, value): (&String, &Value)| {
         if name == "password" { shown[name] == MASK } else { shown[name] == *value }
     };

@@ -1,5 +1,6 @@
 //! Rows that every installation has, whatever its packs: trigger types of `core`, policy types and rule types.
 
+use api::policies::PolicyType;
 use model::{Id, Object, Timestamp, TriggerType};
 use serde_json::Value;
 
@@ -34,15 +35,15 @@ pub fn trigger_types(now: Timestamp) -> Vec<TriggerType> {
     rows.into_iter().filter_map(complete).collect()
 }
 
-/// Returns the policy types as the API shows them. Their ids are derived from their uids, so that they are the same
-/// everywhere.
-pub fn policy_types() -> Vec<Object> {
-    rows(POLICY_TYPES, "policy_type", |row| text(row, "resource_type"), |uid| Id::of_content(uid.as_bytes()))
+/// Returns the policy types. Their ids are derived from their uids, so that they are the same everywhere.
+pub fn policy_types() -> Vec<PolicyType> {
+    let rows =
+        rows(POLICY_TYPES, "policy_type", |row| text(row, "resource_type"), |uid| Id::of_content(uid.as_bytes()));
+    rows.into_iter().filter_map(|row| serde_json::from_value(row.into()).ok()).collect()
 }
 
 pub fn policy_type_parameters(reference: &str) -> Option<Object> {
-    let found = policy_types().into_iter().find(|row| text(row, "ref") == reference)?;
-    Some(found.get("parameters").and_then(Value::as_object).cloned().unwrap_or_default())
+    policy_types().into_iter().find(|found| found.reference == reference).map(|found| found.parameters)
 }
 
 pub const RULE_TYPES: [&str; 2] = ["standard", "backstop"];
@@ -55,7 +56,7 @@ mod tests {
     fn the_lists_can_be_read() {
         let now = Timestamp::from_micros(0);
         assert_eq!(trigger_types(now).len(), 14);
-        let policies: Vec<String> = policy_types().iter().map(|row| text(row, "ref")).collect();
+        let policies: Vec<String> = policy_types().into_iter().map(|found| found.reference).collect();
         assert_eq!(policies, ["action.concurrency", "action.concurrency.attr", "action.retry"]);
         assert!(policy_type_parameters("action.retry").is_some_and(|p| p.contains_key("max_retry_count")));
     }

@@ -3,10 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 
+use api::packs::RegisteredCounts;
 use domain::{DomainError, Result, Services, triggers};
 use futures::future::BoxFuture;
-use model::{Id, Object, Pack, PackDeployment, RunnerType};
-use serde_json::Value;
+use model::{Id, Pack, PackDeployment, RunnerType};
 use store::{Query, StoreExt};
 
 use crate::install::error::blocking;
@@ -29,19 +29,30 @@ pub struct RegisterRequest {
     pub fail_on_failure: bool,
 }
 
-/// Number of resources of each kind that were processed, in the order of processing.
+/// Outcome of a registration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RegistrationCounts {
-    /// As the API shows them, such as `{"runners": 14, "actions": 23}`.
-    pub processed: Object,
+    pub processed: RegisteredCounts,
     /// Reasons why files, or whole packs, were skipped.
     pub skipped: Vec<String>,
 }
 
 impl RegistrationCounts {
-    fn add(&mut self, name: &str, by: usize) {
-        let before = self.processed.get(name).and_then(Value::as_u64).unwrap_or(0);
-        self.processed.insert(name.to_owned(), (before + by as u64).into());
+    fn add(&mut self, kind: Kind, by: usize) {
+        let counts = &mut self.processed;
+        let count = match kind {
+            Kind::Runner => &mut counts.runners,
+            Kind::Action => &mut counts.actions,
+            Kind::Trigger => &mut counts.triggers,
+            Kind::Sensor => &mut counts.sensors,
+            Kind::Rule => &mut counts.rules,
+            Kind::RuleType => &mut counts.rule_types,
+            Kind::Alias => &mut counts.aliases,
+            Kind::PolicyType => &mut counts.policy_types,
+            Kind::Policy => &mut counts.policies,
+            Kind::Config => &mut counts.configs,
+        };
+        *count.get_or_insert(0) += by;
     }
 }
 
@@ -73,12 +84,12 @@ async fn register_packs(
         upsert(services, &Query::eq("name", runner.name.as_str()), runner).await?;
     }
     // A runner type with two names counts once.
-    counts.add("runners", services.settings.runner_types.len());
+    counts.add(Kind::Runner, services.settings.runner_types.len());
     if wanted(Kind::Rule) || wanted(Kind::RuleType) {
-        counts.add("rule_types", builtin::RULE_TYPES.len());
+        counts.add(Kind::RuleType, builtin::RULE_TYPES.len());
     }
     if wanted(Kind::Policy) || wanted(Kind::PolicyType) {
-        counts.add("policy_types", builtin::policy_types().len());
+        counts.add(Kind::PolicyType, builtin::policy_types().len());
     }
     let runners = services.store.find_all::<RunnerType>(&Query::all()).await?;
     let runners = runners.into_iter().map(|runner| (runner.name.clone(), runner.doc)).collect();
@@ -102,7 +113,7 @@ async fn register_packs(
     for kind in Kind::IN_PACKS.into_iter().filter(|kind| wanted(*kind)) {
         for run in &runs {
             let done = run.kind(kind, &mut counts.skipped).await?;
-            counts.add(kind.plural(), done);
+            counts.add(kind, done);
         }
     }
     if wanted(Kind::Sensor) {

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use api::packs::RegisteredCounts;
 use bus::local::LocalBus;
 use content::{BootstrapOptions, RegisterRequest, bootstrap, builtin, register};
 use domain::{Services, Settings};
+use model::resource::to_object;
 use model::{
     Action, ActionAlias, ConfigSchema, Object, Policy, Resource, Rule, RunnerType, SensorType, SystemClock, TriggerType,
 };
@@ -54,7 +56,7 @@ async fn services(dir: &Path) -> Arc<Services> {
     services
 }
 
-async fn register_pack(services: &Services, name: &str) -> Object {
+async fn register_pack(services: &Services, name: &str) -> RegisteredCounts {
     let request = RegisterRequest { packs: Some(vec![name.to_owned()]), kinds: None, fail_on_failure: true };
     register(services, &request).await.unwrap().processed
 }
@@ -127,18 +129,18 @@ async fn rows_are_as_recorded() {
     }
     compare(services, shared, ("rules/002-list-pack.json", "ref"), &[], rule).await;
 
-    let alias = |alias: &ActionAlias| alias.to_api();
+    let alias = to_object::<ActionAlias>;
     compare(services, shared, ("aliases/001-list.json", "ref"), &["ack", "result"], alias).await;
     compare(services, shared, ("aliases/002-list-pack.json", "ref"), &[], alias).await;
-    compare(services, shared, ("policies/005-list.json", "ref"), &[], |policy: &Policy| policy.to_api()).await;
+    compare(services, shared, ("policies/005-list.json", "ref"), &[], to_object::<Policy>).await;
 
-    let trigger_type = |trigger_type: &TriggerType| trigger_type.to_api();
+    let trigger_type = to_object::<TriggerType>;
     for file in ["003-triggertypes-get.json", "004-triggertypes-get-golden.json"] {
         // Rows that don't come from a file have no `metadata_file`.
         compare(services, shared, (&format!("triggers/{file}"), "ref"), &["metadata_file"], trigger_type).await;
     }
     let differing = ["artifact_uri", "enabled"];
-    compare(services, shared, ("sensors/001-list.json", "ref"), &differing, |s: &SensorType| s.to_api()).await;
+    compare(services, shared, ("sensors/001-list.json", "ref"), &differing, to_object::<SensorType>).await;
     for mut theirs in recorded(shared, "configs/001-schemas-list.json") {
         for attribute in theirs["attributes"].as_object_mut().unwrap().values_mut() {
             let attribute = attribute.as_object_mut().unwrap();
@@ -147,15 +149,15 @@ async fn rows_are_as_recorded() {
         }
         let query = Query::eq("pack", theirs["pack"].as_str().unwrap());
         let ours = services.store.find_first::<ConfigSchema>(&query).await.unwrap().unwrap();
-        assert_eq!(without_descriptions(&ours.doc.to_api()["attributes"]), theirs["attributes"], "{}", theirs["pack"]);
+        assert_eq!(without_descriptions(&ours.doc.attributes.into()), theirs["attributes"], "{}", theirs["pack"]);
     }
     for file in ["003-get.json", "004-get-by-id.json"] {
-        let runner = |runner: &RunnerType| runner.to_api();
+        let runner = to_object::<RunnerType>;
         compare(services, shared, (&format!("runnertypes/{file}"), "name"), &["enabled"], runner).await;
     }
     for theirs in recorded(shared, "policies/001-types-list.json") {
-        let ours = builtin::policy_types().into_iter().find(|ours| ours["ref"] == theirs["ref"]).unwrap();
-        let ours = without_descriptions(&ours.into());
+        let ours = builtin::policy_types().into_iter().find(|ours| theirs["ref"] == ours.reference).unwrap();
+        let ours = without_descriptions(&to_object(&ours).into());
         for (field, value) in theirs.iter().filter(|(field, _)| *field != "id") {
             assert_eq!(ours.get(field), Some(value), "{}: {field}", theirs["ref"]);
         }
@@ -226,7 +228,7 @@ async fn the_rest_of_a_pack_goes_on_after_a_bad_file() {
     }
     assert_eq!(skipped.len(), bad.len(), "{skipped:?}");
     let counts = counts.processed;
-    assert_eq!((&counts["actions"], &counts["rules"], &counts["sensors"]), (&5.into(), &1.into(), &1.into()));
+    assert_eq!((counts.actions, counts.rules, counts.sensors), (Some(5), Some(1), Some(1)));
     let actions = services.store.find_all::<Action>(&Query::eq("pack", "a")).await.unwrap();
     let mut actions: Vec<_> =
         actions.iter().map(|one| (one.name.as_str(), one.description.as_deref().unwrap_or_default())).collect();
@@ -251,7 +253,7 @@ async fn large_packs_register_quickly() {
         std::fs::write(pack.join(format!("actions/a{index}.yaml")), text).unwrap();
     }
     let started = Instant::now();
-    assert_eq!(register_pack(&services, "large").await["actions"], 300);
+    assert_eq!(register_pack(&services, "large").await.actions, Some(300));
     let first = started.elapsed();
     let rows = services.store.find_all::<Action>(&Query::eq("pack", "large")).await.unwrap();
     let started = Instant::now();

@@ -12,6 +12,7 @@ use async_trait::async_trait;
 use bus::local::LocalBus;
 use content::{BootstrapOptions, Kind, RegisterRequest, bootstrap, register};
 use domain::{ClusterNodes, DomainError, Services, Settings};
+use model::resource::to_object;
 use model::{Action, Object, Resource, Rule, SystemClock, Trigger};
 use reference::without_descriptions;
 use serde_json::Value;
@@ -85,7 +86,7 @@ impl Bench {
     async fn register(&self, names: &[&str]) -> Result<Object, DomainError> {
         let packs = Some(names.iter().map(|name| (*name).to_owned()).collect());
         let request = RegisterRequest { packs, kinds: None, fail_on_failure: true };
-        register(&self.services, &request).await.map(|counts| counts.processed)
+        register(&self.services, &request).await.map(|counts| to_object(&counts.processed))
     }
 }
 
@@ -216,7 +217,7 @@ async fn system_packs_are_as_recorded() {
     {
         let reference = theirs["ref"].as_str().unwrap();
         let found = bench.services.store.find_first::<Action>(&Query::eq("ref", reference)).await.unwrap();
-        let ours = found.unwrap_or_else(|| panic!("{reference} is missing")).doc.to_api();
+        let ours = to_object(&found.unwrap_or_else(|| panic!("{reference} is missing")).doc);
         let ours = without_descriptions(&ours.into());
         for (field, value) in theirs.as_object().unwrap() {
             let ours = ours.get(field);
@@ -396,7 +397,7 @@ async fn errors_name_the_file_and_the_field() {
     let packs = Some(vec!["mixed".to_owned()]);
     let request = RegisterRequest { packs, kinds: Some(vec![Kind::Action]), fail_on_failure: false };
     let counts = register(&bench.services, &request).await.unwrap().processed;
-    assert_eq!(counts["actions"], 1);
+    assert_eq!(counts.actions, Some(1));
 }
 
 #[tokio::test]

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use api::keys::KeyValuePair;
 use async_trait::async_trait;
 use expr::{KeyLookup, KeyRequest};
+use model::resource::to_object;
 use model::{Id, KeyValue, Object, Scope, Versioned};
 use serde_json::Value;
 use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
@@ -79,24 +81,6 @@ impl Precondition {
         let lost = || DomainError::Superseded("The key was changed by another request at the same time.".to_owned());
         holds.then_some(()).ok_or_else(lost)
     }
-}
-
-/// Returns the pair in API form: without the user's prefix in the name, and with `encrypted`. `revealed` is the
-/// plaintext to show instead of the ciphertext.
-pub fn to_api(pair: &KeyValue, revealed: Option<String>) -> Object {
-    let mut object = model::resource::to_object(pair);
-    let encrypted = pair.secret && revealed.is_none();
-    if let Some(plain) = revealed {
-        object.insert("value".to_owned(), plain.into());
-    }
-    object.insert("encrypted".to_owned(), encrypted.into());
-    if pair.scope == Scope::User
-        && let Some((user, name)) = pair.name.split_once(':')
-    {
-        object.insert("name".to_owned(), name.into());
-        object.insert("user".to_owned(), user.into());
-    }
-    object
 }
 
 fn by_name(scope: Scope, stored_name: &str) -> Query {
@@ -254,8 +238,8 @@ async fn dispatch(services: &Services, trigger: &str, objects: &[(&str, &KeyValu
     if services.catalog.rules_of(trigger).await.is_ok_and(|rules| rules.is_empty()) {
         return;
     }
-    let payload: Object =
-        objects.iter().map(|(name, pair)| ((*name).to_owned(), Value::Object(to_api(pair, None)))).collect();
+    let show = |pair: &KeyValue| Value::Object(to_object(&KeyValuePair::from(pair.clone())));
+    let payload: Object = objects.iter().map(|(name, pair)| ((*name).to_owned(), show(pair))).collect();
     let event = NewTriggerInstance {
         trigger: trigger.to_owned(),
         payload: Value::Object(payload),

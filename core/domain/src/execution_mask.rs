@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use api::executions::ExecutionParameters;
 use model::schema::{MASK, mask};
 use model::{Execution, Object, ResourceSnapshot, has_text};
 use serde_json::{Value, json};
@@ -53,11 +54,11 @@ impl<'a> ExecutionMask<'a> {
         Self { services, execution, action, runner, masked, masker }
     }
 
-    pub fn parameters(&self) -> Value {
+    pub fn parameters(&self) -> ExecutionParameters {
         if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
-            return MASK.into();
+            return ExecutionParameters::Masked(MASK.to_owned());
         }
-        Value::Object(self.parameters_by_name())
+        ExecutionParameters::ByName(self.parameters_by_name())
     }
 
     pub fn parameters_by_name(&self) -> Object {
@@ -216,17 +217,10 @@ pub(crate) fn hide(action: &str, schemas: [Option<&Object>; 2], given: &Object) 
     shown
 }
 
-/// Masks the credentials in the headers of a webhook's trigger instance. Rules get them in clear: some compare them.
-pub fn masked_instance(mut instance: Value) -> Value {
-    const CREDENTIALS: [&str; 6] = ["authorization", "cookie", "token", "secret", "api-key", "password"];
-    for place in ["/payload/headers", "/payload/headers_lower"] {
-        let Some(Value::Object(headers)) = instance.pointer_mut(place) else { continue };
-        for (name, value) in headers {
-            let name = name.to_lowercase();
-            if CREDENTIALS.iter().any(|part| name.contains(part)) {
-                *value = MASK.into();
-            }
-        }
+/// Masks the credentials that a webhook's trigger instance has received.
+fn masked_instance(mut instance: Value) -> Value {
+    if let Some(payload) = instance.get_mut("payload") {
+        crate::triggers::mask_credentials(payload);
     }
     instance
 }

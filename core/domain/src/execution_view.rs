@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use model::{Execution, Object, Resource, ResourceSnapshot, ResultValue};
+use api::executions::{Execution as ShownExecution, ExecutionParameters, LiveAction, RunnerInfo, Verbatim};
+use api::stream::LiveActionEvent;
+use model::{Execution, Id, Object, Resource, ResourceSnapshot, ResultValue, StatusChange};
 use serde_json::{Value, json};
 use store::chunks::corrupt;
 use store::{Order, Query};
@@ -11,8 +13,6 @@ use crate::execution_mask::ExecutionMask;
 use crate::executions::draft;
 use crate::masking::Masker;
 use crate::{Result, Services};
-
-pub use crate::execution_mask::masked_instance;
 
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ViewOptions {
@@ -29,102 +29,104 @@ pub struct ViewOptions {
 const MAX_CHILDREN: u64 = 50_000;
 
 /// Returns the execution in API form: with the snapshots inserted, without empty fields, and with secrets masked.
-pub async fn execution(services: &Services, execution: &Execution, options: ViewOptions) -> Result<Object> {
+pub async fn execution(services: &Services, execution: &Execution, options: ViewOptions) -> Result<ShownExecution> {
     execution_parts(services, execution, options, &|_| true).await
 }
 
-/// Like [`execution`], but only with the attributes for which `wants` returns `true`. Long lists mostly need few, which
-/// saves most of the time.
+/// Like [`execution`], but attributes for which `wants` returns `false` may be empty, so the caller must not show them.
+/// Long lists mostly need few, which saves most of the time.
 pub async fn execution_parts(
     services: &Services,
     execution: &Execution,
     options: ViewOptions,
     wants: &(dyn Fn(&str) -> bool + Send + Sync),
-) -> Result<Object> {
+) -> Result<ShownExecution> {
     let can_hold_secrets = ["parameters", "liveaction", "context", "result", "trigger_instance"].into_iter().any(wants);
     let mask = mask_of(services, execution, options.show_secrets || !can_hold_secrets).await?;
-    let parameters = match wants("parameters") || wants("liveaction") {
-        true => mask.parameters(),
-        false => Value::Null,
+    let parameters = wants("parameters").then(|| mask.parameters());
+    let liveaction = match wants("liveaction") {
+        true => live(execution, parameters.clone().unwrap_or_else(|| mask.parameters())),
+        false => bare_live(execution),
     };
-
-    let mut object = Object::new();
-    let mut put = |name: &str, value: &dyn Fn() -> Value| {
-        if wants(name) {
-            put_truthy(&mut object, name, value());
-        }
+    let cause = |name: &str| execution.cause.as_deref().filter(|_| wants(name));
+    let rule = shown_snapshot(services, cause("rule").map(|cause| cause.rule)).await?;
+    let trigger = shown_snapshot(services, cause("trigger").map(|cause| cause.trigger)).await?;
+    let trigger_type = shown_snapshot(services, cause("trigger_type").map(|cause| cause.trigger_type)).await?;
+    let children = match execution.action_is_workflow && !options.without_children && wants("children") {
+        true => children(services, execution.id).await?,
+        false => Vec::new(),
     };
-    put("id", &|| json!(execution.id));
-    put("status", &|| json!(execution.status));
-    put("start_timestamp", &|| json!(execution.start_timestamp));
-    put("end_timestamp", &|| json!(execution.end_timestamp));
-    put("elapsed_seconds", &|| json!(execution.elapsed_seconds()));
-    put("action", &|| draft::shown(&mask.action.body));
-    put("runner", &|| mask.runner.body.clone());
-    put("liveaction", &|| live(execution, &parameters));
-    put("parameters", &|| parameters.clone());
-    put("context", &|| Value::Object(mask.context()));
-    put("log", &|| log(execution, options.fresh));
-    put("result_size", &|| json!(execution.result_size));
-    put("delay", &|| json!(execution.delay));
-    put("parent", &|| json!(execution.parent));
-    put("workflow_execution", &|| json!(execution.workflow_execution));
-    put("task_execution", &|| json!(execution.task_execution));
-    put("web_url", &|| format!("{}/#/history/{}/general", services.settings.webui_base_url, execution.id).into());
-    if let Some(cause) = &execution.cause {
-        for (name, id) in [("rule", cause.rule), ("trigger", cause.trigger), ("trigger_type", cause.trigger_type)] {
-            if wants(name) {
-                put_truthy(&mut object, name, snapshot(services, id).await?.body.clone());
-            }
-        }
-        if wants("trigger_instance") {
-            put_truthy(&mut object, "trigger_instance", mask.trigger_instance(cause.trigger_instance.clone()));
-        }
-    }
-    if wants("result") {
-        let shown = match &execution.result {
-            Some(ResultValue::Inline(value)) => value.clone(),
-            Some(ResultValue::Blob { .. }) if options.with_blobs => result(services, execution).await?,
-            _ => Value::Null,
-        };
-        put_truthy(&mut object, "result", mask.result(shown));
-    }
-    if execution.action_is_workflow && !options.without_children && wants("children") {
-        // Oldest first.
-        let query = Query::eq("parent", execution.id).order(Order::Asc("start_timestamp")).limit(MAX_CHILDREN);
-        let children = services.store.ids(Execution::COLLECTION, &query).await?;
-        put_truthy(&mut object, "children", json!(children));
-    }
-    Ok(object)
+    let result = match execution.result.as_ref().filter(|_| wants("result")) {
+        Some(ResultValue::Inline(value)) => Some(value.clone()),
+        Some(ResultValue::Blob { .. }) if options.with_blobs => Some(result(services, execution).await?),
+        _ => None,
+    };
+    let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.clone()));
+    Ok(ShownExecution {
+        id: execution.id,
+        status: execution.status,
+        start_timestamp: execution.start_timestamp,
+        end_timestamp: execution.end_timestamp,
+        elapsed_seconds: execution.elapsed_seconds().filter(|seconds| *seconds > 0.0),
+        action: wants("action").then(|| draft::shown(&mask.action)).and_then(unless_empty),
+        runner: wants("runner").then(|| mask.runner.clone()).and_then(unless_empty),
+        liveaction,
+        parameters: parameters.filter(|parameters| !parameters.is_empty()),
+        context: wants("context").then(|| Value::Object(mask.context())).and_then(unless_empty),
+        log: if wants("log") { log(execution, options.fresh) } else { Vec::new() },
+        result_size: Some(execution.result_size).filter(|size| *size > 0),
+        delay: execution.delay.filter(|delay| *delay > 0),
+        parent: execution.parent,
+        workflow_execution: execution.workflow_execution,
+        task_execution: execution.task_execution,
+        web_url: if wants("web_url") { web_url(services, execution.id) } else { String::new() },
+        rule,
+        trigger,
+        trigger_type,
+        trigger_instance: instance.and_then(unless_empty),
+        result: result.map(|result| mask.result(result)).filter(pycompat::is_truthy),
+        children,
+    })
 }
 
-fn put_truthy(object: &mut Object, name: &str, value: Value) {
-    if pycompat::is_truthy(&value) {
-        object.insert(name.to_owned(), value);
-    }
+fn unless_empty<T>(json: impl Into<Verbatim<T>>) -> Option<Verbatim<T>> {
+    Some(json.into()).filter(|json| pycompat::is_truthy(json))
 }
 
-/// Returns the live action in the stream's form, in which `result` is a JSON string.
-pub async fn liveaction(services: &Services, execution: &Execution) -> Result<Object> {
+async fn shown_snapshot<T>(services: &Services, id: Option<Id>) -> Result<Option<Verbatim<T>>> {
+    let Some(id) = id else { return Ok(None) };
+    Ok(services.catalog.snapshot(id).await?.and_then(unless_empty))
+}
+
+/// Returns the ids of a workflow's child executions, oldest first.
+async fn children(services: &Services, workflow: Id) -> Result<Vec<Id>> {
+    let query = Query::eq("parent", workflow).order(Order::Asc("start_timestamp")).limit(MAX_CHILDREN);
+    Ok(services.store.ids(Execution::COLLECTION, &query).await?)
+}
+
+fn web_url(services: &Services, execution: Id) -> String {
+    format!("{}/#/history/{execution}/general", services.settings.webui_base_url)
+}
+
+/// Returns the live action in the stream's form.
+pub async fn liveaction(services: &Services, execution: &Execution) -> Result<LiveActionEvent> {
     let mask = mask_of(services, execution, false).await?;
-    let mut object = Object::new();
-    object.insert("status".to_owned(), json!(execution.status));
-    object.insert("start_timestamp".to_owned(), json!(execution.start_timestamp));
-    object.extend(execution.end_timestamp.map(|end| ("end_timestamp".to_owned(), json!(end))));
-    if let Value::Object(live) = live(execution, &mask.parameters()) {
-        object.extend(live);
-    }
-    object.insert("context".to_owned(), Value::Object(mask.context()));
-    object.extend(execution.delay.map(|delay| ("delay".to_owned(), delay.into())));
-    object.extend(execution.workflow_execution.map(|id| ("workflow_execution".to_owned(), json!(id))));
-    object.extend(execution.task_execution.map(|id| ("task_execution".to_owned(), json!(id))));
     let result = match &execution.result {
         Some(ResultValue::Inline(value)) => mask.result(value.clone()).to_string(),
         Some(ResultValue::Blob { preview, .. }) => json!({"preview": mask.preview(preview)}).to_string(),
         None => "{}".to_owned(),
     };
-    object.insert("result".to_owned(), result.into());
-    Ok(object)
+    Ok(LiveActionEvent {
+        status: execution.status,
+        start_timestamp: execution.start_timestamp,
+        end_timestamp: execution.end_timestamp,
+        liveaction: live(execution, mask.parameters()),
+        context: Value::Object(mask.context()).into(),
+        delay: execution.delay,
+        workflow_execution: execution.workflow_execution,
+        task_execution: execution.task_execution,
+        result,
+    })
 }
 
 /// Returns the whole result as the API shows it; an empty object if there is none. Secrets in it are masked, unless
@@ -149,7 +151,7 @@ pub async fn mask_values(services: &Services, execution: &Execution, value: Valu
 /// masked if the node masks no secrets.
 pub async fn masked_parameters(services: &Services, execution: &Execution) -> Result<(Value, Masker)> {
     let mask = mask_of(services, execution, false).await?;
-    Ok((mask.parameters(), mask.masker))
+    Ok((mask.parameters().into(), mask.masker))
 }
 
 /// Returns the masked parameters, also where the API shows one mask for all of them.
@@ -182,31 +184,39 @@ pub async fn result(services: &Services, execution: &Execution) -> Result<Value>
 }
 
 /// Returns a snapshot. A missing one is shown as null, so that the execution can still be shown.
-async fn snapshot(services: &Services, id: model::Id) -> Result<Arc<ResourceSnapshot>> {
+async fn snapshot(services: &Services, id: Id) -> Result<Arc<ResourceSnapshot>> {
     let found = services.catalog.snapshot(id).await?;
     Ok(found.unwrap_or_else(|| Arc::new(ResourceSnapshot { id, body: Value::Null })))
 }
 
-fn live(execution: &Execution, parameters: &Value) -> Value {
-    let mut live = json!({
-        "id": execution.liveaction_id,
-        "action": execution.action,
-        "action_is_workflow": execution.action_is_workflow,
-        "parameters": parameters,
-        "callback": execution.callback.clone().unwrap_or_default(),
-        "runner_info": execution.runner_info.as_ref().map_or_else(|| json!({}), |info| json!(info)),
-    });
-    if let (Some(notify), Some(object)) = (&execution.notify, live.as_object_mut()) {
-        object.insert("notify".to_owned(), notify.clone());
+fn live(execution: &Execution, parameters: ExecutionParameters) -> LiveAction {
+    LiveAction {
+        parameters,
+        callback: execution.callback.clone().unwrap_or_default(),
+        runner_info: execution.runner_info.clone().map(Into::into).unwrap_or_default(),
+        notify: execution.notify.clone(),
+        ..bare_live(execution)
     }
-    live
+}
+
+/// Returns the live action with only its id and its action.
+fn bare_live(execution: &Execution) -> LiveAction {
+    LiveAction {
+        id: execution.liveaction_id,
+        action: execution.action.clone(),
+        action_is_workflow: execution.action_is_workflow,
+        parameters: ExecutionParameters::default(),
+        callback: Object::new(),
+        runner_info: RunnerInfo::default(),
+        notify: None,
+    }
 }
 
 /// Shows log timestamps with milliseconds, as they are in later responses, or with microseconds if `fresh` is set.
-fn log(execution: &Execution, fresh: bool) -> Value {
+fn log(execution: &Execution, fresh: bool) -> Vec<StatusChange> {
     let entries = execution.log.iter().map(|entry| {
-        let at = if fresh { entry.timestamp } else { entry.timestamp.to_millis_precision() };
-        json!({"timestamp": at, "status": entry.status})
+        let timestamp = if fresh { entry.timestamp } else { entry.timestamp.to_millis_precision() };
+        StatusChange { timestamp, status: entry.status }
     });
-    Value::Array(entries.collect())
+    entries.collect()
 }

@@ -7,8 +7,9 @@
 //!
 //! The stage is part of the key file, so a change that was interrupted goes on from there.
 
+pub use api::keys::Rotation;
+use api::keys::RotationWalk;
 use async_trait::async_trait;
-use serde::{Deserialize, Serialize};
 
 use crate::crypto::{KeyFile, KeyStage};
 use crate::protection::{Position, protect_page};
@@ -22,28 +23,6 @@ pub trait KeyDistribution: std::fmt::Debug + Send + Sync {
 
     /// Returns the names of the nodes that don't use this key file yet.
     async fn late_nodes(&self, services: &Services, file: &KeyFile) -> Result<Vec<String>>;
-}
-
-/// Progress of a change. The caller passes it back until it is done.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Rotation {
-    pub done: bool,
-    /// Number of documents that were encrypted again.
-    pub changed: u64,
-    /// Nodes that have to take over the key file before the change goes on.
-    pub waits_for: Vec<String>,
-    has_begun: bool,
-    walk: Option<Walk>,
-}
-
-/// A walk over all secrets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Walk {
-    /// Key file with which the walk began. With another one, it has to begin again.
-    keys: String,
-    at: Position,
-    changed: u64,
 }
 
 /// Takes the next step of a change: a new one, or one that was interrupted.
@@ -68,13 +47,13 @@ pub async fn advance(services: &Services, mut rotation: Rotation) -> Result<Rota
         KeyStage::Settled | KeyStage::Announced => nodes.replace(services, &file, file.next()).await?,
         KeyStage::Replacing => {
             let keys = file.fingerprint();
-            let begin = Walk { keys: keys.clone(), at: Position::default(), changed: 0 };
+            let begin = RotationWalk { keys: keys.clone(), at: Position::default(), changed: 0 };
             let mut walk = rotation.walk.take().filter(|walk| walk.keys == keys).unwrap_or_else(|| begin.clone());
             let page = protect_page(services, walk.at, None).await?;
             walk.changed += page.changed;
             rotation.changed += page.changed;
             match page.next {
-                Some(next) => rotation.walk = Some(Walk { at: next, ..walk }),
+                Some(next) => rotation.walk = Some(RotationWalk { at: next, ..walk }),
                 None if walk.changed > 0 => rotation.walk = Some(begin),
                 None => nodes.replace(services, &file, file.next()).await?,
             }

@@ -1,9 +1,10 @@
 //! Brings stored secrets to their current form, page by page: tokens are hashed, secret parameters encrypted, and
 //! everything that a former key encrypted is encrypted with the current one.
 
+pub use api::keys::SecretsCursor as Position;
+use api::keys::SecretsKind as Kind;
 use futures::future::try_join_all;
 use model::{Execution, Id, KeyValue, ProviderAccess, Resource, Token, User, Versioned};
-use serde::{Deserialize, Serialize};
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt};
 
 use crate::Services;
@@ -12,23 +13,6 @@ use crate::masking::SecretTexts;
 
 /// Number of documents in a page. An execution may have 64 KiB and more.
 const PAGE_SIZE: u64 = 100;
-
-/// Place from which a walk over all secrets goes on.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Position {
-    kind: Kind,
-    after: Option<Id>,
-}
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Kind {
-    #[default]
-    Tokens,
-    Keys,
-    Users,
-    Executions,
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Page {

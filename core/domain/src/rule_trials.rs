@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use api::rules::{TrialResult, TriedCriterion};
 use expr::criteria::{CompiledCriteria, CriterionVerdict, MatchError, MatchInput, MatchOutcome};
-use model::{Rule, TriggerInstance};
-use serde::Serialize;
-use serde_json::{Value, json};
+use model::{Object, Rule, TriggerInstance};
 
-use crate::execution_mask::{ExecutionMask, masked_instance};
+use crate::execution_mask::ExecutionMask;
 use crate::executions::PreparedExecution;
 use crate::rule_matching::{execution_request, prepare_execution, with_payload};
+use crate::triggers::mask_credentials;
 use crate::{Result, Services};
 
 /// A rule, stored or not, with its criteria compiled.
@@ -30,37 +30,15 @@ impl TriedRule {
     }
 }
 
-/// Outcome of a rule for one event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum TrialResult {
-    Fires,
-    /// The rule can't be matched, or its action can't be run.
-    Fails,
-    /// The criteria don't match.
-    Refuses,
-    /// The criteria of a backstop rule match, but so do those of a standard rule.
-    Yields,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize)]
+/// Dry run of a rule on one trigger instance.
+#[derive(Debug, Clone, PartialEq)]
 pub struct Trial {
     pub result: TrialResult,
     /// Why the rule fails.
     pub reason: Option<String>,
     pub criteria: Vec<TriedCriterion>,
     /// Parameters of the action, with secrets masked; `None` if there would be no execution.
-    pub parameters: Option<Value>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct TriedCriterion {
-    /// The field, as the rule names it.
-    pub field: String,
-    pub matched: bool,
-    /// The value that the criterion saw, with credentials masked.
-    pub value: Value,
-    pub error: Option<String>,
+    pub parameters: Option<Object>,
 }
 
 /// Tries all rules of a trigger together, as the rules engine considers them. Returns a trial for each.
@@ -74,10 +52,10 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
     }
     let decided = Decided::new(rules, &outcomes);
     // As the API shows it.
-    let shown = match services.settings.mask_secrets {
-        true => masked_instance(json!({"payload": instance.payload}))["payload"].take(),
-        false => instance.payload.clone(),
-    };
+    let mut shown = instance.payload.clone();
+    if services.settings.mask_secrets {
+        mask_credentials(&mut shown);
+    }
     let mut trials = Vec::with_capacity(rules.len());
     for (tried, outcome) in rules.iter().zip(&outcomes) {
         let (result, reason, prepared) = match decided.without_action(tried, outcome) {
@@ -95,7 +73,7 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
             result,
             reason,
             criteria: criteria.into_iter().map(|verdict| tried_criterion(verdict, &tried.rule.reference)).collect(),
-            parameters: prepared.map(|prepared| shown_parameters(services, &prepared)),
+            parameters: prepared.and_then(|prepared| shown_parameters(services, &prepared)),
         });
     }
     Ok(trials)
@@ -147,8 +125,8 @@ fn tried_criterion(verdict: CriterionVerdict, rule: &str) -> TriedCriterion {
 }
 
 /// Returns the parameters as the execution would show them.
-fn shown_parameters(services: &Services, prepared: &PreparedExecution) -> Value {
+fn shown_parameters(services: &Services, prepared: &PreparedExecution) -> Option<Object> {
     // The snapshots of action and runner come first.
-    let [action, runner, ..] = &prepared.snapshots[..] else { return Value::Null };
-    ExecutionMask::new(services, &prepared.execution, action.clone(), runner.clone(), true).parameters()
+    let [action, runner, ..] = &prepared.snapshots[..] else { return None };
+    Some(ExecutionMask::new(services, &prepared.execution, action.clone(), runner.clone(), true).parameters_by_name())
 }

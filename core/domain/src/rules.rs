@@ -3,10 +3,11 @@
 //! A rule, its trigger and the trigger's number of rules change in one commit. A trigger with parameters exists exactly
 //! as long as a rule uses it, enabled or not. A change of only that number isn't published: it would restart timers.
 
+use api::executions::ExecutionParameters;
 use expr::criteria::CompiledCriteria;
 use model::schema::{MASK, restore};
 use model::{Id, Invocation, Object, Rule, Trigger, Versioned};
-use serde_json::{Value, json};
+use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
 use crate::conflict_retries::ConflictRetries;
@@ -185,25 +186,17 @@ fn publish(services: &Services, rule: Id, triggers: impl IntoIterator<Item = Id>
     services.publish_change::<Rule>(rule);
 }
 
-/// Returns the rule in API form: with `trigger: {type, parameters, ref}`, and with the action's secrets masked.
-pub async fn to_api(services: &Services, rule: &Rule, show_secrets: bool) -> Result<Object> {
-    let mut object = model::resource::to_object(rule);
-    match services.catalog.trigger(&rule.trigger).await? {
-        Some(trigger) => {
-            let shown = json!({"type": trigger.type_ref, "parameters": trigger.parameters, "ref": trigger.reference});
-            object.insert("trigger".to_owned(), shown);
-        }
-        None => {
-            object.remove("trigger");
-        }
+/// Returns the rule as the API shows it: with its trigger, and with the action's secrets masked.
+pub async fn to_api(services: &Services, rule: Rule, show_secrets: bool) -> Result<api::rules::Rule> {
+    let trigger = services.catalog.trigger(&rule.trigger).await?;
+    let masked = if show_secrets { None } else { masked(services, &rule.action).await? };
+    let mut shown = api::rules::Rule::new(rule, trigger.as_deref());
+    match masked {
+        Some(Value::Object(parameters)) => shown.action.parameters = ExecutionParameters::ByName(parameters),
+        Some(_) => shown.action.parameters = ExecutionParameters::Masked(MASK.to_owned()),
+        None => {}
     }
-    if !show_secrets
-        && let Some(parameters) = masked(services, &rule.action).await?
-        && let Some(Value::Object(invocation)) = object.get_mut("action")
-    {
-        invocation.insert("parameters".to_owned(), parameters);
-    }
-    Ok(object)
+    Ok(shown)
 }
 
 /// Returns the action's parameters with secrets masked, or `None` if masking is off or the action doesn't exist.

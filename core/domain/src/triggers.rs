@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::schema::validate;
+use model::schema::{MASK, validate};
 use model::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use model::{Id, InstanceStatus, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
 use serde_json::{Value, json};
@@ -196,4 +196,18 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
             .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
     model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::Invalid)
+}
+
+/// Masks the credentials in the headers of a webhook's payload. Rules get them in clear: some compare them.
+pub fn mask_credentials(payload: &mut Value) {
+    const CREDENTIALS: [&str; 6] = ["authorization", "cookie", "token", "secret", "api-key", "password"];
+    for place in ["headers", "headers_lower"] {
+        let Some(Value::Object(headers)) = payload.get_mut(place) else { continue };
+        for (name, value) in headers {
+            let name = name.to_lowercase();
+            if CREDENTIALS.iter().any(|part| name.contains(part)) {
+                *value = MASK.into();
+            }
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! Notification of workflows about their executions. The node sets the receiver ([`crate::Services::workflows`]), so
 //! that the scheduler and the workflow engine don't depend on each other.
 
+use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use model::{Execution, Id, Versioned};
 use serde_json::Value;
@@ -34,7 +35,7 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     async fn delete_state(&self, execution: &Execution) -> Result<bool>;
 
     /// Returns the errors in an Orquesta definition. A text that isn't a definition at all is `DomainError::Invalid`.
-    async fn inspect(&self, definition: &str) -> Result<Vec<Value>>;
+    async fn inspect(&self, definition: &str) -> Result<Vec<WorkflowFault>>;
 
     /// Evaluates expressions with the data that a task had, or without a task with those of the whole workflow at its
     /// end. Secrets are masked before the expressions read them, unless `show_secrets` is set. Returns `None` if the
@@ -48,5 +49,5 @@ pub trait WorkflowService: Send + Sync + std::fmt::Debug {
     ) -> Result<Option<PastValues>>;
 
     /// Returns the workflow of an execution, with its graph and the times of its tasks; `None` if it has none.
-    async fn view(&self, execution: Id) -> Result<Option<Value>>;
+    async fn view(&self, execution: Id) -> Result<Option<WorkflowView>>;
 }

@@ -254,9 +254,9 @@ async fn large_results_lie_in_blobs_and_huge_ones_fail() {
     let done = finish(&bench.services, &running, success(big.clone())).await.unwrap();
     assert_eq!(execution_view::result(&bench.services, &done).await.unwrap(), big);
     let listed = execution_view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
-    assert!(!listed.contains_key("result"));
+    assert!(listed.result.is_none());
     let single = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-    assert_eq!(execution_view::execution(&bench.services, &done, single).await.unwrap()["result"], big);
+    assert_eq!(execution_view::execution(&bench.services, &done, single).await.unwrap().result, Some(big));
 
     let running = claimed(&bench, &*bench.requested().await).await;
     let done = finish(&bench.services, &running, success(json!("x".repeat(2000)))).await.unwrap();
@@ -270,15 +270,15 @@ async fn secrets_are_masked_unless_asked_for() {
     let bench = Bench::new().await;
     let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let execution = request(&bench.services, asking).await.unwrap();
-    let shown = execution_view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap();
+    let shown = execution_view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
     assert_eq!(shown["parameters"], json!({"name": "a", "password": "********"}));
     assert_eq!(shown["liveaction"]["parameters"]["password"], "********");
     assert!(!Value::Object(shown).to_string().contains("hunter2"));
     let clear = ViewOptions { show_secrets: true, ..ViewOptions::default() };
-    let shown = execution_view::execution(&bench.services, &execution, clear).await.unwrap();
+    let shown = execution_view::execution(&bench.services, &execution, clear).await.unwrap().into_object();
     assert_eq!(shown["parameters"]["password"], "hunter2");
     let live = execution_view::liveaction(&bench.services, &execution).await.unwrap();
-    assert!(!Value::Object(live).to_string().contains("hunter2"));
+    assert!(!json!(live).to_string().contains("hunter2"));
 }
 
 #[tokio::test]
@@ -321,8 +321,9 @@ async fn secret_outputs_are_masked_in_every_shape() {
     let done =
         finish(&bench.services, &running, success(json!({"result": {"pin": "1234", "name": "a"}}))).await.unwrap();
     let execution = execution_view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
-    assert_eq!(execution["result"]["result"], json!({"pin": "********", "name": "a"}));
+    let result = execution.result.unwrap();
+    assert_eq!(result["result"], json!({"pin": "********", "name": "a"}));
     let live = execution_view::liveaction(&bench.services, &done).await.unwrap();
-    let shown: Value = serde_json::from_str(live["result"].as_str().unwrap()).unwrap();
-    assert_eq!(shown, execution["result"]);
+    let shown: Value = serde_json::from_str(&live.result).unwrap();
+    assert_eq!(shown, result);
 }

@@ -114,8 +114,8 @@ async fn passwords_that_the_runner_declares_are_masked_and_stay() {
     let bench = Bench::new().await;
     let services = &bench.services;
     let made = with_password(services).await;
-    let shown = rules::to_api(services, &made, false).await.unwrap();
-    assert_eq!(shown["action"]["parameters"], json!({"password": MASK, "hosts": "a"}));
+    let shown = rules::to_api(services, made.doc.clone(), false).await.unwrap();
+    assert_eq!(json!(shown.action.parameters), json!({"password": MASK, "hosts": "a"}));
     let change = async |reference: &str, password: &str, hosts: &str| {
         let mut input = rule("r", "x");
         input.rule.enabled = !made.enabled;
@@ -130,6 +130,24 @@ async fn passwords_that_the_runner_declares_are_masked_and_stay() {
         assert!(refused.contains("parameter \"password\" is masked"), "{refused}");
     }
     assert_eq!(change("p.remote", "new", "elsewhere").await.unwrap(), "new");
+}
+
+#[tokio::test]
+async fn a_parameter_named_secret_masks_all_parameters_of_a_rule() {
+    let bench = Bench::new().await;
+    let services = &bench.services;
+    let mut action = services.store.find_first::<Action>(&Query::eq("ref", "p.noop")).await.unwrap().unwrap().doc;
+    (action.id, action.name, action.uid) = (Id::fresh(services.now()), "sign".to_owned(), Action::uid_of("p", "sign"));
+    (action.reference, action.parameters) = ("p.sign".to_owned(), object(json!({"secret": {"type": "string"}})));
+    services.store.insert(&action).await.unwrap();
+    let mut input = rule("r", "x");
+    input.rule.action.reference = "p.sign".to_owned();
+    input.rule.action.parameters = object(json!({"secret": "hunter2"}));
+    let made = rules::create(services, input).await.unwrap();
+    for (show_secrets, expected) in [(false, json!(MASK)), (true, json!({"secret": "hunter2"}))] {
+        let shown = rules::to_api(services, made.clone(), show_secrets).await.unwrap();
+        assert_eq!(json!(shown.action.parameters), expected);
+    }
 }
 
 fn event(payload: serde_json::Value, id: Option<Id>, services: &Services) -> NewTriggerInstance {

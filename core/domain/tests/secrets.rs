@@ -64,7 +64,7 @@ async fn finished(bench: &Bench, execution: &Versioned<Execution>, result: Value
 
 async fn shown(bench: &Bench, execution: &Execution, show_secrets: bool) -> Value {
     let options = ViewOptions { show_secrets, ..ViewOptions::default() };
-    Value::Object(execution_view::execution(&bench.services, execution, options).await.unwrap())
+    json!(execution_view::execution(&bench.services, execution, options).await.unwrap())
 }
 
 async fn protect_all(services: &Services) -> u64 {
@@ -88,7 +88,7 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     assert_eq!(seen["result"], json!({"stdout": "welcome ********", "code": 0}));
     let result = execution_view::shown_result(&bench.services, &done, false).await.unwrap();
     assert_eq!(result, seen["result"]);
-    let live = Value::Object(execution_view::liveaction(&bench.services, &done).await.unwrap());
+    let live = json!(execution_view::liveaction(&bench.services, &done).await.unwrap());
     assert!(!live.to_string().contains("hunter2"), "{live}");
     let seen = shown(&bench, &done, true).await;
     assert_eq!(seen["parameters"]["password"], "hunter2");

@@ -1,13 +1,14 @@
 //! Actions, runner types and action aliases.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::id::Id;
-use crate::resource::{Object, api_form, index, resource, unique, yes};
+use crate::resource::{Object, index, resource, unique, yes};
 use crate::time::Timestamp;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Tag {
     pub name: String,
     pub value: String,
@@ -15,7 +16,7 @@ pub struct Tag {
 
 /// A runner: its name, StackStorm's module for it, and the parameters that it takes.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RunnerType {
     pub id: Id,
     pub uid: String,
@@ -52,7 +53,7 @@ resource!(RunnerType: "runner_types", |runner| { name: Text }, [unique(&["name"]
 
 /// A registered action; its ref is `<pack>.<name>`.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Action {
     pub id: Id,
     pub uid: String,
@@ -67,6 +68,7 @@ pub struct Action {
     /// Relative to `<pack>/actions/`.
     #[serde(default)]
     pub entry_point: String,
+    /// Maps parameter names to schemas.
     #[serde(default)]
     pub parameters: Object,
     #[serde(default)]
@@ -95,7 +97,7 @@ resource!(Action: "actions", |action| {
 
 /// A chat command that runs an action.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ActionAlias {
     pub id: Id,
     pub uid: String,
@@ -109,13 +111,21 @@ pub struct ActionAlias {
     pub action_ref: String,
     /// Strings or `{display, representation, match_multiple}`.
     #[serde(default)]
+    #[schemars(extend("items" = {"anyOf": [{"type": "string"}, {"type": "object", "properties": {
+        "display": {"type": "string"},
+        "representation": {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]},
+        "match_multiple": {"type": "boolean"},
+    }}]}))]
     pub formats: Vec<Value>,
+    /// Settings of the message that acknowledges a command.
     #[serde(default)]
     pub ack: Object,
+    /// Settings of the message with the result.
     #[serde(default)]
     pub result: Object,
     #[serde(default)]
     pub extra: Object,
+    /// Parameters of the action that a command can't set.
     #[serde(default)]
     pub immutable_parameters: Object,
     #[serde(default)]
@@ -127,5 +137,3 @@ resource!(ActionAlias: "action_aliases", |alias| {
     pack name: Text,
     enabled: Int,
 }, [unique(&["pack", "name"]), unique(&["ref"]), index(&["enabled"])]);
-
-api_form!(RunnerType, Action, ActionAlias);

@@ -1,10 +1,11 @@
 //! The audit log: who did what, from where, and with which outcome.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
 use crate::names::named_enum;
-use crate::resource::{api_form, index, resource};
+use crate::resource::{index, resource};
 use crate::time::Timestamp;
 
 named_enum! {
@@ -27,27 +28,27 @@ named_enum! {
 }
 
 /// Description of an audited request. It never contains bodies, queries or credentials.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct AuditedRequest {
     pub event: AuditEvent,
     pub outcome: AuditOutcome,
-    /// Caller; `None` if nobody was authenticated.
+    /// Caller; null if nobody was authenticated.
     pub user: Option<String>,
-    /// Address of the client; `None` for actions and sensors on the node's own host.
+    /// Address of the client; null for actions and sensors on the node's own host.
     pub address: Option<String>,
     pub method: String,
     /// Pattern of the route, such as `/rules/{ref}`.
     pub route: String,
     /// Kind of the resource, as in permissions: `rule`.
     pub resource_type: String,
-    /// Name, id or uid of the resource; `None` if the request names none.
+    /// Name, id or uid of the resource; null if the request names none.
     pub resource: Option<String>,
     /// HTTP status of the response.
     pub status: u16,
 }
 
 /// An entry of the audit log: a request, or several equal ones that followed each other at once.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AuditEntry {
     pub id: Id,
     /// Time at which the first of the requests was answered.
@@ -69,7 +70,6 @@ resource!(AuditEntry: "audit", |entry| {
     "resource_type": Text = entry.request.resource_type.as_str(),
     "resource": Text = entry.request.resource.as_deref(),
 }, [index(&["timestamp"]).covering(&["event", "outcome", "user", "address", "resource_type", "resource"])]);
-api_form!(AuditEntry);
 
 #[cfg(test)]
 mod tests {

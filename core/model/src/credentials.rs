@@ -1,10 +1,11 @@
 //! Users, tokens and API keys.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256, Sha512};
 
 use crate::id::Id;
-use crate::resource::{Key, Object, api_form, index, resource, unique, yes};
+use crate::resource::{Key, Object, index, resource, unique, yes};
 use crate::time::Timestamp;
 
 /// A person who logged in at least once, or a user that an administrator created.
@@ -57,7 +58,8 @@ resource!(User: "users", |user| { name: Text }, [unique(&["name"])]);
 const TOKEN_HASH_PREFIX: &str = "sha256:";
 
 /// An access token. The store has its hash, or the token itself if a node of an earlier release created it.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(description = "An access token.")]
 pub struct Token {
     pub id: Id,
     pub user: String,
@@ -132,8 +134,6 @@ impl ApiKey {
 }
 
 resource!(ApiKey: "api_keys", |key| { user key_hash: Text }, [unique(&["key_hash"]), index(&["user"])]);
-
-api_form!(User, Token, ApiKey);
 
 #[cfg(test)]
 mod tests {

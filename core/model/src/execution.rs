@@ -5,6 +5,7 @@ mod untrusted;
 use std::sync::Arc;
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -30,7 +31,8 @@ pub fn datastore_user(context: &Object) -> Option<&str> {
     [KEY_USER, "api_user", "user"].into_iter().find_map(|key| context.get(key).and_then(Value::as_str))
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A status of an execution, and the time at which it began.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StatusChange {
     pub timestamp: Timestamp,
     pub status: Status,

@@ -23,6 +23,7 @@ pub mod execution;
 pub mod garbage_clock;
 pub mod id;
 pub mod idempotency;
+mod json_schema;
 pub mod keyvalue;
 mod names;
 pub mod node_report;

@@ -4,9 +4,8 @@
 macro_rules! named_enum {
     ($(#[$note:meta])* pub enum $type:ident { $($(#[$variant_note:meta])* $variant:ident = $name:literal),* $(,)? }) => {
         $(#[$note])*
-        #[derive(
-            Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, ::serde::Serialize, ::serde::Deserialize
-        )]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        #[derive(::serde::Serialize, ::serde::Deserialize, ::schemars::JsonSchema)]
         pub enum $type { $($(#[$variant_note])* #[serde(rename = $name)] $variant),* }
 
         impl $type {

@@ -1,5 +1,6 @@
 //! State that nodes report while they run, for the page of the cluster.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
@@ -7,7 +8,7 @@ use crate::resource::resource;
 use crate::time::Timestamp;
 
 /// State of something that a node depends on.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Dependency {
     pub name: String,
     pub ready: bool,

@@ -1,14 +1,15 @@
 //! Packs, their configuration and contents, policies and sensor types.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
-use crate::resource::{Object, api_form, index, resource, unique, yes};
+use crate::resource::{Object, index, resource, unique, yes};
 use crate::time::Timestamp;
 
-/// A registered pack. Unknown fields of `pack.yaml` are kept in `rest`.
+/// A registered pack.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Pack {
     pub id: Id,
     pub uid: String,
@@ -33,6 +34,7 @@ pub struct Pack {
     pub system: Object,
     /// Directory on the server.
     pub path: Option<String>,
+    /// Other fields of `pack.yaml`.
     #[serde(flatten)]
     pub rest: Object,
 }
@@ -43,7 +45,7 @@ resource!(Pack: "packs", |pack| {
 }, [unique(&["ref"]), unique(&["name"])]);
 
 /// Content of a pack's `config.schema.yaml`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ConfigSchema {
     pub id: Id,
     pub pack: String,
@@ -53,7 +55,7 @@ pub struct ConfigSchema {
 resource!(ConfigSchema: "config_schemas", |document| { pack: Text }, [unique(&["pack"])]);
 
 /// Configured values of a pack. May contain Jinja expressions that refer to the datastore.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Config {
     pub id: Id,
     pub pack: String,
@@ -132,7 +134,7 @@ resource!(PackRevision: "pack_revisions", |revision| { pack: Text, replaced_at: 
 
 /// A policy on an action.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Policy {
     pub id: Id,
     pub uid: String,
@@ -159,7 +161,7 @@ resource!(Policy: "policies", |policy| {
 
 /// A sensor class of a pack.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SensorType {
     pub id: Id,
     pub uid: String,
@@ -187,5 +189,3 @@ resource!(SensorType: "sensor_types", |sensor| {
     pack name: Text,
     enabled: Int,
 }, [unique(&["pack", "name"]), unique(&["ref"]), index(&["enabled"])]);
-
-api_form!(Pack, ConfigSchema, Config, PackDeployment, Policy, SensorType);

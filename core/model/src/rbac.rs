@@ -1,14 +1,14 @@
 //! Access control: roles, their assignments to users, and mappings of groups to roles.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::id::Id;
-use crate::resource::{Object, api_form, index, resource, to_object, unique, yes};
+use crate::resource::{index, resource, unique, yes};
 
 /// Permissions on one resource, or global permissions.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub struct PermissionGrant {
     /// `pack:acme`, `action:acme:deploy`, …; absent for global permissions.
     pub resource_uid: Option<String>,
@@ -36,31 +36,9 @@ pub struct Role {
     pub grants: Vec<PermissionGrant>,
 }
 
-impl Role {
-    /// Returns the role in API form. Grants, which are separate documents in StackStorm, get ids derived from the role
-    /// and their position.
-    pub fn to_api(&self) -> Object {
-        let grants = self.grants.iter().enumerate().map(|(place, grant)| self.grant(place, grant));
-        let grants: Vec<Value> = grants.collect();
-        let ids: Vec<&Value> = grants.iter().map(|grant| &grant["id"]).collect();
-        to_object(&json!({
-            "name": self.name, "description": self.description, "system": self.system, "permission_grants": ids,
-            "id": self.id, "permission_grant_ids": ids, "permission_grant_objects": grants,
-        }))
-    }
-
-    fn grant(&self, place: usize, grant: &PermissionGrant) -> Value {
-        json!({
-            "id": Id::of_content(format!("permission_grant:{}:{place}", self.id).as_bytes()),
-            "resource_uid": grant.resource_uid, "resource_type": grant.resource_type(),
-            "permission_types": grant.permission_types,
-        })
-    }
-}
-
 resource!(Role: "roles", |role| { name: Text, system: Int }, [unique(&["name"])]);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RoleAssignment {
     pub id: Id,
     pub user: String,
@@ -85,7 +63,6 @@ resource!(RoleAssignment: "role_assignments", |assignment| {
     user role source: Text,
     is_remote: Int,
 }, [index(&["user"]), index(&["role"])]);
-api_form!(RoleAssignment);
 
 /// Roles that members of a group of the directory service get.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,23 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn roles_are_shown_as_stackstorm_does() {
-        let grant = |uid: Option<&str>, kind: &str| PermissionGrant {
-            resource_uid: uid.map(str::to_owned),
-            permission_types: vec![kind.to_owned()],
-        };
-        let role = Role {
-            id: Id::of_content(b"role"),
-            name: "ops".to_owned(),
-            description: String::new(),
-            system: false,
-            grants: vec![grant(Some("pack:acme"), "action_execute"), grant(None, "action_list")],
-        };
-        let shown = serde_json::Value::Object(role.to_api());
-        assert_eq!(shown["permission_grants"], shown["permission_grant_ids"]);
-        assert_eq!(shown["permission_grant_objects"][0]["resource_type"], "pack");
-        assert!(shown["permission_grant_objects"][1]["resource_uid"].is_null());
-        assert_ne!(shown["permission_grants"][0], shown["permission_grants"][1]);
+    fn ids_of_assignments_are_unambiguous() {
         assert_ne!(RoleAssignment::derive_id("a", "b:c", "x"), RoleAssignment::derive_id("a:b", "c", "x"));
     }
 }

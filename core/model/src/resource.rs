@@ -171,18 +171,6 @@ macro_rules! resource {
 }
 pub(crate) use resource;
 
-/// Adds `to_api` to types that the API shows as they are stored.
-macro_rules! api_form {
-    ($($type:ident),*) => {$(
-        impl $type {
-            pub fn to_api(&self) -> $crate::resource::Object {
-                $crate::resource::to_object(self)
-            }
-        }
-    )*};
-}
-pub(crate) use api_form;
-
 /// Default of flags that are set unless a document says otherwise.
 pub(crate) fn yes() -> bool {
     true

@@ -1,14 +1,15 @@
 //! Rules and rule enforcements.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Tag;
 use crate::id::Id;
-use crate::resource::{Object, index, resource, to_object, unique};
+use crate::resource::{Object, index, resource, unique};
 use crate::time::Timestamp;
 
-/// `{ref, parameters}`: a rule's type, or its action.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+/// A rule's type or its action, with parameters.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Invocation {
     #[serde(rename = "ref")]
     pub reference: String,
@@ -68,7 +69,7 @@ resource!(Rule: "rules", |rule| {
 ]);
 
 /// Names of the enforced rule.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct EnforcedRule {
     #[serde(rename = "ref")]
     pub reference: String,
@@ -77,7 +78,7 @@ pub struct EnforcedRule {
 }
 
 /// Outcome of a rule enforcement.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum EnforcementStatus {
     /// The rule requested an execution.
@@ -109,19 +110,6 @@ pub struct RuleEnforcement {
     pub rule: EnforcedRule,
     pub enforced_at: Timestamp,
     pub status: EnforcementStatus,
-}
-
-impl RuleEnforcement {
-    /// Returns the record in API form: an empty failure reason is left out, and a record with one is shown as failed.
-    pub fn to_api(&self) -> Object {
-        let mut object = to_object(self);
-        if self.failure_reason.as_deref().is_some_and(|reason| !reason.is_empty()) {
-            object.insert("status".to_owned(), EnforcementStatus::Failed.as_str().into());
-        } else {
-            object.remove("failure_reason");
-        }
-        object
-    }
 }
 
 resource!(RuleEnforcement: "rule_enforcements", |enforcement| {

@@ -1,5 +1,6 @@
 //! Latest output of sensors, for the API. The logs of the nodes have all of it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
@@ -7,7 +8,7 @@ use crate::resource::{index, resource};
 use crate::time::Timestamp;
 
 /// Severity of a line. Standard output counts as information, standard error as a warning.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum SensorLogLevel {
     Info,
@@ -16,7 +17,7 @@ pub enum SensorLogLevel {
 }
 
 /// Line that a sensor has printed or logged.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SensorLine {
     pub at: Timestamp,
     pub level: SensorLogLevel,

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
 use crate::names::named_enum;
-use crate::resource::{Object, index, resource, to_object};
+use crate::resource::{index, resource};
 use crate::time::Timestamp;
 
 named_enum! {
@@ -47,12 +47,6 @@ pub struct SensorReport {
 impl SensorReport {
     pub fn derive_id(reference: &str) -> Id {
         Id::of_content(format!("sensor report {reference}").as_bytes())
-    }
-
-    pub fn to_api(&self) -> Object {
-        let mut shown = to_object(self);
-        shown.remove("id");
-        shown
     }
 }
 

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::action::Tag;
 use crate::id::Id;
 use crate::names::named_enum;
-use crate::resource::{Object, api_form, index, resource, to_object, unique};
+use crate::resource::{Object, index, resource, to_object, unique};
 use crate::time::Timestamp;
 use crate::trace;
 
@@ -37,7 +37,6 @@ resource!(TriggerType: "trigger_types", |trigger_type| {
     "ref": Text = trigger_type.reference.as_str(),
     pack name: Text,
 }, [unique(&["pack", "name"]), unique(&["ref"])]);
-api_form!(TriggerType);
 
 /// A trigger type with parameters. Rules refer to it.
 #[serde_with::skip_serializing_none]
@@ -91,6 +90,7 @@ impl Trigger {
         Some(self.parameters.get("url")?.as_str()?.trim_matches('/'))
     }
 
+    /// Returns the trigger as sensors receive it, which is the form that the API shows.
     pub fn to_api(&self) -> Object {
         let mut object = to_object(self);
         object.remove("ref_count");
@@ -158,6 +158,7 @@ pub struct TriggerInstance {
     pub trigger: String,
     #[serde(default)]
     pub payload: Value,
+    /// Truncated to milliseconds.
     pub occurrence_time: Timestamp,
     pub status: InstanceStatus,
     /// The trace that the sender named by tag or id; not shown by the API.
@@ -170,14 +171,6 @@ pub struct TriggerInstance {
 }
 
 impl TriggerInstance {
-    /// Returns the instance in API form. Its occurrence time was truncated to milliseconds when it was stored.
-    pub fn to_api(&self) -> Object {
-        let mut object = to_object(self);
-        object.remove("trace_context");
-        object.remove("check_at");
-        object
-    }
-
     pub fn trace_id(&self) -> Id {
         trace::named(self.trace_context.as_ref()).unwrap_or(self.id)
     }

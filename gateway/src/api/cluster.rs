@@ -1,118 +1,143 @@
 //! `/v1/cluster`: the group of nodes, and the work that it has to do. These paths are Squall's own.
 
-use model::resource::to_object;
-use model::{Cordon, Execution, Id, NodeState, Object, Resource, Status, Versioned};
-use serde_json::json;
+use std::collections::BTreeMap;
+
+use api::Empty;
+use api::cluster::{
+    ClusterMember, ClusterNode, ClusterStatus, ClusterWork, CordonMember, GetClusterStatus, GetClusterWork,
+    ListClusterNodes, NewLeader, NodeCordon, OldestWaitingExecution, RemoveMember, TransferLeadership, UncordonMember,
+};
+use auth::Permission;
+use model::{Cordon, Execution, Id, NodeState, Resource, Status, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 
 use super::executions::visibility;
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
 use crate::options::{Cluster, ClusterError};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        GetClusterStatus,
+        ListClusterNodes,
+        GetClusterWork,
+        RemoveMember,
+        CordonMember,
+        UncordonMember,
+        TransferLeadership
+    ]
+}
 
 fn group(ctx: &RequestContext) -> Result<&dyn Cluster> {
     ctx.gateway.options.cluster.as_deref().ok_or_else(ApiError::no_route)
 }
 
-pub async fn status(ctx: RequestContext) -> Result<Reply> {
-    Reply::json(&group(&ctx)?.status().await?)
-}
+impl Handler for GetClusterStatus {
+    const SPEC: Spec = Spec::new("Get the cluster's status.", RouteAccess::Login);
 
-/// `GET /cluster/nodes`: the members of the group, with what each has told about itself. The state of the node that
-/// answers is that of this moment; those of others may be [`NodeState::MAX_AGE`] old. `state` is null for nodes that have
-/// told nothing: older releases don't.
-pub async fn nodes(ctx: RequestContext) -> Result<Reply> {
-    let status = group(&ctx)?.status().await?;
-    let items = |key: &str| status[key].as_array().map(Vec::as_slice).unwrap_or_default();
-    let names: Vec<&str> = items("members").iter().filter_map(|member| member["name"].as_str()).collect();
-    let ids: Vec<Id> = names.iter().map(|name| NodeState::derive_id(name)).collect();
-    let services = ctx.services();
-    let mut states = services.store.find_all::<NodeState>(&Query::filter(Condition::IdIn(ids))).await?;
-    if let Some(own) = status["node"].as_str() {
-        let state = ctx.gateway.options.readiness.state(own, services.now()).await;
-        states.retain(|other| other.id != state.id);
-        states.push(Versioned { rev: 0, doc: state });
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ClusterStatus>> {
+        Response::json(&group(&ctx)?.status().await?)
     }
-    let cordons = services.store.find_all::<Cordon>(&Query::all()).await?;
-    let shown = items("members").iter().map(|member| {
-        let name = &member["name"];
-        let session = items("sessions").iter().find(|session| session["node"] == *name);
-        let flag = |field: &str| session.is_some_and(|session| session[field] == true);
-        let state = states.iter().find(|state| *name == *state.node);
-        let cordon = cordons.iter().find(|cordon| *name == *cordon.node);
-        json!({
-            "name": name,
-            "address": member["address"],
-            "is_leader": status["leader"] == *name,
-            "is_voter": member["voter"],
-            "lag": member["lag"],
-            // A node without a session counts as down: others have taken over its work.
-            "is_up": session.is_some() && !flag("suspended"),
-            "is_draining": flag("draining"),
-            "cordon": cordon.map(|cordon| json!({"user": cordon.user, "at": cordon.at})),
-            "roles": session.map(|session| &session["roles"]),
-            "state": state.map(show_state),
-        })
-    });
-    Reply::json(&shown.collect::<Vec<_>>())
 }
 
-/// Returns the state without the node's name, which stands beside it.
-fn show_state(state: &Versioned<NodeState>) -> Object {
-    let mut shown = to_object(&state.doc);
-    shown.retain(|name, _| name != "id" && name != "node");
-    shown
-}
+impl Handler for ListClusterNodes {
+    const SPEC: Spec = Spec::new("Get node health.", RouteAccess::Login);
 
-/// `DELETE /cluster/members/{name}`: answers 204 once the member has left the group.
-pub async fn remove(ctx: RequestContext) -> Result<Reply> {
-    let member = ctx.params.get("name").to_owned();
-    group(&ctx)?.remove(&member).await?;
-    if let Err(error) = ctx.services().store.remove::<Cordon>(Cordon::derive_id(&member)).await {
-        tracing::warn!(member, %error, "a node that joins under this name stays cordoned if this one was");
+    /// The state of the node that answers is that of this moment; those of others may be [`NodeState::MAX_AGE`] old.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ClusterNode>>> {
+        let (services, status) = (ctx.services(), group(&ctx)?.status().await?);
+        let ids: Vec<Id> = status.members.iter().map(|member| NodeState::derive_id(&member.name)).collect();
+        let mut states = services.store.find_all::<NodeState>(&Query::filter(Condition::IdIn(ids))).await?;
+        let own = ctx.gateway.options.readiness.state(&status.node, services.now()).await;
+        states.retain(|other| other.id != own.id);
+        states.push(Versioned { rev: 0, doc: own });
+        let cordons = services.store.find_all::<Cordon>(&Query::all()).await?;
+        let show = |member: &ClusterMember| {
+            let name = &member.name;
+            let session = status.sessions.iter().find(|session| session.node == *name);
+            let cordon = cordons.iter().find(|cordon| cordon.node == *name);
+            ClusterNode {
+                name: name.clone(),
+                address: member.address.clone(),
+                is_leader: status.leader.as_ref() == Some(name),
+                is_voter: member.voter,
+                lag: member.lag,
+                // A node without a session counts as down: others have taken over its work.
+                is_up: session.is_some_and(|session| !session.suspended),
+                is_draining: session.is_some_and(|session| session.draining),
+                cordon: cordon.map(|cordon| NodeCordon { user: cordon.user.clone(), at: cordon.at }),
+                roles: session.map(|session| session.roles.clone()),
+                state: states.iter().find(|state| state.node == *name).map(|state| state.doc.clone().into()),
+            }
+        };
+        Response::json(&status.members.iter().map(show).collect())
     }
-    tracing::info!(member, user = ctx.identity.user, "a member was removed from the cluster");
-    Ok(Reply::no_content())
 }
 
-/// `PUT /cluster/members/{name}/cordon`: the member takes no new work, even after a restart.
-pub async fn cordon(ctx: RequestContext) -> Result<Reply> {
-    let (services, node) = (ctx.services(), member(&ctx).await?);
-    if !services.nodes.get().is_none_or(|nodes| nodes.all_know_cordons()) {
-        return Err(ClusterError::Refused("Nodes can be cordoned once all of them are upgraded.".to_owned()).into());
+impl Handler for RemoveMember {
+    const SPEC: Spec = Spec::new("Remove a node.", RouteAccess::Admin).only_for_people();
+
+    /// Responds once the member has left the group.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let member = self.name;
+        group(&ctx)?.remove(&member).await?;
+        if let Err(error) = ctx.services().store.remove::<Cordon>(Cordon::derive_id(&member)).await {
+            tracing::warn!(member, %error, "a node that joins under this name stays cordoned if this one was");
+        }
+        tracing::info!(member, user = ctx.identity.user, "a member was removed from the cluster");
+        Ok(Response::no_content())
     }
-    let cordon = Cordon { id: Cordon::derive_id(&node), node, user: ctx.identity.user.clone(), at: services.now() };
-    services.store.insert_or_ignore(&cordon).await?;
-    services.publish_change::<Cordon>(cordon.id);
-    Ok(Reply::no_content())
 }
 
-/// `DELETE /cluster/members/{name}/cordon`.
-pub async fn uncordon(ctx: RequestContext) -> Result<Reply> {
-    let id = Cordon::derive_id(&member(&ctx).await?);
-    ctx.services().store.remove::<Cordon>(id).await?;
-    ctx.services().publish_change::<Cordon>(id);
-    Ok(Reply::no_content())
+impl Handler for CordonMember {
+    const SPEC: Spec = Spec::new("Cordon a node so that it gets no new work.", RouteAccess::Admin).only_for_people();
+
+    /// The cordon outlasts restarts of the member.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let (services, node) = (ctx.services(), self.name);
+        require_member(&ctx, &node).await?;
+        if !services.nodes.get().is_none_or(|nodes| nodes.all_know_cordons()) {
+            return Err(ClusterError::Refused("Nodes can be cordoned once all of them are upgraded.".to_owned()).into());
+        }
+        let cordon = Cordon { id: Cordon::derive_id(&node), node, user: ctx.identity.user.clone(), at: services.now() };
+        services.store.insert_or_ignore(&cordon).await?;
+        services.publish_change::<Cordon>(cordon.id);
+        Ok(Response::no_content())
+    }
 }
 
-/// Returns the name in the path, if it is that of a member.
-async fn member(ctx: &RequestContext) -> Result<String> {
-    let (status, name) = (group(ctx)?.status().await?, ctx.params.get("name"));
-    let members = status["members"].as_array().into_iter().flatten();
-    let names: Vec<&str> = members.filter_map(|member| member["name"].as_str()).collect();
+impl Handler for UncordonMember {
+    const SPEC: Spec = Spec::new("Uncordon a node.", RouteAccess::Admin).only_for_people();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        require_member(&ctx, &self.name).await?;
+        let id = Cordon::derive_id(&self.name);
+        ctx.services().store.remove::<Cordon>(id).await?;
+        ctx.services().publish_change::<Cordon>(id);
+        Ok(Response::no_content())
+    }
+}
+
+/// Returns 404 unless a member has this name.
+async fn require_member(ctx: &RequestContext, name: &str) -> Result<()> {
+    let status = group(ctx)?.status().await?;
+    let names: Vec<&str> = status.members.iter().map(|member| member.name.as_str()).collect();
     if !names.contains(&name) {
         let text = format!("\"{name}\" is not a member of the cluster. Its members are: {}", names.join(", "));
         return Err(ApiError::not_found(text));
     }
-    Ok(name.to_owned())
+    Ok(())
 }
 
-/// `POST /cluster/transfer`: transfers the leadership to the member that the body `{"to": NAME}` names. Without a body
-/// the group chooses.
-pub async fn transfer(ctx: RequestContext) -> Result<Reply> {
-    let to = ctx.object()?.take_text("to");
-    let leader = group(&ctx)?.transfer(to.as_deref()).await?;
-    tracing::info!(leader, user = ctx.identity.user, "leadership was transferred");
-    Reply::json(&json!({"leader": leader}))
+impl Handler for TransferLeadership {
+    const SPEC: Spec = Spec::new("Transfer leadership to another node.", RouteAccess::Admin).only_for_people();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<NewLeader>> {
+        let to = Self::body(&ctx)?.to;
+        let leader = group(&ctx)?.transfer(to.as_deref()).await?;
+        tracing::info!(leader, user = ctx.identity.user, "leadership was transferred");
+        Response::json(&NewLeader { leader })
+    }
 }
 
 impl From<ClusterError> for ApiError {
@@ -131,30 +156,31 @@ const MAX_COUNT: u64 = 100_000;
 /// Statuses of executions that haven't started yet.
 const WAITING: [Status; 3] = [Status::Requested, Status::Delayed, Status::Scheduled];
 
-/// `GET /cluster/work`: the number of executions that haven't completed, by status, and the one that has waited longest
-/// for its start. Callers who only see some executions get those.
-pub async fn work(ctx: RequestContext) -> Result<Reply> {
-    let store = &ctx.services().store;
-    let visible = Query { conds: visibility::conditions(&ctx).await?, ..Query::default() };
-    let mut counts = Object::new();
-    let mut oldest: Option<Execution> = None;
-    for status in Status::ALL.into_iter().filter(|status| !status.is_completed()) {
-        let query = visible.clone().and(Condition::Eq("status", status.into()));
-        let count = store.count_up_to(Execution::COLLECTION, &query, MAX_COUNT).await?;
-        counts.insert(status.as_str().to_owned(), count.into());
-        if count > 0 && WAITING.contains(&status) {
-            let first = store.find_first::<Execution>(&query.order(Order::Asc("start_timestamp"))).await?;
-            let first = first.map(|found| found.doc);
-            oldest = oldest.into_iter().chain(first).min_by_key(|execution| execution.start_timestamp);
+impl Handler for GetClusterWork {
+    const SPEC: Spec = Spec::requires("Count waiting and running executions.", Permission::ExecutionList);
+
+    /// Counts only the executions that the caller may see.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ClusterWork>> {
+        let store = &ctx.services().store;
+        let visible = Query { conds: visibility::conditions(&ctx).await?, ..Query::default() };
+        let mut counts = BTreeMap::new();
+        let mut oldest: Option<Execution> = None;
+        for status in Status::ALL.into_iter().filter(|status| !status.is_completed()) {
+            let query = visible.clone().and(Condition::Eq("status", status.into()));
+            let count = store.count_up_to(Execution::COLLECTION, &query, MAX_COUNT).await?;
+            counts.insert(status, count);
+            if count > 0 && WAITING.contains(&status) {
+                let first = store.find_first::<Execution>(&query.order(Order::Asc("start_timestamp"))).await?;
+                let first = first.map(|found| found.doc);
+                oldest = oldest.into_iter().chain(first).min_by_key(|execution| execution.start_timestamp);
+            }
         }
+        let oldest = oldest.map(|Execution { id, action, status, start_timestamp, .. }| OldestWaitingExecution {
+            id,
+            action,
+            status,
+            start_timestamp,
+        });
+        Response::json(&ClusterWork { counts, oldest })
     }
-    Reply::json(&json!({
-        "counts": counts,
-        "oldest": oldest.map(|oldest| json!({
-            "id": oldest.id,
-            "action": oldest.action,
-            "status": oldest.status,
-            "start_timestamp": oldest.start_timestamp,
-        })),
-    }))
 }

@@ -1,78 +1,117 @@
 //! Pack configurations and their schemas.
 
+use api::configs::{Config, ConfigSchema, GetConfig, GetConfigSchema, ListConfigSchemas, ListConfigs, UpdateConfig};
+use api::list::SecretsQuery;
+use auth::Permission;
 use content::checks;
 use http::header::IF_MATCH;
-use model::{Config, ConfigSchema, Object, Resource, Versioned};
+use model::{Object, Resource, Versioned};
 use serde_json::{Value, json};
-use store::{Query as Find, StoreExt};
+use store::{Order, Query as Find, StoreExt};
 
-use crate::http::{ApiError, List, Reply, RequestContext, Result, View, etag};
+use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View, etag};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListConfigs, GetConfig, UpdateConfig, ListConfigSchemas, GetConfigSchema]
+}
+
+const LIST: ListSpec = ListSpec { sortable: &[("pack", "pack")], order: &[Order::Asc("pack")], ..ListSpec::DEFAULT };
+
+impl Handler for ListConfigs {
+    const SPEC: Spec = Spec::requires("List pack configurations.", Permission::PackList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Config>>> {
+        let query = Self::query(&ctx)?;
+        let list = List::new(&ctx, &query.list, &[])?;
+        let secrets = query.secrets;
+        let view = View::each(move |ctx, row: Versioned<Config>| async move { show(&ctx, row.doc, secrets).await });
+        list.answer(ctx, view).await
+    }
+}
+
+impl Handler for GetConfig {
+    const SPEC: Spec = Spec::requires("Get a pack's configuration.", Permission::PackView).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Config>> {
+        let config = of_pack::<Config>(&ctx, &self.pack).await?;
+        Response::versioned(&show(&ctx, config.doc.clone(), Self::query(&ctx)?).await?, &config)
+    }
+}
+
+/// Secrets stay as they are where the body has the mask that the client was shown. Defaults are not stored, but filled
+/// in when an action or sensor reads the configuration.
+impl Handler for UpdateConfig {
+    const SPEC: Spec = Spec::requires("Replace a pack's configuration.", Permission::PackConfig).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Config>> {
+        let pack = self.pack.as_str();
+        let mut values = Self::body(&ctx)?;
+        let secrets = Self::query(&ctx)?;
+        let services = ctx.services();
+        let Some(schema) = services.store.find_first::<ConfigSchema>(&Find::eq("pack", pack)).await? else {
+            let pack = pycompat::str_repr(pack);
+            return Err(ApiError::not_found(format!("Unable to find the ConfigSchemaDB instance. {{'pack': {pack}}}")));
+        };
+        let stored = services.store.find_first::<Config>(&Find::eq("pack", pack)).await?;
+        if let Some(old) = &stored {
+            let (old, new) = (Value::Object(old.values.clone()), Value::Object(values));
+            values = into_object(model::schema::unmask(&whole_schema(schema.attributes.clone()), &old, new));
+        }
+        let path = content::pack_dir::config_file(&services.settings.base_path, &schema.pack);
+        checks::config_values(&schema.attributes, &values, &schema.pack, &path.display().to_string())?;
+        let expected = match stored {
+            Some(old) => ctx.expected(&ctx.check_preconditions(old)?),
+            None if ctx.headers.contains_key(IF_MATCH) => return Err(etag::precondition_failed()),
+            None => None,
+        };
+        let config = content::configure(services, &schema.pack, values, expected).await?;
+        tracing::info!(user = ctx.identity.user, pack, "configuration replaced");
+        Response::versioned(&show(&ctx, config.doc.clone(), secrets).await?, &config)
+    }
+}
+
+impl Handler for ListConfigSchemas {
+    const SPEC: Spec = Spec::requires("List configuration schemas.", Permission::PackList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ConfigSchema>>> {
+        let list = List::new(&ctx, &Self::query(&ctx)?, &[])?;
+        list.answer(ctx, View::<ConfigSchema, _>::plain()).await
+    }
+}
+
+impl Handler for GetConfigSchema {
+    const SPEC: Spec = Spec::requires("Get a pack's configuration schema.", Permission::PackView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ConfigSchema>> {
+        Response::json(&of_pack::<ConfigSchema>(&ctx, &self.pack).await?.doc)
+    }
+}
 
 /// Returns the schema of all values of a configuration.
 fn whole_schema(attributes: Object) -> Value {
     json!({"type": "object", "properties": attributes})
 }
 
-/// Converts a configuration for the API. Values that the pack's schema declares secret are masked.
-async fn show(ctx: &RequestContext, config: &Config) -> Result<Object> {
-    let mut object = config.to_api();
-    if !ctx.show_secrets()? && ctx.services().settings.mask_secrets {
+fn into_object(values: Value) -> Object {
+    match values {
+        Value::Object(values) => values,
+        _ => Object::new(),
+    }
+}
+
+/// Masks the values that the pack's schema declares secret, unless an administrator asks for them.
+async fn show(ctx: &RequestContext, mut config: Config, secrets: SecretsQuery) -> Result<Config> {
+    if !ctx.shows_secrets(secrets) && ctx.services().settings.mask_secrets {
         let schema = ctx.services().catalog.config_schema(&config.pack).await?;
         let schema = whole_schema(schema.map(|schema| schema.attributes.clone()).unwrap_or_default());
-        let values = model::schema::mask(&schema, &Value::Object(config.values.clone()));
-        object.insert("values".to_owned(), values);
+        config.values = into_object(model::schema::mask(&schema, &Value::Object(config.values)));
     }
-    Ok(object)
+    Ok(config)
 }
 
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let list = List::parse(&ctx)?;
-    list.answer(ctx, View::each(|ctx, row: Versioned<Config>| async move { show(&ctx, &row).await })).await
-}
-
-/// Returns the document of the pack that the path names; 404 if there is none.
-async fn of_pack<T: Resource>(ctx: &RequestContext) -> Result<Versioned<T>> {
-    let pack = ctx.params.get("pack");
+/// Returns the document of a pack; 404 if there is none.
+async fn of_pack<T: Resource>(ctx: &RequestContext, pack: &str) -> Result<Versioned<T>> {
     let found = ctx.services().store.find_first::<T>(&Find::eq("pack", pack)).await?;
     found.ok_or_else(|| ApiError::not_found(format!("Unable to identify resource with pack_ref \"{pack}\".")))
-}
-
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let config = of_pack::<Config>(&ctx).await?;
-    Reply::versioned(&show(&ctx, &config).await?, &config)
-}
-
-pub async fn schema(ctx: RequestContext) -> Result<Reply> {
-    Reply::json(&of_pack::<ConfigSchema>(&ctx).await?.to_api())
-}
-
-/// `PUT /configs/{pack}`: replaces the pack's configuration with the body, which must satisfy the pack's schema.
-/// Secrets stay as they are where the body has the mask that the client was shown. Defaults are not stored, but filled
-/// in when an action or sensor reads the configuration.
-pub async fn replace(ctx: RequestContext) -> Result<Reply> {
-    let pack = ctx.params.get("pack").to_owned();
-    let mut values = ctx.object()?;
-    let services = ctx.services();
-    let Some(schema) = services.store.find_first::<ConfigSchema>(&Find::eq("pack", pack.as_str())).await? else {
-        let pack = pycompat::str_repr(&pack);
-        return Err(ApiError::not_found(format!("Unable to find the ConfigSchemaDB instance. {{'pack': {pack}}}")));
-    };
-    let stored = services.store.find_first::<Config>(&Find::eq("pack", pack.as_str())).await?;
-    if let Some(old) = &stored {
-        let (old, new) = (Value::Object(old.values.clone()), Value::Object(values));
-        values = match model::schema::unmask(&whole_schema(schema.attributes.clone()), &old, new) {
-            Value::Object(values) => values,
-            _ => Object::new(),
-        };
-    }
-    let path = content::pack_dir::config_file(&services.settings.base_path, &schema.pack);
-    checks::config_values(&schema.attributes, &values, &schema.pack, &path.display().to_string())?;
-    let expected = match stored {
-        Some(old) => ctx.expected(&ctx.check_preconditions(old)?),
-        None if ctx.headers.contains_key(IF_MATCH) => return Err(etag::precondition_failed()),
-        None => None,
-    };
-    let config = content::configure(services, &schema.pack, values, expected).await?;
-    tracing::info!(user = ctx.identity.user, pack, "configuration replaced");
-    Reply::versioned(&show(&ctx, &config).await?, &config)
 }

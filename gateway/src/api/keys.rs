@@ -2,14 +2,22 @@
 
 use std::time::Duration;
 
+use api::Empty;
+use api::keys::{DeleteKey, GetKey, KeyScopeQuery, KeyValuePair, ListKeys, RotateSecrets, Rotation, SetKey};
 use auth::{Permission, Target};
 use domain::datastore::{self, KeyFilter, KeyValueInput, Precondition};
-use domain::key_rotation::{Rotation, advance};
-use model::{KeyValue, Object, Scope};
-use serde_json::Value;
+use domain::key_rotation::advance;
+use model::{KeyValue, Scope};
 
-use crate::http::duration::take_seconds;
-use crate::http::{ApiError, Page, Reply, RequestContext, Result, TakeField, etag, too_long};
+use crate::http::duration::checked_seconds;
+use crate::http::{
+    ApiError, Handler, Page, RequestContext, Response, Result, Route, RouteAccess, Spec, etag, query, too_long,
+};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListKeys, GetKey, SetKey, DeleteKey, RotateSecrets]
+}
 
 /// Parses the scope of a single key; `all` means the system's.
 fn scope(text: Option<&str>) -> Result<Scope> {
@@ -43,14 +51,18 @@ fn user<'a>(ctx: &'a RequestContext, given: Option<&'a str>, permission: Permiss
     }
 }
 
-/// Returns the scope and the user of the key that a request names, in its body or its query. 403 unless the caller has
-/// the permission on the key. Keys in the user scope need none: [`user`] has checked whose they are.
-fn place_of_key(ctx: &RequestContext, body: &mut Object, permission: Permission) -> Result<(Scope, String)> {
-    let (in_scope, of_user) = (body.take_text("scope"), body.take_text("user"));
-    let scope = scope(in_scope.as_deref().or(ctx.query.text("scope")))?;
-    let user = user(ctx, of_user.as_deref().or(ctx.query.text("user")), permission)?.to_owned();
+/// Returns the scope and the user of the key that a request names. 403 unless the caller has the permission on the key.
+/// Keys in the user scope need none: [`user`] has checked whose they are.
+fn place_of_key(
+    ctx: &RequestContext,
+    name: &str,
+    given: &KeyScopeQuery,
+    permission: Permission,
+) -> Result<(Scope, String)> {
+    let scope = scope(given.scope.as_deref())?;
+    let user = user(ctx, given.user.as_deref(), permission)?.to_owned();
     match scope {
-        Scope::System => ctx.require(permission, Target::plain(KeyValue::uid_of(scope, ctx.params.get("name"))))?,
+        Scope::System => ctx.require(permission, Target::plain(KeyValue::uid_of(scope, name)))?,
         Scope::User => ctx.note_permitted(permission),
     }
     Ok((scope, user))
@@ -85,76 +97,87 @@ async fn system_keys(ctx: &RequestContext, listing: &KeyFilter<'_>) -> Result<Ve
 }
 
 /// Converts a key-value pair for the API. With `decrypt`, a secret that can't be decrypted is an error.
-fn show(ctx: &RequestContext, pair: &KeyValue, decrypt: bool) -> Result<Value> {
-    let plain = if decrypt && pair.secret { Some(datastore::decrypt_value(ctx.services(), pair)?) } else { None };
-    Ok(Value::Object(datastore::to_api(pair, plain)))
+fn show(ctx: &RequestContext, pair: KeyValue, decrypt: bool) -> Result<KeyValuePair> {
+    if !(decrypt && pair.secret) {
+        return Ok(pair.into());
+    }
+    let value = datastore::decrypt_value(ctx.services(), &pair)?;
+    Ok(KeyValuePair { value, encrypted: false, ..pair.into() })
 }
 
-/// `GET /keys`: without count headers.
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let page = Page::parse(&ctx, Some(100), true)?;
-    let text = ctx.query.text("scope").unwrap_or("system");
-    let scopes = match text {
-        "all" => vec![Scope::System, Scope::User],
-        text => {
-            let unknown = || ApiError::bad_request(format!("Invalid scope: {}", full_scope(text)));
-            vec![Scope::parse(text).ok_or_else(unknown)?]
-        }
-    };
-    let user = user(&ctx, ctx.query.text("user"), Permission::KeyValuePairView)?;
-    // The list has only keys that the caller may view.
-    ctx.note_permitted(Permission::KeyValuePairList);
-    let decrypt = ctx.query.flag("decrypt")?;
-    // Single keys are less strict: whoever may see one may see its value.
-    if decrypt && scopes.contains(&Scope::System) && !ctx.identity.is_admin() {
-        return Err(ApiError::forbidden("Decrypt option requires administrator access"));
-    }
-    let ids = ctx.query.ids("id")?;
-    let max = ctx.gateway.options.limits.max_rows;
-    // One more than may be returned, to notice when there are more.
-    let most = max.saturating_add(1);
-    let listing = KeyFilter {
-        user,
-        prefix: ctx.query.text("prefix"),
-        name: ctx.query.text("name"),
-        ids: ids.as_deref(),
-        descending: ctx.query.list("sort").contains(&"-name"),
-        limit: Some(page.limit.unwrap_or(most).min(most)),
-        offset: page.offset,
-    };
-    let mut items = Vec::new();
-    // Each scope is paginated separately.
-    for scope in scopes {
-        let pairs = match scope {
-            Scope::System => system_keys(&ctx, &listing).await?,
-            Scope::User => datastore::list(ctx.services(), scope, &listing).await?,
+impl Handler for ListKeys {
+    const SPEC: Spec = Spec::new("List datastore keys.", RouteAccess::CheckedByHandler(Permission::KeyValuePairList));
+
+    /// Responds without count headers.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<KeyValuePair>>> {
+        let query = Self::query(&ctx)?;
+        let page = Page::new(&ctx, query.page, Some(100))?;
+        let text = query.scope.scope.as_deref().unwrap_or("system");
+        let scopes = match text {
+            "all" => vec![Scope::System, Scope::User],
+            text => {
+                let unknown = || ApiError::bad_request(format!("Invalid scope: {}", full_scope(text)));
+                vec![Scope::parse(text).ok_or_else(unknown)?]
+            }
         };
-        if (items.len() + pairs.len()) as u64 > max {
-            return Err(too_long(max));
+        let user = user(&ctx, query.scope.user.as_deref(), Permission::KeyValuePairView)?;
+        // The list has only keys that the caller may view.
+        ctx.note_permitted(Permission::KeyValuePairList);
+        let decrypt = query.decrypt;
+        // Single keys are less strict: whoever may see one may see its value.
+        if decrypt && scopes.contains(&Scope::System) && !ctx.identity.is_admin() {
+            return Err(ApiError::forbidden("Decrypt option requires administrator access"));
         }
-        for pair in &pairs {
-            items.push(show(&ctx, pair, decrypt)?);
+        let ids = query::ids("id", query.id.as_deref().unwrap_or_default())?;
+        let max = ctx.gateway.options.limits.max_rows;
+        // One more than may be returned, to notice when there are more.
+        let most = max.saturating_add(1);
+        let listing = KeyFilter {
+            user,
+            prefix: query.prefix.as_deref(),
+            name: query.name.as_deref(),
+            ids: ids.as_deref(),
+            descending: query.sort.iter().any(|key| key == "-name"),
+            limit: Some(page.limit.unwrap_or(most).min(most)),
+            offset: page.offset,
+        };
+        let mut items = Vec::new();
+        // Each scope is paginated separately.
+        for scope in scopes {
+            let pairs = match scope {
+                Scope::System => system_keys(&ctx, &listing).await?,
+                Scope::User => datastore::list(ctx.services(), scope, &listing).await?,
+            };
+            if (items.len() + pairs.len()) as u64 > max {
+                return Err(too_long(max));
+            }
+            for pair in pairs {
+                items.push(show(&ctx, pair, decrypt)?);
+            }
         }
+        if decrypt {
+            tracing::info!(user = ctx.identity.user, count = items.len(), "keys were shown decrypted");
+        }
+        Response::json(&items)
     }
-    if decrypt {
-        tracing::info!(user = ctx.identity.user, count = items.len(), "keys were shown decrypted");
-    }
-    Reply::json(&items)
 }
 
 fn unknown(name: &str) -> ApiError {
     ApiError::not_found(format!("The key \"{name}\" does not exist in the StackStorm datastore."))
 }
 
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let name = ctx.params.get("name");
-    let (scope, user) = place_of_key(&ctx, &mut Object::new(), Permission::KeyValuePairView)?;
-    let pair = datastore::get(ctx.services(), scope, &user, name).await?.ok_or_else(|| unknown(name))?;
-    let decrypt = ctx.query.flag("decrypt")?;
-    if decrypt && pair.secret {
-        tracing::info!(user = ctx.identity.user, key = name, "a key was shown decrypted");
+impl Handler for GetKey {
+    const SPEC: Spec = Spec::new("Get a key.", RouteAccess::CheckedByHandler(Permission::KeyValuePairView)).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<KeyValuePair>> {
+        let (name, query) = (self.name.as_str(), Self::query(&ctx)?);
+        let (scope, user) = place_of_key(&ctx, name, &query.scope, Permission::KeyValuePairView)?;
+        let pair = datastore::get(ctx.services(), scope, &user, name).await?.ok_or_else(|| unknown(name))?;
+        if query.decrypt && pair.secret {
+            tracing::info!(user = ctx.identity.user, key = name, "a key was shown decrypted");
+        }
+        Response::versioned(&show(&ctx, pair.doc.clone(), query.decrypt)?, &pair)
     }
-    Reply::versioned(&show(&ctx, &pair, decrypt)?, &pair)
 }
 
 /// Returns the state that the key must still have when it is written, from `If-Match` and `If-None-Match`; 412 if it
@@ -170,45 +193,57 @@ async fn expected(ctx: &RequestContext, scope: Scope, user: &str, name: &str) ->
     }
 }
 
-pub async fn set(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let name = ctx.params.get("name");
-    let (scope, user) = place_of_key(&ctx, &mut body, Permission::KeyValuePairSet)?;
-    let expected = expected(&ctx, scope, &user, name).await?;
-    let encrypted = body.take("encrypted").unwrap_or(false);
-    if encrypted && !ctx.identity.is_admin() {
-        return Err(ApiError::forbidden("Pre-encrypted option can only be used by admins"));
+impl Handler for SetKey {
+    const SPEC: Spec = Spec::new("Set a key.", RouteAccess::CheckedByHandler(Permission::KeyValuePairSet)).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<KeyValuePair>> {
+        let (name, body, query) = (self.name.as_str(), Self::body(&ctx)?, Self::query(&ctx)?);
+        let given = KeyScopeQuery { scope: body.scope.or(query.scope), user: body.user.or(query.user) };
+        let (scope, user) = place_of_key(&ctx, name, &given, Permission::KeyValuePairSet)?;
+        let expected = expected(&ctx, scope, &user, name).await?;
+        let encrypted = body.encrypted.unwrap_or(false);
+        if encrypted && !ctx.identity.is_admin() {
+            return Err(ApiError::forbidden("Pre-encrypted option can only be used by admins"));
+        }
+        let input = KeyValueInput {
+            value: body.value,
+            description: body.description,
+            secret: body.secret.unwrap_or(false),
+            encrypted,
+            ttl: checked_seconds("ttl", body.ttl)?.map(Duration::from_secs),
+            expected,
+        };
+        let pair = datastore::set(ctx.services(), scope, &user, name, input).await?;
+        Response::versioned(&show(&ctx, pair.doc.clone(), false)?, &pair)
     }
-    let input = KeyValueInput {
-        value: body.take_text("value").unwrap_or_default(),
-        description: body.take_text("description"),
-        secret: body.take("secret").unwrap_or(false),
-        encrypted,
-        ttl: take_seconds(&mut body, "ttl")?.map(Duration::from_secs),
-        expected,
-    };
-    let pair = datastore::set(ctx.services(), scope, &user, name, input).await?;
-    Reply::versioned(&show(&ctx, &pair, false)?, &pair)
 }
 
-pub async fn delete(ctx: RequestContext) -> Result<Reply> {
-    let name = ctx.params.get("name");
-    let (scope, user) = place_of_key(&ctx, &mut Object::new(), Permission::KeyValuePairDelete)?;
-    let expected = expected(&ctx, scope, &user, name).await?;
-    if !datastore::delete(ctx.services(), scope, &user, name, expected).await? {
-        return Err(unknown(name));
+impl Handler for DeleteKey {
+    const SPEC: Spec =
+        Spec::new("Delete a key.", RouteAccess::CheckedByHandler(Permission::KeyValuePairDelete)).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let name = self.name.as_str();
+        let (scope, user) = place_of_key(&ctx, name, &Self::query(&ctx)?, Permission::KeyValuePairDelete)?;
+        let expected = expected(&ctx, scope, &user, name).await?;
+        if !datastore::delete(ctx.services(), scope, &user, name, expected).await? {
+            return Err(unknown(name));
+        }
+        Ok(Response::no_content())
     }
-    Ok(Reply::no_content())
 }
 
-/// `POST /secrets/rotate`: takes one step of changing the key that encrypts secrets. The body is the last answer, or an
-/// empty object to begin.
-pub async fn rotate(ctx: RequestContext) -> Result<Reply> {
-    let rotation: Rotation = serde_json::from_value(ctx.parsed_body()?).map_err(ApiError::bad_request)?;
-    let is_new = rotation == Rotation::default();
-    let rotation = advance(ctx.services(), rotation).await?;
-    if is_new || rotation.done {
-        tracing::info!(user = ctx.identity.user, done = rotation.done, "the datastore's key is being changed");
+impl Handler for RotateSecrets {
+    const SPEC: Spec =
+        Spec::new("Run the next step of the datastore key rotation.", RouteAccess::Admin).only_for_people();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Rotation>> {
+        let rotation: Rotation = serde_json::from_value(ctx.parsed_body()?).map_err(ApiError::bad_request)?;
+        let is_new = rotation == Rotation::default();
+        let rotation = advance(ctx.services(), rotation).await?;
+        if is_new || rotation.done {
+            tracing::info!(user = ctx.identity.user, done = rotation.done, "the datastore's key is being changed");
+        }
+        Response::json(&rotation)
     }
-    Reply::json(&rotation)
 }

@@ -1,4 +1,4 @@
-//! Handlers by resource. Each is `async fn(RequestContext) -> Result<Reply>`, named in [`crate::routes`].
+//! Handlers by resource. Each module implements [`Handler`](crate::http::Handler) for its endpoints.
 
 pub mod actions;
 pub mod aliases;

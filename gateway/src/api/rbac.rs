@@ -1,75 +1,115 @@
-//! Roles, role assignments and permission types, and checks of the caller's own permissions.
+//! Roles, role assignments and permission types, and the definitions from which roles and assignments are made.
 
+use api::rbac::{
+    Applied, ApplyRbacDefinitions, CheckRbacDefinitions, Definitions, GetPermissionTypes, GetRbacDefinitions, GetRole,
+    GetRoleAssignment, ListPermissionTypes, ListRoleAssignments, ListRoles, PermissionTypes, PermissionTypesByResource,
+    RbacPreview, Role,
+};
+use auth::Permission;
 use auth::rbac::apply::{apply_to_version, preview, version};
 use auth::rbac::permissions::{KINDS, Kind, find_kind};
-use auth::rbac::{ADMIN, ApplyError, Definitions, SYSTEM_ADMIN, stored_definitions};
-use auth::{Permission, Target};
-use model::{Id, Object, Role, RoleAssignment};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use auth::rbac::{ADMIN, ApplyError, SYSTEM_ADMIN, stored_definitions};
+use model::{AuditEvent, Id, RoleAssignment, Versioned};
+use serde::Serialize;
 use store::{Condition, Order, Query as Find, StoreExt};
 
-use crate::http::{ApiError, Reply, RequestContext, Result, count_headers, etag, find_all};
+use crate::http::{
+    ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, count_headers, etag, find_all,
+};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListPermissionTypes,
+        GetPermissionTypes,
+        ListRoles,
+        GetRole,
+        ListRoleAssignments,
+        GetRoleAssignment,
+        GetRbacDefinitions,
+        CheckRbacDefinitions,
+        ApplyRbacDefinitions
+    ]
+}
 
 /// Describes all permissions that can be granted on a kind of resources; for packs, also those on their content.
-fn described(kind: &Kind) -> Value {
-    let entry = |permission: Permission| (permission.to_string(), Value::from(permission.describe()));
-    Value::Object(kind.grantable().into_iter().map(entry).collect())
+fn described(kind: &Kind) -> PermissionTypes {
+    let entry = |permission: Permission| (permission.to_string(), permission.describe());
+    PermissionTypes(kind.grantable().into_iter().map(entry).collect())
 }
 
-pub async fn permission_types(_: RequestContext) -> Result<Reply> {
-    let all: Object = KINDS.iter().map(|kind| (kind.name.to_owned(), described(kind))).collect();
-    Reply::json(&all)
+impl Handler for ListPermissionTypes {
+    const SPEC: Spec = Spec::new("List permission types.", RouteAccess::Admin);
+
+    async fn handle(self, _: RequestContext) -> Result<Response<PermissionTypesByResource>> {
+        let all = KINDS.iter().map(|kind| (kind.name.to_owned(), described(kind))).collect();
+        Response::json(&PermissionTypesByResource(all))
+    }
 }
 
-pub async fn permission_types_of(ctx: RequestContext) -> Result<Reply> {
-    let name = ctx.params.get("type");
-    let kind = find_kind(name).ok_or_else(|| ApiError::not_found(format!("Invalid resource type: {name}")))?;
-    Reply::json(&described(kind))
+impl Handler for GetPermissionTypes {
+    const SPEC: Spec = Spec::new("List the permission types of a resource type.", RouteAccess::Admin);
+
+    async fn handle(self, _: RequestContext) -> Result<Response<PermissionTypes>> {
+        let name = &self.resource_type;
+        let kind = find_kind(name).ok_or_else(|| ApiError::not_found(format!("Invalid resource type: {name}")))?;
+        Response::json(&described(kind))
+    }
 }
 
 /// Answers with all of a list, and their number.
-fn counted(shown: Vec<Object>) -> Result<Reply> {
-    Ok(count_headers(Reply::json(&shown)?, shown.len() as u64, None))
+fn counted<T, A: Serialize + From<T>>(rows: Vec<Versioned<T>>) -> Result<Response<Vec<A>>> {
+    let shown: Vec<A> = rows.into_iter().map(|row| row.doc.into()).collect();
+    Ok(count_headers(Response::json(&shown)?, shown.len() as u64, None))
 }
 
-pub async fn roles(ctx: RequestContext) -> Result<Reply> {
-    let mut find = Find::all().order(Order::Asc("name"));
-    if ctx.query.text("system").is_some() {
-        find.conds.push(Condition::Eq("system", ctx.query.flag("system")?.into()));
+impl Handler for ListRoles {
+    const SPEC: Spec = Spec::new("List roles.", RouteAccess::Admin);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Role>>> {
+        let mut find = Find::all().order(Order::Asc("name"));
+        find.conds.extend(Self::query(&ctx)?.system.map(|system| Condition::Eq("system", system.into())));
+        counted(find_all::<model::Role>(&ctx, find).await?)
     }
-    let roles = find_all::<Role>(&ctx, find).await?;
-    counted(roles.iter().map(|role| role.to_api()).collect())
 }
 
-pub async fn role(ctx: RequestContext) -> Result<Reply> {
-    Reply::json(&ctx.by_field::<Role>("name").await?.to_api())
+impl Handler for GetRole {
+    const SPEC: Spec = Spec::new("Get a role.", RouteAccess::Admin);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Role>> {
+        Response::json(&ctx.by_field::<model::Role>("name").await?.doc.into())
+    }
 }
 
-/// `GET /rbac/role_assignments`: all of them for administrators, the caller's own for others.
-pub async fn assignments(ctx: RequestContext) -> Result<Reply> {
-    let mut find = Find::all().order(Order::Asc("user")).order(Order::Asc("role"));
-    for name in ["user", "role", "source"] {
-        find.conds.extend(ctx.query.text(name).map(|value| Condition::Eq(name, value.into())));
+impl Handler for ListRoleAssignments {
+    const SPEC: Spec = Spec::new("List role assignments.", RouteAccess::Login);
+
+    /// Lists all assignments for administrators, and the caller's own for others.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RoleAssignment>>> {
+        let query = Self::query(&ctx)?;
+        let mut find = Find::all().order(Order::Asc("user")).order(Order::Asc("role"));
+        for (field, value) in [("user", &query.user), ("role", &query.role), ("source", &query.source)] {
+            find.conds.extend(value.as_deref().map(|value| Condition::Eq(field, value.into())));
+        }
+        find.conds.extend(query.remote.map(|remote| Condition::Eq("is_remote", remote.into())));
+        if !ctx.identity.is_admin() {
+            find.conds.push(Condition::Eq("user", ctx.identity.user.as_str().into()));
+        }
+        counted(find_all::<RoleAssignment>(&ctx, find).await?)
     }
-    if ctx.query.text("remote").is_some() {
-        find.conds.push(Condition::Eq("is_remote", ctx.query.flag("remote")?.into()));
-    }
-    if !ctx.identity.is_admin() {
-        find.conds.push(Condition::Eq("user", ctx.identity.user.as_str().into()));
-    }
-    let rows = find_all::<RoleAssignment>(&ctx, find).await?;
-    counted(rows.iter().map(|row| row.to_api()).collect())
 }
 
-pub async fn assignment(ctx: RequestContext) -> Result<Reply> {
-    let text = ctx.params.get("id");
-    let row = ctx.by_id::<RoleAssignment>().await?;
-    if !ctx.identity.is_admin() && row.user != ctx.identity.user {
-        // The response doesn't even tell that the assignment exists.
-        return Err(ApiError::unknown_id(text));
+impl Handler for GetRoleAssignment {
+    const SPEC: Spec = Spec::new("Get a role assignment.", RouteAccess::Login);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RoleAssignment>> {
+        let row = ctx.by_id::<RoleAssignment>().await?;
+        if !ctx.identity.is_admin() && row.user != ctx.identity.user {
+            // The response doesn't even tell that the assignment exists.
+            return Err(ApiError::unknown_id(&self.id));
+        }
+        Response::json(&row.doc)
     }
-    Reply::json(&row.to_api())
 }
 
 impl From<ApplyError> for ApiError {
@@ -90,94 +130,58 @@ fn is_admin_role(role: &str) -> bool {
     [ADMIN, SYSTEM_ADMIN].contains(&role)
 }
 
-/// `GET /rbac/definitions`: the definitions that apply, in the form in which `PUT` takes them.
-pub async fn definitions(ctx: RequestContext) -> Result<Reply> {
-    let store = ctx.services().store.as_ref();
-    // Read first: a change of the definitions that are read afterwards then has another version.
-    let version = version(store).await?;
-    let definitions = stored_definitions(store).await?;
-    match version {
-        Some(version) => Reply::versioned(&definitions, &version),
-        None => Reply::json(&definitions),
+impl Handler for GetRbacDefinitions {
+    const SPEC: Spec = Spec::new("Export role definitions.", RouteAccess::Admin).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Definitions>> {
+        let store = ctx.services().store.as_ref();
+        // Read first: a change of the definitions that are read afterwards then has another version.
+        let version = version(store).await?;
+        let definitions = stored_definitions(store).await?;
+        match version {
+            Some(version) => Response::versioned(&definitions, &version),
+            None => Response::json(&definitions),
+        }
     }
 }
 
-/// `POST /rbac/definitions/check`: what `PUT` would change, and whether the caller would still be an administrator.
-pub async fn check_definitions(ctx: RequestContext) -> Result<Reply> {
-    let definitions = parse_definitions(&ctx)?;
-    let store = ctx.services().store.as_ref();
-    let changes = preview(store, &definitions).await?;
-    let user = ctx.identity.user.as_str();
-    let files = definitions.assignments.iter().filter(|file| file.enabled && file.username == user);
-    let by_file = files.flat_map(|file| &file.roles).any(|role| is_admin_role(role));
-    let by_group = Find::eq("user", user).and(Condition::Eq("is_remote", true.into()));
-    let by_group = store.find_all::<RoleAssignment>(&by_group).await?;
-    // At the next login, the user's groups give what the new mappings say.
-    let is_mapped = |row: &RoleAssignment| {
-        let mut files = definitions.mappings.iter().filter(|file| file.enabled && file.file_path == row.source);
-        files.any(|file| file.roles.contains(&row.role))
-    };
-    let keeps_admin = by_file || by_group.iter().any(|row| is_admin_role(&row.role) && is_mapped(row));
-    Reply::json(&json!({"changes": changes, "keeps_admin": keeps_admin}))
-}
+impl Handler for CheckRbacDefinitions {
+    const SPEC: Spec = Spec::new("Preview the changes that role definitions would make.", RouteAccess::Admin)
+        .audited_as(AuditEvent::Read);
 
-/// `PUT /rbac/definitions`: replaces roles, assignments and mappings with those of the body, for `squall rbac apply`.
-pub async fn apply(ctx: RequestContext) -> Result<Reply> {
-    let definitions = parse_definitions(&ctx)?;
-    let store = ctx.services().store.as_ref();
-    let expected = match version(store).await? {
-        Some(version) => ctx.expected(&ctx.check_preconditions(version)?),
-        None if ctx.header("if-match").is_some() => return Err(etag::precondition_failed()),
-        None => None,
-    };
-    let applied = apply_to_version(store, &definitions, expected).await?;
-    ctx.publish_change::<RoleAssignment>(Id::fresh(ctx.services().now()));
-    tracing::info!(user = ctx.identity.user, ?applied, "role definitions were applied");
-    Reply::json(&applied)
-}
-
-const MAX_CHECKS: usize = 500;
-
-/// A permission to check; in the request it is a name.
-#[derive(Debug, Deserialize)]
-pub(super) struct Check<P = Permission> {
-    pub permission: P,
-    /// Uid of the resource, such as `action:core:local`; for executions and inquiries that of the action. Absent for
-    /// global permissions.
-    pub uid: Option<String>,
-}
-
-/// Returns the resource with this uid. Uids of pack content have the pack in the middle.
-pub(super) fn target(uid: &str) -> Target {
-    let mut parts = uid.splitn(3, ':');
-    match (parts.next(), parts.next(), parts.next()) {
-        (Some(kind), Some(pack), Some(name)) => Target::in_pack(kind, pack, name),
-        _ => Target::plain(uid),
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RbacPreview>> {
+        let definitions = parse_definitions(&ctx)?;
+        let store = ctx.services().store.as_ref();
+        let changes = preview(store, &definitions).await?;
+        let user = ctx.identity.user.as_str();
+        let files = definitions.assignments.iter().filter(|file| file.enabled && file.username == user);
+        let by_file = files.flat_map(|file| &file.roles).any(|role| is_admin_role(role));
+        let by_group = Find::eq("user", user).and(Condition::Eq("is_remote", true.into()));
+        let by_group = store.find_all::<RoleAssignment>(&by_group).await?;
+        // At the next login, the user's groups give what the new mappings say.
+        let is_mapped = |row: &RoleAssignment| {
+            let mut files = definitions.mappings.iter().filter(|file| file.enabled && file.file_path == row.source);
+            files.any(|file| file.roles.contains(&row.role))
+        };
+        let keeps_admin = by_file || by_group.iter().any(|row| is_admin_role(&row.role) && is_mapped(row));
+        Response::json(&RbacPreview { changes, keeps_admin })
     }
 }
 
-/// Returns the checks in the body; 400 for unknown permissions.
-pub(super) fn parse_checks(ctx: &RequestContext) -> Result<Vec<Check>> {
-    let mut body = ctx.object()?;
-    let checks: Vec<Check<String>> =
-        serde_json::from_value(body.remove("checks").unwrap_or_default()).map_err(ApiError::bad_request)?;
-    if checks.len() > MAX_CHECKS {
-        return Err(ApiError::bad_request(format!("There are more than {MAX_CHECKS} checks.")));
-    }
-    let parse = |Check { permission: name, uid }: Check<String>| match Permission::parse(&name) {
-        Some(permission) => Ok(Check { permission, uid }),
-        None => Err(ApiError::bad_request(format!("There is no permission \"{name}\"."))),
-    };
-    checks.into_iter().map(parse).collect()
-}
+impl Handler for ApplyRbacDefinitions {
+    const SPEC: Spec = Spec::new("Replace role definitions.", RouteAccess::Admin).only_for_people().versioned();
 
-/// `POST /user/may`: answers each check with true or false, in their order.
-pub async fn check(ctx: RequestContext) -> Result<Reply> {
-    let grants = &ctx.identity.grants;
-    let is_allowed = |Check { permission, uid }: &Check| match uid {
-        Some(uid) => grants.can_on(*permission, &target(uid)),
-        None => grants.can(*permission),
-    };
-    let allowed: Vec<bool> = parse_checks(&ctx)?.iter().map(is_allowed).collect();
-    Reply::json(&json!({ "allowed": allowed }))
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Applied>> {
+        let definitions = parse_definitions(&ctx)?;
+        let store = ctx.services().store.as_ref();
+        let expected = match version(store).await? {
+            Some(version) => ctx.expected(&ctx.check_preconditions(version)?),
+            None if ctx.header("if-match").is_some() => return Err(etag::precondition_failed()),
+            None => None,
+        };
+        let applied = apply_to_version(store, &definitions, expected).await?;
+        ctx.publish_change::<RoleAssignment>(Id::fresh(ctx.services().now()));
+        tracing::info!(user = ctx.identity.user, ?applied, "role definitions were applied");
+        Response::json(&applied)
+    }
 }

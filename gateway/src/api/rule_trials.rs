@@ -3,18 +3,25 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use api::rules::{RuleTrial, RuleTrialInput, RuleTrials, TryRules};
 use auth::{Permission, Target};
 use domain::rule_trials::{Trial, TriedRule, try_rules};
 use domain::rules::draft;
-use model::{Object, Rule, Timestamp, Trigger, TriggerInstance};
-use serde_json::{Value, json};
+use model::{AuditEvent, Object, Rule, Trigger, TriggerInstance};
+use serde::Serialize;
+use serde_json::Value;
 use store::{Order, Query as Find};
 
 use super::rules::{input, require_action, require_rule};
 use super::trigger_instances;
 use super::triggers::next_times;
-use crate::http::{ApiError, DocumentPages, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, DocumentPages, Handler, RequestContext, Response, Result, Route, Spec};
 use crate::lookup;
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![TryRules]
+}
 
 /// Number of events that a rule is tried on, and the maximum.
 const EVENTS: u64 = 50;
@@ -26,21 +33,30 @@ const MAX_DETAIL_BYTES: usize = 4 << 20;
 /// Number of times at which a timer will fire that are returned.
 const NEXT_TIMES: usize = 5;
 
-/// `POST /rules/try`: tries `rule`, or the stored rule `ref`, on the latest events of its trigger or on
-/// `trigger_instance`. Without both, tries all enabled rules on that event.
-pub async fn run(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let instance = match body.take_text("trigger_instance") {
-        Some(text) => Some(event(&ctx, &text).await?),
-        None => None,
-    };
-    let limit = body.take::<u64>("limit").unwrap_or(EVENTS).min(MAX_EVENTS);
-    match (body.take::<Object>("rule"), body.take_text("ref"), instance) {
-        (Some(_), Some(_), _) => Err(ApiError::bad_request("Specify a \"rule\" or the \"ref\" of one, not both.")),
-        (Some(rule), None, instance) => try_draft(&ctx, &rule, instance, limit).await,
-        (None, Some(reference), instance) => try_stored(&ctx, &reference, instance, limit).await,
-        (None, None, Some(instance)) => try_all(&ctx, &instance).await,
-        (None, None, None) => Err(ApiError::bad_request("Specify a \"rule\", a \"ref\" or a \"trigger_instance\".")),
+impl Handler for TryRules {
+    const SPEC: Spec = Spec::requires(
+        "Test a rule against recent events, or all rules against one event, without running anything.",
+        Permission::TriggerList,
+    )
+    .audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RuleTrials>> {
+        let RuleTrialInput { rule, reference, trigger_instance, limit } = Self::body(&ctx)?;
+        let instance = match trigger_instance {
+            Some(text) => Some(event(&ctx, &text).await?),
+            None => None,
+        };
+        let limit = limit.unwrap_or(EVENTS).min(MAX_EVENTS);
+        let trials = match (rule, reference, instance) {
+            (Some(_), Some(_), _) => Err(ApiError::bad_request("Specify a \"rule\" or the \"ref\" of one, not both.")),
+            (Some(rule), None, instance) => try_draft(&ctx, &rule.0, instance, limit).await,
+            (None, Some(reference), instance) => try_stored(&ctx, &reference, instance, limit).await,
+            (None, None, Some(instance)) => try_all(&ctx, &instance).await,
+            (None, None, None) => {
+                Err(ApiError::bad_request("Specify a \"rule\", a \"ref\" or a \"trigger_instance\"."))
+            }
+        };
+        Response::json(&trials?)
     }
 }
 
@@ -56,7 +72,7 @@ async fn try_draft(
     rule: &Object,
     instance: Option<TriggerInstance>,
     limit: u64,
-) -> Result<Reply> {
+) -> Result<RuleTrials> {
     let services = ctx.services();
     let input = input(ctx, rule, "default")?;
     let reference = input.rule.reference.as_str();
@@ -80,7 +96,7 @@ async fn try_stored(
     reference: &str,
     instance: Option<TriggerInstance>,
     limit: u64,
-) -> Result<Reply> {
+) -> Result<RuleTrials> {
     let services = ctx.services();
     let found = lookup::by_ref::<Rule>(services, reference).await?;
     let rule = found.ok_or_else(|| ApiError::unknown_ref(reference))?;
@@ -104,7 +120,7 @@ async fn try_one(
     trigger: &Trigger,
     instance: Option<&TriggerInstance>,
     limit: u64,
-) -> Result<Reply> {
+) -> Result<RuleTrials> {
     let services = ctx.services();
     let mut rules = vec![TriedRule::new(rule)];
     if rules[0].is_backstop() {
@@ -121,7 +137,7 @@ async fn try_one(
             return Err(ApiError::bad_request(fault));
         }
         let trials = try_rules(services, &rules, instance).await?;
-        answer.add(&rules[0].rule, instance, trials.first());
+        answer.add(&rules[0].rule, instance, trials.into_iter().next());
     } else {
         let latest = Find::eq("trigger", trigger.reference.as_str()).order(Order::Desc("occurrence_time")).limit(limit);
         let mut pages = DocumentPages::find::<TriggerInstance>(ctx, &latest).await?;
@@ -130,25 +146,25 @@ async fn try_one(
                 continue;
             }
             let trials = try_rules(services, &rules, &instance).await?;
-            answer.add(&rules[0].rule, &instance, trials.first());
+            answer.add(&rules[0].rule, &instance, trials.into_iter().next());
             if begun.elapsed() > MAX_TIME {
                 break;
             }
         }
     }
-    let next_times: Vec<Timestamp> = next_times(trigger, services.now()).take(NEXT_TIMES).collect();
-    Reply::json(&json!({"trials": answer.trials, "next_times": next_times}))
+    let next_times = next_times(trigger, services.now()).take(NEXT_TIMES).collect();
+    Ok(RuleTrials { trials: answer.trials, next_times: Some(next_times), hidden: None })
 }
 
 /// Tries all enabled rules of an event's trigger on it.
-async fn try_all(ctx: &RequestContext, instance: &TriggerInstance) -> Result<Reply> {
+async fn try_all(ctx: &RequestContext, instance: &TriggerInstance) -> Result<RuleTrials> {
     let services = ctx.services();
     let rules = services.catalog.rules_of(&instance.trigger).await?;
     let rules: Vec<TriedRule> = rules.iter().cloned().map(TriedRule::new).collect();
     let mut answer = Answer { ctx, trials: Vec::new(), detail_bytes: 0 };
     let mut hidden = 0;
     let trials = try_rules(services, &rules, instance).await?;
-    for (TriedRule { rule, .. }, trial) in rules.iter().zip(&trials) {
+    for (TriedRule { rule, .. }, trial) in rules.iter().zip(trials) {
         let target = Target::in_pack("rule", &rule.pack, &rule.name);
         if !is_own(ctx, rule) || ctx.require(Permission::RuleView, target).is_err() {
             hidden += 1;
@@ -156,7 +172,7 @@ async fn try_all(ctx: &RequestContext, instance: &TriggerInstance) -> Result<Rep
         }
         answer.add(rule, instance, Some(trial));
     }
-    Reply::json(&json!({"trials": answer.trials, "hidden": hidden}))
+    Ok(RuleTrials { trials: answer.trials, next_times: None, hidden: Some(hidden) })
 }
 
 /// Returns `true` unless isolation hides the rule from the caller.
@@ -167,27 +183,31 @@ fn is_own(ctx: &RequestContext, rule: &Rule) -> bool {
 /// Trials as a response shows them.
 struct Answer<'a> {
     ctx: &'a RequestContext,
-    trials: Vec<Object>,
+    trials: Vec<RuleTrial>,
     detail_bytes: usize,
 }
 
 impl Answer<'_> {
-    fn add(&mut self, rule: &Rule, instance: &TriggerInstance, trial: Option<&Trial>) {
-        let Some(mut shown) = trial.map(model::resource::to_object) else { return };
-        shown.insert("rule".to_owned(), rule.reference.as_str().into());
-        shown.insert("trigger_instance".to_owned(), json!(instance.id));
-        shown.insert("occurrence_time".to_owned(), json!(instance.occurrence_time));
-        // They can contain keys of the datastore, which the action's executions would show.
-        if self.ctx.require(Permission::ExecutionView, Target::action(&rule.action.reference)).is_err() {
-            shown.insert("parameters".to_owned(), Value::Null);
-        }
-        for name in ["criteria", "parameters"] {
-            let Some(detail) = shown.get_mut(name) else { continue };
-            self.detail_bytes += detail.to_string().len();
-            if self.detail_bytes > MAX_DETAIL_BYTES {
-                *detail = Value::Null;
-            }
-        }
-        self.trials.push(shown);
+    fn add(&mut self, rule: &Rule, instance: &TriggerInstance, trial: Option<Trial>) {
+        let Some(Trial { result, reason, criteria, parameters }) = trial else { return };
+        // Parameters can contain keys of the datastore, which the action's executions would show.
+        let can_view = self.ctx.require(Permission::ExecutionView, Target::action(&rule.action.reference)).is_ok();
+        let criteria = self.within_limit(criteria);
+        let parameters = parameters.filter(|_| can_view).and_then(|parameters| self.within_limit(parameters));
+        self.trials.push(RuleTrial {
+            result,
+            reason,
+            criteria,
+            parameters,
+            rule: rule.reference.clone(),
+            trigger_instance: instance.id,
+            occurrence_time: instance.occurrence_time,
+        });
+    }
+
+    /// Counts a detail towards [`MAX_DETAIL_BYTES`], and returns it unless that is exceeded.
+    fn within_limit<T: Serialize>(&mut self, detail: T) -> Option<T> {
+        self.detail_bytes += serde_json::to_vec(&detail).map_or(0, |text| text.len());
+        (self.detail_bytes <= MAX_DETAIL_BYTES).then_some(detail)
     }
 }

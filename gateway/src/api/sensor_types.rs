@@ -2,74 +2,136 @@
 
 use std::collections::HashSet;
 
+use api::sensors::{
+    GetSensorOutput, GetSensorState, GetSensorType, ListSensorStates, ListSensorTypes, RestartSensor, SensorLine,
+    SensorOutput, SensorReport, SensorStatus, SensorType, UnknownSensorState, UnreportedSensor, UpdateSensorType,
+};
+use auth::Permission;
 use http::StatusCode;
-use model::{Id, Resource, SensorLine, SensorOutput, SensorReport, SensorType};
-use serde_json::json;
+use model::Id;
 use store::{Order, Query, StoreExt};
 
 use super::refuse_system_pack;
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField, find_all, list_all, list_matching};
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View,
+    find_all,
+};
+use crate::routes::routes_of;
 
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    match ctx.query.text("trigger") {
-        None => list_all::<SensorType>(ctx, SensorType::to_api).await,
-        Some(trigger) => {
-            let has_it = |sensor: &SensorType| sensor.trigger_types.iter().any(|one| one == trigger);
-            list_matching::<SensorType>(&ctx, has_it, SensorType::to_api).await
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListSensorTypes,
+        GetSensorType,
+        GetSensorState,
+        ListSensorStates,
+        UpdateSensorType,
+        RestartSensor,
+        GetSensorOutput,
+    ]
+}
+
+const LIST: ListSpec = ListSpec {
+    page_size: None,
+    order: &[Order::Asc("pack"), Order::Asc("name")],
+    attributes: Attributes::WITH_REF,
+    ..ListSpec::DEFAULT
+};
+
+impl Handler for ListSensorTypes {
+    const SPEC: Spec = Spec::requires("List sensors.", Permission::SensorTypeList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<SensorType>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [
+            (Filter::Boolean("enabled"), &query.enabled),
+            (Filter::Text("name"), &query.name),
+            (Filter::Text("pack"), &query.pack),
+        ];
+        let list = List::new(&ctx, &query.list, &filters)?;
+        match &query.trigger {
+            None => list.answer(ctx, View::<SensorType, _>::plain()).await,
+            Some(trigger) => {
+                list.answer_matching(&ctx, |sensor: &SensorType| sensor.trigger_types.contains(trigger)).await
+            }
         }
     }
 }
 
-/// `GET /sensortypes/{ref}/state`: the last report of the node that runs the sensor.
-pub async fn state(ctx: RequestContext) -> Result<Reply> {
-    let sensor = ctx.by_ref::<SensorType>().await?;
-    let id = SensorReport::derive_id(&sensor.reference);
-    match ctx.services().store.read::<SensorReport>(id).await? {
-        Some(report) => Reply::json(&report.to_api()),
-        None => Reply::json(&json!({ "ref": sensor.reference, "state": "unknown" })),
+impl Handler for GetSensorType {
+    const SPEC: Spec = Spec::requires("Get a sensor.", Permission::SensorTypeView).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SensorType>> {
+        let sensor = ctx.by_ref::<SensorType>().await?;
+        Response::versioned(&sensor.doc, &sensor)
     }
 }
 
-/// `GET /sensor_states`: the reports of all existing sensors, by ref.
-pub async fn states(ctx: RequestContext) -> Result<Reply> {
-    let reports = find_all::<SensorReport>(&ctx, Query::all().order(Order::Asc("ref"))).await?;
-    // A sensor whose pack was removed leaves a last report: that it has stopped.
-    let sensors = find_all::<SensorType>(&ctx, Query::all()).await?;
-    let sensors: HashSet<Id> = sensors.iter().map(|sensor| SensorReport::derive_id(&sensor.reference)).collect();
-    let reports = reports.iter().filter(|report| sensors.contains(&report.id()));
-    Reply::json(&reports.map(|report| report.to_api()).collect::<Vec<_>>())
-}
+impl Handler for GetSensorState {
+    const SPEC: Spec = Spec::requires("Get a sensor's state, node and last error.", Permission::SensorTypeView);
 
-/// `PUT /sensortypes/{ref}`: changes only `enabled`; without it the sensor is disabled.
-pub async fn update(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let mut sensor = ctx.check_preconditions(ctx.by_ref::<SensorType>().await?)?;
-    refuse_system_pack(&sensor.pack)?;
-    sensor.doc.enabled = body.take("enabled").unwrap_or(false);
-    let sensor = ctx.update(sensor).await?;
-    Reply::versioned(&sensor.to_api(), &sensor)
-}
-
-/// `POST /sensortypes/{ref}/restart`: the node that runs the sensor restarts its process.
-pub async fn restart(ctx: RequestContext) -> Result<Reply> {
-    let mut sensor = ctx.by_ref::<SensorType>().await?;
-    if !sensor.enabled {
-        return Err(ApiError::bad_request(format!("Sensor \"{}\" is disabled.", sensor.reference)));
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SensorStatus>> {
+        let reference = ctx.by_ref::<SensorType>().await?.doc.reference;
+        let id = model::SensorReport::derive_id(&reference);
+        Response::json(&match ctx.services().store.read::<model::SensorReport>(id).await? {
+            Some(report) => SensorStatus::Reported(report.doc.into()),
+            None => SensorStatus::Unreported(UnreportedSensor { reference, state: UnknownSensorState::Unknown }),
+        })
     }
-    sensor.doc.restarted_at = Some(ctx.services().now());
-    let sensor = ctx.update(sensor).await?;
-    tracing::info!(sensor = sensor.reference, user = ctx.identity.user, "a restart of the sensor was requested");
-    Reply::json_status(StatusCode::ACCEPTED, &sensor.to_api())
 }
 
-/// `GET /sensortypes/{ref}/output`: the last lines that the sensor has printed or logged, oldest first.
-pub async fn output(ctx: RequestContext) -> Result<Reply> {
-    let sensor = ctx.by_ref::<SensorType>().await?;
-    let latest =
-        Query::eq("ref", sensor.reference.as_str()).order(Order::Desc("since")).limit(SensorOutput::MAX_DOCUMENTS);
-    let mut found = ctx.services().store.find_all::<SensorOutput>(&latest).await?;
-    found.reverse();
-    let mut lines: Vec<SensorLine> = found.into_iter().flat_map(|output| output.doc.lines).collect();
-    lines.drain(..lines.len().saturating_sub(SensorOutput::MAX_LINES));
-    Reply::json(&json!({"ref": sensor.reference, "lines": lines}))
+impl Handler for ListSensorStates {
+    const SPEC: Spec = Spec::requires("List the states of all sensors.", Permission::SensorTypeList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<SensorReport>>> {
+        let reports = find_all::<model::SensorReport>(&ctx, Query::all().order(Order::Asc("ref"))).await?;
+        // A sensor whose pack was removed leaves a last report: that it has stopped.
+        let sensors = find_all::<SensorType>(&ctx, Query::all()).await?;
+        let sensors: HashSet<Id> =
+            sensors.iter().map(|sensor| model::SensorReport::derive_id(&sensor.reference)).collect();
+        let reports = reports.into_iter().filter(|report| sensors.contains(&report.id));
+        Response::json(&reports.map(|report| report.doc.into()).collect())
+    }
+}
+
+impl Handler for UpdateSensorType {
+    const SPEC: Spec = Spec::requires("Enable or disable a sensor.", Permission::SensorTypeModify).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SensorType>> {
+        let body = Self::body(&ctx)?;
+        let mut sensor = ctx.check_preconditions(ctx.by_ref::<SensorType>().await?)?;
+        refuse_system_pack(&sensor.pack)?;
+        sensor.doc.enabled = body.enabled.unwrap_or(false);
+        let sensor = ctx.update(sensor).await?;
+        Response::versioned(&sensor.doc, &sensor)
+    }
+}
+
+/// The node that runs the sensor restarts its process.
+impl Handler for RestartSensor {
+    const SPEC: Spec = Spec::requires("Restart a sensor.", Permission::SensorTypeModify);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SensorType>> {
+        let mut sensor = ctx.by_ref::<SensorType>().await?;
+        if !sensor.enabled {
+            return Err(ApiError::bad_request(format!("Sensor \"{}\" is disabled.", sensor.reference)));
+        }
+        sensor.doc.restarted_at = Some(ctx.services().now());
+        let sensor = ctx.update(sensor).await?;
+        tracing::info!(sensor = sensor.reference, user = ctx.identity.user, "a restart of the sensor was requested");
+        Ok(Response::json(&sensor.doc)?.status(StatusCode::ACCEPTED))
+    }
+}
+
+impl Handler for GetSensorOutput {
+    const SPEC: Spec = Spec::requires("Get a sensor's recent output.", Permission::SensorTypeView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SensorOutput>> {
+        let reference = ctx.by_ref::<SensorType>().await?.doc.reference;
+        let latest = Query::eq("ref", reference.as_str()).order(Order::Desc("since"));
+        let latest = latest.limit(model::SensorOutput::MAX_DOCUMENTS);
+        let found = ctx.services().store.find_all::<model::SensorOutput>(&latest).await?;
+        let mut lines: Vec<SensorLine> = found.into_iter().rev().flat_map(|output| output.doc.lines).collect();
+        lines.drain(..lines.len().saturating_sub(model::SensorOutput::MAX_LINES));
+        Response::json(&SensorOutput { reference, lines })
+    }
 }

@@ -1,21 +1,10 @@
 //! Deletion of a document that can't be read. No other route reaches it, because they all read what they delete.
 
+use api::purge::{PurgeOutcome, UnreadableDocument};
 use model::{Id, Resource, ResourceVisitor, visit_resources};
-use serde::Deserialize;
-use serde_json::json;
 use store::{Batch, Document, Write};
 
-use crate::http::{ApiError, Reply, RequestContext, Result};
-
-/// The document, as the log names it.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct UnreadableDocument {
-    collection: String,
-    id: Id,
-    #[serde(default)]
-    dry_run: bool,
-}
+use crate::http::{ApiError, RequestContext, Response, Result};
 
 /// Operations that need the type of a collection.
 struct TypedCollection {
@@ -43,7 +32,7 @@ impl ResourceVisitor for CollectionSearch<'_> {
 }
 
 /// Deletes the document at once; 400 if it can be read.
-pub async fn delete(ctx: &RequestContext, named: UnreadableDocument) -> Result<Reply> {
+pub async fn delete(ctx: &RequestContext, named: UnreadableDocument) -> Result<Response<PurgeOutcome>> {
     let UnreadableDocument { collection: name, id, dry_run } = named;
     let mut search = CollectionSearch { name: &name, found: None };
     visit_resources(&mut search);
@@ -62,5 +51,5 @@ pub async fn delete(ctx: &RequestContext, named: UnreadableDocument) -> Result<R
         publish_change(ctx, id);
         tracing::info!(collection = name, %id, user = ctx.identity.user, "an unreadable document was deleted");
     }
-    Reply::json(&json!({"found": 1}))
+    Response::json(&PurgeOutcome { found: 1 })
 }

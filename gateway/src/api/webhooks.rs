@@ -3,6 +3,9 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use api::triggers::Trigger as ShownTrigger;
+use api::webhooks::{GetWebhook, ListWebhooks, SendWebhook};
+use auth::Permission;
 use domain::triggers::{self, NewTriggerInstance};
 use domain::{DomainError, Services};
 use http::StatusCode;
@@ -13,7 +16,12 @@ use store::{Query, StoreError, StoreExt};
 
 use crate::auth::trusted_proxies;
 use crate::http::body::over;
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListWebhooks, GetWebhook, SendWebhook]
+}
 
 /// Headers that are left out of the payload.
 const SECRET_HEADERS: [&str; 4] = ["x-auth-token", "st2-api-key", "cookie", trusted_proxies::SECRET_HEADER];
@@ -36,19 +44,37 @@ async fn triggers_at(services: &Services, url: &str) -> Result<Vec<Arc<Trigger>>
     Ok(found)
 }
 
-/// `GET /webhooks`: the first trigger of each hook.
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let triggers = ctx.services().catalog.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
-    let mut urls = HashSet::new();
-    let mut triggers: Vec<_> =
-        triggers.iter().filter(|row| row.webhook_url().is_some_and(|url| urls.insert(url))).collect();
-    triggers.sort_by_key(|trigger| trigger.id);
-    Reply::json(&triggers.into_iter().map(|trigger| trigger.to_api()).collect::<Vec<_>>())
+impl Handler for ListWebhooks {
+    const SPEC: Spec = Spec::requires("List webhooks.", Permission::WebhookList);
+
+    /// Returns the first trigger of each URL.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ShownTrigger>>> {
+        let triggers = ctx.services().catalog.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
+        let mut urls = HashSet::new();
+        let mut triggers: Vec<_> =
+            triggers.iter().filter(|row| row.webhook_url().is_some_and(|url| urls.insert(url))).collect();
+        triggers.sort_by_key(|trigger| trigger.id);
+        Response::json(&triggers.into_iter().map(|trigger| ShownTrigger::from(&**trigger)).collect())
+    }
 }
 
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let triggers = triggers_at(ctx.services(), ctx.params.get("url")).await?;
-    Reply::json(&triggers.first().ok_or_else(|| ApiError::not_found("Unhandled exception"))?.to_api())
+impl Handler for GetWebhook {
+    const SPEC: Spec = Spec::requires("Get a webhook.", Permission::WebhookView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ShownTrigger>> {
+        let triggers = triggers_at(ctx.services(), &self.url).await?;
+        let first = triggers.first().ok_or_else(|| ApiError::not_found("Unhandled exception"))?;
+        Response::json(&ShownTrigger::from(&**first))
+    }
+}
+
+impl Handler for SendWebhook {
+    const SPEC: Spec = Spec::requires("Send an event to a webhook.", Permission::WebhookSend);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Value>> {
+        let body = ctx.parsed_body()?;
+        if self.hook == "st2" { dispatch_named(&ctx, body).await } else { dispatch_at(&ctx, &self.hook, body).await }
+    }
 }
 
 fn trace_context(ctx: &RequestContext, hook: &str) -> Object {
@@ -68,12 +94,8 @@ fn canonical(name: &str) -> String {
     name.chars().map(capitalize).collect()
 }
 
-pub async fn post(ctx: RequestContext) -> Result<Reply> {
-    let body = ctx.parsed_body()?;
-    let hook = ctx.params.get("hook");
-    if hook == "st2" {
-        return generic(&ctx, body).await;
-    }
+/// Dispatches the triggers of a URL.
+async fn dispatch_at(ctx: &RequestContext, hook: &str, body: Value) -> Result<Response<Value>> {
     if !body.is_object() && !body.is_array() {
         return Err(ApiError::bad_request(format!("{} is not of type 'object', 'array'", to_repr(&body))));
     }
@@ -92,14 +114,13 @@ pub async fn post(ctx: RequestContext) -> Result<Reply> {
         headers.insert(canonical(name), value.clone());
         lower.insert(name.to_owned(), value);
     }
-    let reply = Reply::json_status(StatusCode::ACCEPTED, &body)?;
-    // `json!` would copy the values.
+    let reply = Response::json(&body)?.status(StatusCode::ACCEPTED);
     let payload = Value::from_iter([("headers", headers.into()), ("headers_lower", lower.into()), ("body", body)]);
     if triggers.len() > 1 {
         budget::charge(budget::json::footprint(&payload) * (triggers.len() - 1)).map_err(over)?;
     }
     let payloads = std::iter::repeat_n(payload, triggers.len());
-    let trace = trace_context(&ctx, hook);
+    let trace = trace_context(ctx, hook);
     let now = ctx.services().now();
     let events = triggers.iter().zip(payloads).map(|(trigger, payload)| NewTriggerInstance {
         trigger: trigger.reference.clone(),
@@ -114,9 +135,9 @@ pub async fn post(ctx: RequestContext) -> Result<Reply> {
     Ok(reply)
 }
 
-/// `POST /webhooks/st2`: dispatches any trigger, by name.
-async fn generic(ctx: &RequestContext, body: Value) -> Result<Reply> {
-    let Value::Object(mut object) = body.clone() else {
+/// Dispatches the trigger that the body names, for the webhook `st2`.
+async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Value>> {
+    let Value::Object(object) = &body else {
         let kind = match body {
             Value::Array(_) => "array",
             Value::String(_) => "string",
@@ -124,19 +145,19 @@ async fn generic(ctx: &RequestContext, body: Value) -> Result<Reply> {
         };
         return Err(ApiError::bad_request(format!("Webhook body needs to be an object, got: {kind}")));
     };
-    let Some(trigger) = object.take_text("trigger").filter(|trigger| !trigger.is_empty()) else {
+    let Some(trigger) = object.get("trigger").and_then(Value::as_str).filter(|trigger| !trigger.is_empty()) else {
         return Err(ApiError::bad_request("Trigger not specified."));
     };
-    let payload = object.remove("payload").unwrap_or(Value::Null);
+    let payload = object.get("payload").unwrap_or(&Value::Null);
     let refused = |reason: &str| {
         ApiError::bad_request(format!(
             "Trigger payload validation failed and validation is enabled, not dispatching a trigger \"{trigger}\" \
              ({}): {reason}",
-            to_repr(&payload)
+            to_repr(payload)
         ))
     };
-    if ctx.services().catalog.trigger(&trigger).await?.is_none() {
-        let why = if ctx.services().catalog.trigger_type(&trigger).await?.is_some() {
+    if ctx.services().catalog.trigger(trigger).await?.is_none() {
+        let why = if ctx.services().catalog.trigger_type(trigger).await?.is_some() {
             format!("no rule has created a trigger of the type \"{trigger}\", which has parameters")
         } else {
             format!("Trigger type with reference \"{trigger}\" doesn't exist in the database")
@@ -144,7 +165,7 @@ async fn generic(ctx: &RequestContext, body: Value) -> Result<Reply> {
         return Err(refused(&why));
     }
     let event = NewTriggerInstance {
-        trigger: trigger.clone(),
+        trigger: trigger.to_owned(),
         payload: payload.clone(),
         occurrence_time: ctx.services().now(),
         id: ctx.derived_id,
@@ -153,7 +174,7 @@ async fn generic(ctx: &RequestContext, body: Value) -> Result<Reply> {
         fence: None,
     };
     match triggers::dispatch(ctx.services(), event).await {
-        Ok(_) => Reply::json_status(StatusCode::ACCEPTED, &body),
+        Ok(_) => Ok(Response::json(&body)?.status(StatusCode::ACCEPTED)),
         Err(DomainError::NotFound(text)) => Err(refused(&text)),
         Err(error) => Err(error.into()),
     }

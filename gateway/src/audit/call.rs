@@ -69,7 +69,7 @@ impl AuditedCall {
     /// route has such a parameter.
     pub fn note_secrets(&self, query: &Query, is_admin: bool) {
         let asks = |name: &str| {
-            self.route.description.query.split(' ').any(|known| known == name) && matches!(query.flag(name), Ok(true))
+            self.route.query_parameters().iter().any(|known| known.name == name) && matches!(query.flag(name), Ok(true))
         };
         if asks("decrypt") || (is_admin && asks("show_secrets")) {
             self.notes.lock().reads_secrets = true;
@@ -102,7 +102,7 @@ impl AuditedCall {
 
     /// Returns the kind of resource that the route's permission is about, otherwise the first segment of its path.
     fn resource_type(&self) -> &'static str {
-        match self.route.access {
+        match self.route.spec.access {
             RouteAccess::Permission(permission) | RouteAccess::CheckedByHandler(permission) => permission.kind(),
             RouteAccess::Public | RouteAccess::Login | RouteAccess::Admin => {
                 self.route.pattern.split('/').nth(1).unwrap_or_default()

@@ -29,6 +29,7 @@ pub fn target_of(execution: &Execution) -> Target {
 pub fn permission_error(user: &str, permission: Permission, uid: Option<&str>) -> ApiError {
     let on = uid.filter(|_| !permission.is_global()).map(|uid| format!(" on resource \"{uid}\"")).unwrap_or_default();
     ApiError::forbidden(format!("User \"{user}\" doesn't have required permission \"{permission}\"{on}"))
+        .permission(permission)
 }
 
 /// Returns 403 if the caller's token is limited to other permissions.
@@ -36,7 +37,8 @@ pub fn require_usable(identity: &Identity, permission: Permission) -> Result<()>
     if identity.can_use(permission) {
         return Ok(());
     }
-    Err(ApiError::forbidden(format!("The token of this action doesn't have the permission \"{permission}\"")))
+    let fault = format!("The token of this action doesn't have the permission \"{permission}\"");
+    Err(ApiError::forbidden(fault).permission(permission))
 }
 
 /// Returns 403 unless the caller has a global permission.

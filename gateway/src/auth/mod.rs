@@ -90,7 +90,7 @@ pub struct Identity {
     /// Sees only the user's own data (`rbac.permission_isolation`).
     pub isolated: bool,
     /// Calls with the token of an action or a sensor, which ends with it and doesn't give access to everything
-    /// (`{People}` in the route table).
+    /// ([`Callers::People`](crate::http::route::Callers::People)).
     pub is_action: bool,
     /// The only webhooks that the caller's API key may send to; empty for callers without this limit.
     pub webhooks: Arc<[String]>,

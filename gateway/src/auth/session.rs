@@ -1,57 +1,75 @@
 //! Sessions of browsers: a token in a cookie that scripts can't read.
 
+use api::Empty;
+use api::sessions::{
+    BrowserSession, CreateSession, DeleteSession, GetSession, RenewSession, SessionUser, SignInMethods,
+};
 use auth::Grants;
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, ORIGIN, SET_COOKIE};
 use model::resource::to_object;
-use model::{Timestamp, Token, Versioned};
-use serde_json::{Value, json};
+use model::{AuditEvent, Timestamp, Token, Versioned};
+use serde_json::json;
 
 use super::{AuthMode, Location, tokens};
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![GetSession, CreateSession, RenewSession, DeleteSession]
+}
 
 /// Metadata of tokens that a sign-in created. Only these can be renewed: other tokens may be short-lived on purpose.
 pub(super) const SESSION_MARK: &str = "session";
 /// Metadata of these tokens: the time of the sign-in, which a renewal keeps.
 const SIGNED_IN_AT: &str = "signed_in_at";
 
-/// `GET /session`: the caller, if there is a valid credential, and the ways to sign in.
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let identity = match ctx.gateway.authenticator.identify(&ctx.headers, &ctx.query).await {
-        // A key for webhooks is none for its user's data.
-        Ok((identity, _)) => Some(identity).filter(|identity| identity.webhooks.is_empty()),
-        Err(error) if error.status == StatusCode::UNAUTHORIZED => None,
-        Err(error) => return Err(error),
-    };
-    show(&ctx, identity.map(|identity| user(&identity.user, &identity.grants, identity.expiry)))
+impl Handler for GetSession {
+    const SPEC: Spec = Spec::new("Get the browser's session and the available sign-in methods.", RouteAccess::Public);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<BrowserSession>> {
+        let identity = match ctx.gateway.authenticator.identify(&ctx.headers, &ctx.query).await {
+            // A key for webhooks is none for its user's data.
+            Ok((identity, _)) => Some(identity).filter(|identity| identity.webhooks.is_empty()),
+            Err(error) if error.status == StatusCode::UNAUTHORIZED => None,
+            Err(error) => return Err(error),
+        };
+        show(&ctx, identity.map(|identity| user(&identity.user, &identity.grants, identity.expiry)))
+    }
 }
 
-fn show(ctx: &RequestContext, user: Option<Value>) -> Result<Reply> {
+fn show(ctx: &RequestContext, user: Option<SessionUser>) -> Result<Response<BrowserSession>> {
     let auth = &ctx.gateway.options.auth;
-    let body = json!({
-        "user": user,
-        "ways": {"password": matches!(auth.mode, AuthMode::Standalone(_)), "sso": auth.sso.is_some()},
-    });
-    Ok(Reply::json(&body)?.header(CACHE_CONTROL, "no-store"))
+    let ways = SignInMethods { password: matches!(auth.mode, AuthMode::Standalone(_)), sso: auth.sso.is_some() };
+    Ok(Response::json(&BrowserSession { user, ways })?.header(CACHE_CONTROL, "no-store"))
 }
 
-fn user(name: &str, grants: &Grants, expires: Option<Timestamp>) -> Value {
-    let roles: Vec<&str> = grants.roles().collect();
-    json!({"name": name, "roles": roles, "is_admin": grants.is_admin(), "expires": expires})
+fn user(name: &str, grants: &Grants, expires: Option<Timestamp>) -> SessionUser {
+    let roles = grants.roles().map(str::to_owned).collect();
+    SessionUser { name: name.to_owned(), roles, is_admin: grants.is_admin(), expires }
 }
 
-/// `POST /session`: signs in with a password, like `POST /tokens`, but the token is only in the cookie.
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    let user = tokens::login(&ctx).await?;
-    begin(&ctx, &user.name, ctx.services().now()).await
+impl Handler for CreateSession {
+    const SPEC: Spec =
+        Spec::new("Sign a browser in with a password.", RouteAccess::Public).audited_as(AuditEvent::SignIn);
+
+    /// Signs in like `POST /tokens`, but the token is only in the cookie.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<BrowserSession>> {
+        let user = tokens::login(&ctx).await?;
+        begin(&ctx, &user.name, ctx.services().now()).await
+    }
 }
 
-/// `PUT /session`: replaces the token by one that expires later. The old one stays valid until it expires, as other tabs
-/// may be using it. `auth.session_max_age` after the sign-in, the session ends all the same.
-pub async fn renew(ctx: RequestContext) -> Result<Reply> {
-    let token = stored_token(&ctx).await?.filter(|token| token.metadata.contains_key(SESSION_MARK));
-    let token = token.ok_or_else(|| ApiError::bad_request("Only a browser session can be renewed."))?;
-    begin(&ctx, &token.user, signed_in_at(&token)).await
+impl Handler for RenewSession {
+    const SPEC: Spec = Spec::new("Extend a browser's session.", RouteAccess::Login).only_for_people();
+
+    /// Replaces the token by one that expires later. The old one stays valid until it expires, as other tabs may be
+    /// using it. `auth.session_max_age` after the sign-in, the session ends all the same.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<BrowserSession>> {
+        let token = stored_token(&ctx).await?.filter(|token| token.metadata.contains_key(SESSION_MARK));
+        let token = token.ok_or_else(|| ApiError::bad_request("Only a browser session can be renewed."))?;
+        begin(&ctx, &token.user, signed_in_at(&token)).await
+    }
 }
 
 /// Returns the time of the sign-in after which a token was created.
@@ -81,7 +99,7 @@ pub(super) async fn issue(ctx: &RequestContext, user: &str, signed_in_at: Timest
     tokens::issue(ctx, user, ttl, metadata).await
 }
 
-async fn begin(ctx: &RequestContext, name: &str, signed_in_at: Timestamp) -> Result<Reply> {
+async fn begin(ctx: &RequestContext, name: &str, signed_in_at: Timestamp) -> Result<Response<BrowserSession>> {
     let token = issue(ctx, name, signed_in_at).await?;
     let grants = ctx.gateway.options.auth.access.grants(name).await?;
     let shown = user(&token.user, &grants, Some(token.expiry));
@@ -97,13 +115,17 @@ pub(super) fn cookie(ctx: &RequestContext, token: &Token) -> String {
     ctx.gateway.authenticator.cookie(&token.token, token.expiry, ctx.services().now(), is_secure)
 }
 
-/// `DELETE /session`: revokes the token of the cookie.
-pub async fn delete(ctx: RequestContext) -> Result<Reply> {
-    if ctx.identity.location != Some(Location::Cookie) {
-        return Err(ApiError::bad_request("Only a browser session can be ended."));
+impl Handler for DeleteSession {
+    const SPEC: Spec = Spec::new("End a browser's session.", RouteAccess::Login);
+
+    /// Revokes the token of the cookie.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        if ctx.identity.location != Some(Location::Cookie) {
+            return Err(ApiError::bad_request("Only a browser session can be ended."));
+        }
+        if let Some(token) = stored_token(&ctx).await? {
+            ctx.remove(&token).await?;
+        }
+        Ok(Response::no_content().header(SET_COOKIE, "auth-token=; Max-Age=0; Path=/; HttpOnly"))
     }
-    if let Some(token) = stored_token(&ctx).await? {
-        ctx.remove(&token).await?;
-    }
-    Ok(Reply::no_content().header(SET_COOKIE, "auth-token=; Max-Age=0; Path=/; HttpOnly"))
 }

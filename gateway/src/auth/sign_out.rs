@@ -1,35 +1,48 @@
 //! Ending tokens before they expire, on all nodes: one token, or all of a user.
 
+use api::Empty;
+use api::tokens::{RevokeToken, RevokeUserTokens, RevokedTokens};
 use model::{Id, Resource, Token};
-use serde_json::json;
 use store::{Batch, Condition, Query as Find, StoreError};
 
 use super::tokens;
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
+use crate::routes::routes_of;
 use crate::shared::Shared;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![RevokeToken, RevokeUserTokens]
+}
 
 /// Number of tokens deleted by one commit.
 const MAX_BATCH_TOKENS: u64 = 500;
 
-/// `DELETE /tokens/{token}`: ends a token of the caller; administrators can end any.
-pub async fn end_token(ctx: RequestContext) -> Result<Reply> {
-    let token = ctx.params.get("token");
-    let found = tokens::find(ctx.services(), token).await?;
-    let found = found.filter(|token| token.user == ctx.identity.user || ctx.identity.is_admin());
-    // The same answer for the token of somebody else, which the caller shouldn't know.
-    let found = found.ok_or_else(|| ApiError::not_found("There is no such token."))?;
-    ctx.audit.set_resource(&found.user);
-    ctx.delete(found).await
+impl Handler for RevokeToken {
+    const SPEC: Spec = Spec::new("Revoke a token.", RouteAccess::Login);
+
+    /// Ends a token of the caller; administrators can end any.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let found = tokens::find(ctx.services(), &self.token).await?;
+        let found = found.filter(|token| token.user == ctx.identity.user || ctx.identity.is_admin());
+        // The same answer for the token of somebody else, which the caller shouldn't know.
+        let found = found.ok_or_else(|| ApiError::not_found("There is no such token."))?;
+        ctx.audit.set_resource(&found.user);
+        ctx.delete(found).await
+    }
 }
 
-/// `DELETE /users/{name}/tokens`: ends all sessions of a user, those of browsers and of programs.
-pub async fn end_all(ctx: RequestContext) -> Result<Reply> {
-    let user = ctx.params.get("name");
-    if user != ctx.identity.user && !ctx.identity.is_admin() {
-        return Err(ApiError::forbidden("Administrator access required to end other users' sessions"));
+impl Handler for RevokeUserTokens {
+    const SPEC: Spec = Spec::new("End all sessions of a user.", RouteAccess::Login);
+
+    /// Ends the sessions of both browsers and programs.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RevokedTokens>> {
+        let user = self.name;
+        if user != ctx.identity.user && !ctx.identity.is_admin() {
+            return Err(ApiError::forbidden("Administrator access required to end other users' sessions"));
+        }
+        let ended = revoke_tokens(&ctx.gateway, &user).await?;
+        Response::json(&RevokedTokens { user, ended })
     }
-    let ended = revoke_tokens(&ctx.gateway, user).await?;
-    Reply::json(&json!({"user": user, "ended": ended}))
 }
 
 /// Deletes all tokens of a user that are still valid, and tells all nodes. Returns their number.

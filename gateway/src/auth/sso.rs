@@ -5,20 +5,27 @@
 
 use std::time::Duration;
 
+use api::sessions::{BeginSso, CompleteSso, GetSso, SsoStatus};
+use api::{Empty, Raw};
 use auth::SsoError;
 use auth::sso::{PendingLogin, Provider, SsoUser};
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION, REFERRER_POLICY, SET_COOKIE};
-use model::{Object, RoleAssignment, Timestamp, Token, User};
+use model::{AuditEvent, Object, RoleAssignment, Timestamp, Token, User};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::Value;
 use store::{Condition, Query as Find, StoreExt};
 use url::Url;
 use url::form_urlencoded::byte_serialize;
 
 use super::authenticator::cookies;
 use super::{AuthMode, provider_check, session, tokens};
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![GetSso, BeginSso, CompleteSso]
+}
 
 /// Prefix of the cookies that hold pending sign-ons: each tab of a browser has its own.
 const COOKIE: &str = "squall-sign-on-";
@@ -43,62 +50,76 @@ struct PendingSignOn {
     session_only: bool,
 }
 
-pub async fn enabled(ctx: RequestContext) -> Result<Reply> {
-    Reply::json(&json!({"enabled": ctx.gateway.options.auth.sso.is_some()}))
+impl Handler for GetSso {
+    const SPEC: Spec = Spec::new("Check whether single sign-on is enabled.", RouteAccess::Public);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<SsoStatus>> {
+        Response::json(&SsoStatus { enabled: ctx.gateway.options.auth.sso.is_some() })
+    }
 }
 
 fn provider(ctx: &RequestContext) -> Result<&Provider> {
     ctx.gateway.options.auth.sso.as_deref().ok_or_else(|| ApiError::not_found("Single sign-on is not configured."))
 }
 
-/// `GET /sso/request`: sends the browser to the provider.
-pub async fn request(ctx: RequestContext) -> Result<Reply> {
-    let provider = provider(&ctx)?;
-    let (url, pending) = provider.begin().await.map_err(fault)?;
-    let back = way_back(&ctx, provider);
-    let until = ctx.services().now().saturating_add(SIGN_ON_TIMEOUT);
-    let name = cookie_name(&pending.state);
-    let session_only = ctx.query.flag("session_only")?;
-    let text = json!(PendingSignOn { pending, back, until, session_only }).to_string();
-    let sealed = ctx.gateway.options.action_tokens.sign_text(PURPOSE, &text);
-    let cookie = format!("{name}={sealed}; {}", attributes(&ctx, SIGN_ON_TIMEOUT, true));
-    let reply = Reply { status: StatusCode::TEMPORARY_REDIRECT, ..Reply::no_content() };
-    let reply = reply.header(LOCATION, &url).header(SET_COOKIE, &cookie).header(CACHE_CONTROL, "no-store");
-    let others: Vec<&str> =
-        cookies(&ctx.headers).map(|(name, _)| name).filter(|name| name.starts_with(COOKIE)).collect();
-    let left = others.iter().take((others.len() + 1).saturating_sub(MAX_PENDING_SIGN_ONS));
-    Ok(left.fold(reply, |reply, name| reply.header(SET_COOKIE, &clear_cookie(&ctx, name))))
+impl Handler for BeginSso {
+    const SPEC: Spec = Spec::new("Redirect a browser to the identity provider.", RouteAccess::Public);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let provider = provider(&ctx)?;
+        let (url, pending) = provider.begin().await.map_err(fault)?;
+        let back = way_back(&ctx, provider);
+        let until = ctx.services().now().saturating_add(SIGN_ON_TIMEOUT);
+        let name = cookie_name(&pending.state);
+        let session_only = Self::query(&ctx)?.session_only;
+        let text =
+            serde_json::to_string(&PendingSignOn { pending, back, until, session_only }).map_err(ApiError::internal)?;
+        let sealed = ctx.gateway.options.action_tokens.sign_text(PURPOSE, &text);
+        let cookie = format!("{name}={sealed}; {}", attributes(&ctx, SIGN_ON_TIMEOUT, true));
+        let response = Response::no_content().status(StatusCode::TEMPORARY_REDIRECT);
+        let response = response.header(LOCATION, &url).header(SET_COOKIE, &cookie).header(CACHE_CONTROL, "no-store");
+        let others: Vec<&str> =
+            cookies(&ctx.headers).map(|(name, _)| name).filter(|name| name.starts_with(COOKIE)).collect();
+        let left = others.iter().take((others.len() + 1).saturating_sub(MAX_PENDING_SIGN_ONS));
+        Ok(left.fold(response, |response, name| response.header(SET_COOKIE, &clear_cookie(&ctx, name))))
+    }
 }
 
-/// `GET /sso/callback`: completes the sign-on when the browser comes back.
-pub async fn callback(ctx: RequestContext) -> Result<Reply> {
-    let provider = provider(&ctx)?;
-    if let Some(error) = ctx.query.text("error") {
-        return Err(fault(SsoError::Refused(format!("the provider returned an error: {error}"))));
+impl Handler for CompleteSso {
+    const SPEC: Spec = Spec::new("OpenID Connect callback.", RouteAccess::Public).audited_as(AuditEvent::SignIn);
+
+    /// Completes the sign-on when the browser comes back.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Raw>> {
+        let provider = provider(&ctx)?;
+        let query = Self::query(&ctx)?;
+        if let Some(error) = query.error {
+            return Err(fault(SsoError::Refused(format!("the provider returned an error: {error}"))));
+        }
+        let (Some(state), Some(code)) = (query.state.as_deref(), query.code.as_deref()) else {
+            return Err(fault(SsoError::Refused("the provider returned no authorization code".to_owned())));
+        };
+        let now = ctx.services().now();
+        let name = cookie_name(state);
+        let sealed = cookies(&ctx.headers).find(|(other, _)| *other == name).map(|(_, sealed)| sealed);
+        let known = sealed.and_then(|sealed| ctx.gateway.options.action_tokens.verify_text(PURPOSE, sealed));
+        let under_way = known.and_then(|text| serde_json::from_str::<PendingSignOn>(&text).ok());
+        let Some(under_way) = under_way.filter(|under_way| under_way.until > now) else {
+            return Err(fault(SsoError::Refused("no sign-on is in progress in this browser".to_owned())));
+        };
+        let person = provider.finish(under_way.pending, state, code).await.map_err(fault)?;
+        let user = user_of(&ctx, provider, &person).await?;
+        if let Some(groups) = &person.groups {
+            tokens::sync_roles(&ctx, &user.name, groups).await;
+        }
+        provider_check::admit(&ctx.gateway, &user.name, person.refresh_token.as_ref()).await?;
+        ctx.audit.set_user(&user.name);
+        let token = session::issue(&ctx, &user.name, now).await?;
+        tracing::info!(user = user.name, "signed on at the identity provider");
+        let response = signed_on(&under_way.back).header(SET_COOKIE, &session::cookie(&ctx, &token));
+        let response =
+            if under_way.session_only { response } else { response.header(SET_COOKIE, &ui_cookie(&ctx, &token)?) };
+        Ok(response.header(SET_COOKIE, &clear_cookie(&ctx, &name)))
     }
-    let (Some(state), Some(code)) = (ctx.query.text("state"), ctx.query.text("code")) else {
-        return Err(fault(SsoError::Refused("the provider returned no authorization code".to_owned())));
-    };
-    let now = ctx.services().now();
-    let name = cookie_name(state);
-    let sealed = cookies(&ctx.headers).find(|(other, _)| *other == name).map(|(_, sealed)| sealed);
-    let known = sealed.and_then(|sealed| ctx.gateway.options.action_tokens.verify_text(PURPOSE, sealed));
-    let under_way = known.and_then(|text| serde_json::from_str::<PendingSignOn>(&text).ok());
-    let Some(under_way) = under_way.filter(|under_way| under_way.until > now) else {
-        return Err(fault(SsoError::Refused("no sign-on is in progress in this browser".to_owned())));
-    };
-    let person = provider.finish(under_way.pending, state, code).await.map_err(fault)?;
-    let user = user_of(&ctx, provider, &person).await?;
-    if let Some(groups) = &person.groups {
-        tokens::sync_roles(&ctx, &user.name, groups).await;
-    }
-    provider_check::admit(&ctx.gateway, &user.name, person.refresh_token.as_ref()).await?;
-    ctx.audit.set_user(&user.name);
-    let token = session::issue(&ctx, &user.name, now).await?;
-    tracing::info!(user = user.name, "signed on at the identity provider");
-    let reply = signed_on(&under_way.back).header(SET_COOKIE, &session::cookie(&ctx, &token));
-    let reply = if under_way.session_only { reply } else { reply.header(SET_COOKIE, &ui_cookie(&ctx, &token)?) };
-    Ok(reply.header(SET_COOKIE, &clear_cookie(&ctx, &name)))
 }
 
 /// Returns the user that a person signs on as. Unless the provider is set up to name local users, names of existing
@@ -119,7 +140,7 @@ async fn user_of(ctx: &RequestContext, provider: &Provider, person: &SsoUser) ->
     {
         return refused("");
     }
-    let subject = json!(person.subject);
+    let subject = Value::from(person.subject.as_str());
     let unless_known = format!(", unless a definition file gives it the nickname {subject} of {issuer}");
     if is_expected(ctx, name).await? {
         return refused(&unless_known);
@@ -143,20 +164,20 @@ async fn is_expected(ctx: &RequestContext, name: &str) -> Result<bool> {
 }
 
 fn ui_cookie(ctx: &RequestContext, token: &Token) -> Result<String> {
-    let json = serde_json::to_string(&token.to_api()).map_err(ApiError::internal)?;
+    let json = serde_json::to_string(token).map_err(ApiError::internal)?;
     // Scripts decode it with decodeURIComponent, which leaves a plus alone.
     let encoded = byte_serialize(json.as_bytes()).collect::<String>().replace('+', "%20");
     Ok(format!("{UI_COOKIE}={encoded}; {}", attributes(ctx, ctx.gateway.options.auth.token_ttl, false)))
 }
 
 /// Returns the page that leads back to the one that asked for the sign-on.
-fn signed_on(back: &str) -> Reply {
+fn signed_on(back: &str) -> Response<Raw> {
     let back = back.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;");
     let page = format!(
         "<!DOCTYPE html><html><head><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0; url={back}\">\
          <title>Signed on</title></head><body><a href=\"{back}\">Continue</a></body></html>"
     );
-    Reply::raw("text/html; charset=UTF-8", page)
+    Response::raw("text/html; charset=UTF-8", page)
         .header(CACHE_CONTROL, "no-store")
         .header(REFERRER_POLICY, "no-referrer")
         .header(CONTENT_SECURITY_POLICY, "default-src 'none'; base-uri 'none'; frame-ancestors 'none'")

@@ -2,18 +2,23 @@
 
 use std::time::{Duration, Instant};
 
+use api::tokens::{CreateToken, TokenInput, TokenValidation, ValidateToken};
 use base64::Engine as _;
 use domain::Services;
 use http::header::{CACHE_CONTROL, HeaderName};
-use model::{Id, Object, RoleAssignment, Token, User, Versioned};
-use serde_json::json;
+use model::{AuditEvent, Id, Object, RoleAssignment, Token, User, Versioned};
 use store::{Condition, Query as Find, StoreError, StoreExt};
 
 use ::auth::rbac::sync_groups;
 use ::auth::{AuthBackend, AuthenticatedUser};
 
 use super::{AuthMode, removed_users};
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![CreateToken, ValidateToken]
+}
 
 fn refused() -> ApiError {
     ApiError::unauthorized("Invalid or missing credentials")
@@ -116,19 +121,23 @@ pub(super) async fn sync_roles(ctx: &RequestContext, user: &str, groups: &[Strin
     }
 }
 
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    // A body that can't be parsed is rejected before the credentials are checked.
-    let mut body = ctx.object()?;
-    let caller = login(&ctx).await?;
-    let user = match requested_user(&ctx, &caller, &mut body).await? {
-        Some(name) => ensure_user(&ctx, &name, Object::new()).await?,
-        None => caller,
-    };
-    let ttl = token_ttl(&ctx, &user, &mut body)?;
-    let token = issue(&ctx, &user.name, ttl, Object::new()).await?;
-    let api_url = ctx.gateway.options.api_url.as_deref().unwrap_or("http://127.0.0.1:9101");
-    let reply = Reply::created(&token.to_api())?.header(CACHE_CONTROL, "no-store");
-    Ok(reply.header(HeaderName::from_static("x-api-url"), api_url))
+impl Handler for CreateToken {
+    const SPEC: Spec = Spec::new("Log in and get a token.", RouteAccess::Public).audited_as(AuditEvent::SignIn);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Token>> {
+        // A body that can't be parsed is rejected before the credentials are checked.
+        let body = Self::body(&ctx)?;
+        let caller = login(&ctx).await?;
+        let user = match requested_user(&ctx, &caller, &body).await? {
+            Some(name) => ensure_user(&ctx, &name, Object::new()).await?,
+            None => caller,
+        };
+        let ttl = token_ttl(&ctx, &user, body.ttl)?;
+        let token = issue(&ctx, &user.name, ttl, Object::new()).await?;
+        let api_url = ctx.gateway.options.api_url.as_deref().unwrap_or("http://127.0.0.1:9101");
+        let response = Response::created(&token)?.header(CACHE_CONTROL, "no-store");
+        Ok(response.header(HeaderName::from_static("x-api-url"), api_url))
+    }
 }
 
 pub(super) async fn issue(ctx: &RequestContext, user: &str, ttl: Duration, metadata: Object) -> Result<Token> {
@@ -152,10 +161,10 @@ pub(super) async fn find(services: &Services, token: &str) -> Result<Option<Vers
     services.store.find_first::<Token>(&find).await
 }
 
-fn token_ttl(ctx: &RequestContext, user: &User, body: &mut Object) -> Result<Duration> {
+fn token_ttl(ctx: &RequestContext, user: &User, seconds: Option<u64>) -> Result<Duration> {
     let auth = &ctx.gateway.options.auth;
     let max = if user.is_service { auth.service_token_ttl } else { auth.token_ttl };
-    let given = body.take("ttl").map_or(max, Duration::from_secs);
+    let given = seconds.map_or(max, Duration::from_secs);
     if given > max {
         let (given, max) = (given.as_secs(), max.as_secs());
         return Err(ApiError::bad_request(format!("TTL specified {given} is greater than max allowed {max}.")));
@@ -164,9 +173,9 @@ fn token_ttl(ctx: &RequestContext, user: &User, body: &mut Object) -> Result<Dur
 }
 
 /// Returns the other user for whom a service account requests a token.
-async fn requested_user(ctx: &RequestContext, caller: &User, body: &mut Object) -> Result<Option<String>> {
-    let other = body.take_text("user").filter(|name| !name.is_empty());
-    let nickname = body.take_text("impersonate_user").filter(|name| !name.is_empty());
+async fn requested_user(ctx: &RequestContext, caller: &User, body: &TokenInput) -> Result<Option<String>> {
+    let other = body.user.clone().filter(|name| !name.is_empty());
+    let nickname = body.impersonate_user.as_deref().filter(|name| !name.is_empty());
     if other.is_none() && nickname.is_none() {
         return Ok(None);
     }
@@ -174,11 +183,11 @@ async fn requested_user(ctx: &RequestContext, caller: &User, body: &mut Object) 
         return Err(ApiError::bad_request("Current user is not a service and cannot request impersonated tokens"));
     }
     let Some(nickname) = nickname else { return Ok(other) };
-    let Some(origin) = body.take_text("nickname_origin").filter(|origin| !origin.is_empty()) else {
+    let Some(origin) = body.nickname_origin.as_deref().filter(|origin| !origin.is_empty()) else {
         return Err(ApiError::bad_request(format!("Nickname origin is not provided for nickname '{nickname}'")));
     };
     let users = ctx.services().store.find_all::<User>(&Find::all()).await?;
-    let found = users.into_iter().find(|user| user.nicknames.get(&origin).and_then(|n| n.as_str()) == Some(&nickname));
+    let found = users.into_iter().find(|user| user.nicknames.get(origin).and_then(|n| n.as_str()) == Some(nickname));
     let unknown = || ApiError::bad_request(format!("Could not locate user {nickname}@{origin}"));
     Ok(Some(found.ok_or_else(unknown)?.doc.name))
 }
@@ -203,9 +212,12 @@ pub async fn ensure_user(ctx: &RequestContext, name: &str, nicknames: Object) ->
     }
 }
 
-pub async fn validate(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let token = body.take_text("token").filter(|token| !token.is_empty());
-    let token = token.ok_or_else(|| ApiError::bad_request("Token is not provided."))?;
-    Reply::json(&json!({"valid": ctx.gateway.authenticator.is_valid(&token).await?}))
+impl Handler for ValidateToken {
+    const SPEC: Spec = Spec::new("Validate a token.", RouteAccess::Login).audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<TokenValidation>> {
+        let token = Self::body(&ctx)?.token.filter(|token| !token.is_empty());
+        let token = token.ok_or_else(|| ApiError::bad_request("Token is not provided."))?;
+        Response::json(&TokenValidation { valid: ctx.gateway.authenticator.is_valid(&token).await? })
+    }
 }

@@ -180,7 +180,7 @@ fn describe(error: &serde_json::Error, body: &[u8]) -> String {
 }
 
 /// Returns the body as an object if it fits the schema; 400 otherwise. Null stands for an absent optional field.
-pub fn check(schema: &Value, mut body: Value) -> Result<Object> {
+fn check(schema: &Value, mut body: Value) -> Result<Object> {
     if let Value::Object(fields) = &mut body {
         let is_optional = |name: &String| schema["properties"].get(name).is_some_and(|field| field["required"] != true);
         fields.retain(|name, value| !value.is_null() || !is_optional(name));
@@ -199,20 +199,12 @@ pub fn check(schema: &Value, mut body: Value) -> Result<Object> {
     }
 }
 
-/// Takes fields out of a checked body.
-pub trait TakeField {
-    /// Returns `None` for null and absent fields.
-    fn take<T: DeserializeOwned>(&mut self, name: &str) -> Option<T>;
-
-    fn take_text(&mut self, name: &str) -> Option<String> {
-        self.take(name)
-    }
-}
-
-impl TakeField for Object {
-    fn take<T: DeserializeOwned>(&mut self, name: &str) -> Option<T> {
-        serde_json::from_value(self.remove(name)?).ok()
-    }
+/// Returns the body as a `T`, whose schema is given; 400 if it doesn't fit.
+pub fn read_as<T: DeserializeOwned>(schema: &Value, body: Value) -> Result<T> {
+    serde_path_to_error::deserialize(Value::Object(check(schema, body)?)).map_err(|error| {
+        let field = error.path().iter().next().map(ToString::to_string);
+        ApiError { field, ..ApiError::bad_request(error) }
+    })
 }
 
 #[cfg(test)]

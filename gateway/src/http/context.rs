@@ -4,12 +4,14 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use api::Empty;
+use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bytes::Bytes;
 use domain::Services;
 use http::header::IF_MATCH;
 use http::{HeaderMap, HeaderValue};
-use model::{Execution, Id, Object, Resource, Versioned};
+use model::{Execution, Id, Resource, Versioned};
 use serde_json::Value;
 use store::{Batch, StoreError, StoreExt};
 
@@ -17,10 +19,9 @@ use crate::audit::AuditedCall;
 use crate::auth::Identity;
 use crate::auth::authorization;
 use crate::http::body;
-use crate::http::list::{LISTS, ListSpec};
 use crate::http::query::Params;
 use crate::http::route::{Route, RouteAccess};
-use crate::http::{ApiError, Query, Reply, Result, TakeField, etag};
+use crate::http::{ApiError, Query, Response, Result, etag};
 use crate::lookup;
 use crate::shared::Shared;
 
@@ -69,16 +70,6 @@ impl RequestContext {
         body::parse(&self.headers, &self.body)
     }
 
-    /// Returns the body as an object that fits the route's schema; 400 if it isn't one.
-    pub fn object(&self) -> Result<Object> {
-        body::check(&self.route.description.body, self.parsed_body()?)
-    }
-
-    pub fn list_spec(&self) -> Result<&'static ListSpec> {
-        let name = self.route.description.list;
-        LISTS.get(name).ok_or_else(|| ApiError::internal(format!("there are no list options \"{name}\"")))
-    }
-
     /// Returns 403 unless the caller has the permission on this resource.
     pub fn require(&self, permission: Permission, target: Target) -> Result<()> {
         self.audit.set_checked(&target.uid);
@@ -90,7 +81,7 @@ impl RequestContext {
     /// Notes that the caller has a permission, or doesn't need it for what the request is about. A route with
     /// [`RouteAccess::CheckedByHandler`] answers with success only after this.
     pub fn note_permitted(&self, permission: Permission) {
-        if matches!(self.route.access, RouteAccess::CheckedByHandler(own) if own == permission) {
+        if matches!(self.route.spec.access, RouteAccess::CheckedByHandler(own) if own == permission) {
             self.is_permitted.store(true, Ordering::Relaxed);
         }
     }
@@ -108,14 +99,14 @@ impl RequestContext {
     }
 
     /// Returns `true` if an administrator asks for `show_secrets=true`.
-    pub fn show_secrets(&self) -> Result<bool> {
-        Ok(self.query.flag("show_secrets")? && self.identity.is_admin())
+    pub fn shows_secrets(&self, query: SecretsQuery) -> bool {
+        query.show_secrets && self.identity.is_admin()
     }
 
     /// Returns the user that a request is for, by default the caller. Only administrators may name another one; 403 for
     /// others.
-    pub fn user_of(&self, body: &mut Object) -> Result<String> {
-        match body.take_text("user").filter(|user| !user.is_empty()) {
+    pub fn user_of(&self, given: Option<String>) -> Result<String> {
+        match given.filter(|user| !user.is_empty()) {
             Some(user) if user != self.identity.user && !self.identity.is_admin() => {
                 Err(ApiError::forbidden("\"user\" attribute can only be provided by admins"))
             }
@@ -165,9 +156,9 @@ impl RequestContext {
     }
 
     /// Deletes the resource that the request names, in the version that it asks for, and answers 204.
-    pub async fn delete<T: Resource>(&self, found: Versioned<T>) -> Result<Reply> {
+    pub async fn delete<T: Resource>(&self, found: Versioned<T>) -> Result<Response<Empty>> {
         self.remove(&self.check_preconditions(found)?).await?;
-        Ok(Reply::no_content())
+        Ok(Response::no_content())
     }
 
     /// Like [`Shared::publish_change`], for the change that the request asks for.

@@ -2,25 +2,24 @@
 
 use std::time::Duration;
 
-use model::Object;
 use model::time::MAX_DURATION;
 
-use super::{ApiError, Result, TakeField};
+use super::{ApiError, Result};
 
-/// Removes a field with a number of seconds; 400 if that is too long.
-pub fn take_seconds(body: &mut Object, field: &str) -> Result<Option<u64>> {
-    take(body, field, Duration::from_secs(1), "seconds")
+/// Returns a field's number of seconds; 400 if that is too long.
+pub fn checked_seconds(field: &str, seconds: Option<u64>) -> Result<Option<u64>> {
+    checked(field, seconds, Duration::from_secs, "seconds")
 }
 
-/// Like [`take_seconds`], but for milliseconds.
-pub fn take_millis(body: &mut Object, field: &str) -> Result<Option<u64>> {
-    take(body, field, Duration::from_millis(1), "milliseconds")
+/// Like [`checked_seconds`], but for milliseconds.
+pub fn checked_millis(field: &str, millis: Option<u64>) -> Result<Option<u64>> {
+    checked(field, millis, Duration::from_millis, "milliseconds")
 }
 
-fn take(body: &mut Object, field: &str, unit: Duration, unit_name: &str) -> Result<Option<u64>> {
-    let max = MAX_DURATION.div_duration_f64(unit).round();
-    if body.get(field).and_then(|number| number.as_f64()).is_some_and(|number| number > max) {
-        return Err(ApiError::bad_request(format!("\"{field}\" can be at most {max} {unit_name}.")).field(field));
+fn checked(field: &str, number: Option<u64>, duration_of: fn(u64) -> Duration, unit: &str) -> Result<Option<u64>> {
+    if number.is_some_and(|number| duration_of(number) > MAX_DURATION) {
+        let max = MAX_DURATION.div_duration_f64(duration_of(1)).round();
+        return Err(ApiError::bad_request(format!("\"{field}\" can be at most {max} {unit}.")).field(field));
     }
-    Ok(body.take(field))
+    Ok(number)
 }

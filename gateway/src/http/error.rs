@@ -2,11 +2,13 @@
 
 use std::io::ErrorKind;
 
+use api::fault::Fault;
+use auth::Permission;
 use content::InstallError;
 use domain::DomainError;
 use http::StatusCode;
-use model::{Id, Object, PackDeployment, Resource};
-use serde_json::{Value, json};
+use model::{Id, PackDeployment, Resource};
+use serde_json::json;
 use store::StoreError;
 
 /// Seconds that a client is asked to wait while a dependency is unavailable.
@@ -26,6 +28,8 @@ pub struct ApiError {
     pub conflict: Option<Option<Id>>,
     /// Name of the field of the request's body, or of the parameter, that is wrong.
     pub field: Option<String>,
+    /// The missing permission that caused a 403.
+    pub permission: Option<Permission>,
     /// Seconds for `Retry-After`.
     pub retry_after: Option<u64>,
     /// Text for the log, which the client doesn't get.
@@ -105,16 +109,20 @@ impl ApiError {
         Self { field: Some(name.to_string()), ..self }
     }
 
+    /// Names the permission that the caller lacks.
+    #[must_use]
+    pub fn permission(self, permission: Permission) -> Self {
+        Self { permission: Some(permission), ..self }
+    }
+
     pub fn body(&self) -> String {
-        let mut body = Object::new();
-        if let Some(id) = &self.conflict {
-            body.insert("conflict-id".to_owned(), json!(id));
-        }
-        body.insert("faultstring".to_owned(), json!(self.fault));
-        if let Some(field) = &self.field {
-            body.insert("field".to_owned(), json!(field));
-        }
-        Value::Object(body).to_string()
+        let fault = Fault {
+            conflict_id: self.conflict,
+            faultstring: self.fault.clone(),
+            field: self.field.clone(),
+            permission: self.permission.map(|permission| permission.to_string()),
+        };
+        json!(fault).to_string()
     }
 }
 
@@ -189,5 +197,7 @@ mod tests {
         let id: Id = "6553f1000000000000000000".parse().unwrap();
         let error = DomainError::Conflict { text: "dup".to_owned(), existing: Some(id) };
         assert_eq!(ApiError::from(error).body(), r#"{"conflict-id":"6553f1000000000000000000","faultstring":"dup"}"#);
+        let error = DomainError::Conflict { text: "dup".to_owned(), existing: None };
+        assert_eq!(ApiError::from(error).body(), r#"{"conflict-id":null,"faultstring":"dup"}"#);
     }
 }

@@ -8,6 +8,9 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use api::Endpoint;
+use api::apikeys::CreateApiKey;
+use api::executions::CreateExecution;
 use axum::body::Body;
 use domain::Services;
 use http::header::{HeaderName, HeaderValue};
@@ -33,9 +36,9 @@ const MAX_RECORDED_BYTES: usize = 1024 * 1024;
 /// Maximum number of attempts to take a key for which other requests compete.
 const MAX_CONFLICT_RETRIES: usize = 5;
 /// Route whose responses contain a secret, which isn't kept.
-const SECRET: &str = "/apikeys";
+const SECRET: &str = CreateApiKey::PATH;
 /// Route on which concurrent requests with the same key create only one resource.
-const DERIVED: &str = "/executions";
+const DERIVED: &str = CreateExecution::PATH;
 /// Parameters that identify the caller: after a new login a client still repeats the same request.
 const CREDENTIALS: [&str; 2] = ["x-auth-token", "st2-api-key"];
 
@@ -249,7 +252,7 @@ mod tests {
         };
         let work = held.work(&services, renewed);
         tokio::time::timeout(Duration::from_secs(30), work).await.unwrap();
-        let reply = held.finish(&services, Reply::json("done")).await.unwrap();
+        let reply = held.finish(&services, Ok(Reply::text("done"))).await.unwrap();
         assert_eq!(reply.status, StatusCode::OK);
         let again = begin(&services, "ana", "k", "/x", &uri, b"").await.unwrap();
         assert!(matches!(again, ControlFlow::Break(_)), "the answer is kept under the renewed record");

@@ -1,19 +1,15 @@
-//! List parameters of all resources: filters, limits, sorting and the choice of attributes.
+//! List parameters of all resources: filters, limits and sorting.
 
-use std::collections::BTreeMap;
-use std::sync::LazyLock;
-
+use api::list::{ListQuery, PageQuery};
 use http::header::HeaderName;
-use model::{Id, Key, Object};
-use serde::Deserialize;
-use serde_json::Value;
+use model::{Id, Key};
+use serde::Serialize;
 use store::{Condition, Order, Query as Find};
 
-use super::{ApiError, Reply, RequestContext, Result, timestamp};
+use super::{ApiError, Attributes, Projection, Reply, RequestContext, Response, Result, query, timestamp};
 
 /// How a query parameter selects documents, with the field that it is compared to.
-#[derive(Debug, Clone, Copy, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy)]
 pub enum Filter {
     /// Equal text; `null` selects documents without the field.
     Text(&'static str),
@@ -31,119 +27,23 @@ pub enum Filter {
     Before(&'static str),
 }
 
-/// List options by the names that descriptions of routes give.
-pub static LISTS: LazyLock<BTreeMap<&str, ListSpec>> =
-    LazyLock::new(|| serde_json::from_str(include_str!("lists.json")).unwrap_or_default());
-
 /// List options of a resource.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Debug)]
 pub struct ListSpec {
-    /// Has everything on a page unless the request has a `limit`.
-    pub unlimited: bool,
-    /// Default size of other pages; 100 if it isn't given.
+    /// Size of a page unless the request has a `limit`; `None` for everything.
     pub page_size: Option<u64>,
-    /// Doesn't take `offset`.
-    pub without_offset: bool,
-    #[serde(borrow)]
-    pub filters: BTreeMap<&'static str, Filter>,
-    /// Query name → field, for `sort`.
-    #[serde(borrow)]
-    pub sortable: BTreeMap<&'static str, &'static str>,
-    /// Fields that lists are sorted by; a `-` before the name stands for descending order.
-    #[serde(borrow)]
-    pub order: Vec<&'static str>,
+    /// `false` if `offset` is ignored, as in StackStorm.
+    pub has_offset: bool,
+    /// Names for `sort`, and their fields.
+    pub sortable: &'static [(&'static str, &'static str)],
+    /// Order of a request that doesn't choose one.
+    pub order: &'static [Order],
     pub attributes: Attributes,
 }
 
-/// Attributes that a request can choose: names, divided by blanks.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Attributes {
-    /// The known top-level attributes; if empty, any is accepted.
-    pub known: &'static str,
-    pub excludable: &'static str,
-    /// Shown whatever the request chooses, as `id` is.
-    pub mandatory: &'static str,
-    /// Objects of which a request can choose parts, with dotted names; other objects are shown whole.
-    pub cut: &'static str,
-}
-
-fn contains(names: &str, name: &str) -> bool {
-    names.split_whitespace().any(|known| known == name)
-}
-
-/// The attributes that a request chose.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct Projection {
-    /// Dotted paths; everything if there are none.
-    pub include: Vec<String>,
-    pub exclude: Vec<String>,
-}
-
-impl Projection {
-    pub fn parse(ctx: &RequestContext, attributes: &Attributes) -> Result<Self> {
-        let names = |parameter: &str| -> Vec<String> {
-            ctx.query.list(parameter).into_iter().map(|name| name.trim().to_owned()).collect()
-        };
-        let (include, exclude) = (names("include_attributes"), names("exclude_attributes"));
-        if !include.is_empty() && !exclude.is_empty() {
-            return Err(ApiError::bad_request(
-                "exclude_fields and include_fields arguments are mutually exclusive. \
-                 You need to provide either one or another, but not both.",
-            ));
-        }
-        for path in &include {
-            let top = path.split('.').next().unwrap_or_default();
-            if !attributes.known.is_empty() && !contains(attributes.known, top) {
-                return Err(ApiError::bad_request(format!(
-                    "Invalid or unsupported include attribute specified: Cannot resolve field \"{top}\""
-                )));
-            }
-        }
-        if let Some(name) = exclude.iter().find(|name| !contains(attributes.excludable, name)) {
-            return Err(ApiError::bad_request(format!("Invalid or unsupported exclude attribute specified: {name}")));
-        }
-        Ok(Self { include, exclude })
-    }
-
-    /// Returns `true` if the attribute will be shown, and thus has to be read.
-    pub fn shows(&self, name: &str) -> bool {
-        let is_included = |path: &String| path.split('.').next() == Some(name);
-        (self.include.is_empty() || self.include.iter().any(is_included))
-            && self.exclude.iter().all(|other| other != name)
-    }
-
-    pub fn apply(&self, attributes: &Attributes, mut object: Object) -> Object {
-        let paths: Vec<&str> = self.include.iter().map(String::as_str).collect();
-        object.retain(|name, value| {
-            if paths.is_empty() {
-                return !self.exclude.contains(name);
-            }
-            let parts = below(&paths, name);
-            if contains(attributes.cut, name) {
-                cut(value, &parts);
-            }
-            !parts.is_empty() || name == "id" || contains(attributes.mandatory, name)
-        });
-        object
-    }
-}
-
-/// Returns what dotted paths select below a name; an empty text stands for everything.
-fn below<'a>(paths: &[&'a str], name: &str) -> Vec<&'a str> {
-    let parts = paths.iter().map(|path| path.split_once('.').unwrap_or((path, "")));
-    parts.filter(|(top, _)| *top == name).map(|(_, rest)| rest).collect()
-}
-
-/// Keeps only the given dotted paths.
-fn cut(value: &mut Value, paths: &[&str]) {
-    let Some(object) = value.as_object_mut().filter(|_| !paths.contains(&"")) else { return };
-    object.retain(|name, value| {
-        let parts = below(paths, name);
-        cut(value, &parts);
-        !parts.is_empty()
-    });
+impl ListSpec {
+    pub const DEFAULT: Self =
+        Self { page_size: Some(100), has_offset: true, sortable: &[], order: &[], attributes: Attributes::DEFAULT };
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -154,9 +54,9 @@ pub struct Page {
 }
 
 impl Page {
-    pub fn parse(ctx: &RequestContext, default: Option<u64>, with_offset: bool) -> Result<Self> {
+    pub fn new(ctx: &RequestContext, query: PageQuery, default: Option<u64>) -> Result<Self> {
         let (is_admin, max) = (ctx.identity.is_admin(), ctx.gateway.options.limits.max_page_size);
-        let limit = match ctx.query.integer("limit")? {
+        let limit = match query.limit {
             None => default,
             Some(0) => {
                 let fault = "Limit, \"0\" specified, must be a positive number or -1 for full result set.";
@@ -179,7 +79,7 @@ impl Page {
             }
             Some(limit) => Some(limit.unsigned_abs()),
         };
-        let offset = if with_offset { ctx.query.integer("offset")?.unwrap_or(0) } else { 0 };
+        let offset = query.offset.unwrap_or(0);
         if offset >= 1 << 31 {
             return Err(ApiError::bad_request(format!("Offset \"{offset}\" specified is more than 32-bit int")));
         }
@@ -202,7 +102,6 @@ pub struct List {
     pub find: Find,
     pub page: Page,
     pub projection: Projection,
-    attributes: &'static Attributes,
 }
 
 /// Returns the order by a field: descending if `key` begins with a `-`.
@@ -213,7 +112,7 @@ fn order_by(key: &str, field: &'static str) -> Order {
 /// Minimum length of the beginning of an id. These digits say in which second an id was made, so few ids share them.
 const MIN_ID_PREFIX: usize = 8;
 
-fn ids_with_prefix(prefix: &str) -> Result<Condition> {
+pub fn ids_with_prefix(prefix: &str) -> Result<Condition> {
     let range = Id::range_of_prefix(prefix).filter(|_| prefix.len() >= MIN_ID_PREFIX);
     let (first, last) = range.ok_or_else(|| {
         let wanted = format!("expected {MIN_ID_PREFIX} to 24 hex digits");
@@ -222,8 +121,17 @@ fn ids_with_prefix(prefix: &str) -> Result<Condition> {
     Ok(Condition::IdRange(first, last))
 }
 
+/// Returns the condition for the query parameter `id`: comma-separated ids, or a prefix followed by `*`.
+pub fn id_condition(ids: Option<&str>) -> Result<Option<Condition>> {
+    let ids = ids.unwrap_or_default();
+    match ids.strip_suffix('*') {
+        Some(prefix) => ids_with_prefix(prefix).map(Some),
+        None => Ok(query::ids("id", ids)?.map(Condition::IdIn)),
+    }
+}
+
 impl Filter {
-    fn conds(&self, value: &str) -> Result<Vec<Condition>> {
+    pub fn conds(&self, value: &str) -> Result<Vec<Condition>> {
         let texts = || value.split(',').filter(|text| !text.is_empty());
         Ok(match *self {
             Self::Text(field) if value.eq_ignore_ascii_case("null") => vec![Condition::Absent(field)],
@@ -258,50 +166,31 @@ impl Filter {
     }
 }
 
-impl ListSpec {
-    /// Returns the conditions in an object whose fields are filters of the list, for requests that change what matches.
-    /// Names that the list doesn't know are rejected, as the change would concern more than it seems to.
-    pub fn conditions(&self, filters: &Object) -> Result<Vec<Condition>> {
-        let mut conds = Vec::new();
-        for (name, value) in filters {
-            let fault = |text: &str| ApiError::bad_request(format!("The condition \"{name}\" {text}.")).field(name);
-            let value = value.as_str().filter(|value| !value.is_empty()).ok_or_else(|| fault("is not a string"))?;
-            match self.filters.get(name.as_str()) {
-                Some(filter) => conds.extend(filter.conds(value)?),
-                None if name == "id" => conds.push(ids_with_prefix(value.trim_end_matches('*'))?),
-                None => return Err(fault("is unknown")),
-            }
-        }
-        Ok(conds)
-    }
-}
-
 impl List {
-    /// Parses the parameters of a list request, as the list options of the route say.
-    pub fn parse(ctx: &RequestContext) -> Result<Self> {
-        let spec = ctx.list_spec()?;
-        let page_size = (!spec.unlimited).then(|| spec.page_size.unwrap_or(100));
-        let page = Page::parse(ctx, page_size, !spec.without_offset)?;
-        let projection = Projection::parse(ctx, &spec.attributes)?;
+    /// Validates a list request against the route's [`ListSpec`]. Each filter comes with the value of its query parameter.
+    pub fn new(ctx: &RequestContext, query: &ListQuery, filters: &[(Filter, &Option<String>)]) -> Result<Self> {
+        let spec = ctx.route.spec.list.ok_or_else(|| ApiError::internal("the route has no list options"))?;
+        let offset = query.page.offset.filter(|_| spec.has_offset);
+        let page = Page::new(ctx, PageQuery { offset, ..query.page }, spec.page_size)?;
+        let projection = Projection::new(ctx, &query.attributes, &spec.attributes)?;
         let mut find = Find { limit: page.limit, offset: page.offset, ..Find::default() };
         let mut order: Option<Order> = None;
-        for (name, filter) in &spec.filters {
-            if let Some(value) = ctx.query.text(name) {
+        for (filter, value) in filters {
+            if let Some(value) = value {
                 find.conds.extend(filter.conds(value)?);
                 order = filter.order(value).or(order);
             }
         }
-        match ctx.query.text("id").and_then(|text| text.strip_suffix('*')) {
-            Some(prefix) => find.conds.push(ids_with_prefix(prefix)?),
-            None => find.conds.extend(ctx.query.ids("id")?.map(Condition::IdIn)),
-        }
-        let sort_key = |key: &str| Some(order_by(key, spec.sortable.get(key.trim_start_matches(['-', '+', ' ']))?));
-        find.order = ctx.query.list("sort").into_iter().filter_map(sort_key).collect();
+        find.conds.extend(id_condition(query.id.as_deref())?);
+        let sort_key = |key: &String| {
+            let (_, field) = spec.sortable.iter().find(|(name, _)| *name == key.trim_start_matches(['-', '+', ' ']))?;
+            Some(order_by(key, field))
+        };
+        find.order = query.sort.iter().filter_map(sort_key).collect();
         if find.order.is_empty() {
-            let usual = spec.order.iter().map(|key| order_by(key, key.trim_start_matches('-')));
-            find.order = order.map_or_else(|| usual.collect(), |order| vec![order]);
+            find.order = order.map_or_else(|| spec.order.to_vec(), |order| vec![order]);
         }
-        Ok(Self { find, page, projection, attributes: &spec.attributes })
+        Ok(Self { find, page, projection })
     }
 
     /// Limits the list to the caller's own resources if isolation applies.
@@ -309,29 +198,30 @@ impl List {
         self.find.conds.extend(ctx.isolated_user().map(|user| Condition::Eq("user", user.into())));
     }
 
-    pub fn project(&self, object: Object) -> Object {
-        self.projection.apply(self.attributes, object)
+    /// Responds with the chosen attributes of entries that are already selected, without count headers.
+    pub fn entries<T: Serialize>(&self, entries: &[T]) -> Result<Response<Vec<T>>> {
+        let texts = entries.iter().map(|entry| self.projection.render(entry)).collect::<Result<Vec<_>>>()?;
+        Ok(Response::rendered(Reply::json_text([&b"["[..], &texts.join(&b','), b"]"].concat())))
     }
 
-    /// Returns the response with its count headers.
-    pub fn reply(&self, items: Vec<Object>, total: u64) -> Result<Reply> {
-        let items: Vec<Object> = items.into_iter().map(|item| self.project(item)).collect();
-        Ok(count_headers(Reply::json(&items)?, total, self.page.limit))
+    /// Like [`List::entries`], with count headers.
+    pub fn reply<T: Serialize>(&self, entries: &[T], total: u64) -> Result<Response<Vec<T>>> {
+        Ok(count_headers(self.entries(entries)?, total, self.page.limit))
     }
 }
 
 /// Sets `X-Total-Count`.
-pub fn with_total(reply: Reply, total: u64) -> Reply {
+pub fn with_total<T>(response: Response<T>, total: u64) -> Response<T> {
     let name = HeaderName::from_static("x-total-count");
-    reply.without_header(&name).header(name, &total.to_string())
+    response.map(|reply| reply.without_header(&name)).header(name, &total.to_string())
 }
 
 /// Adds `X-Total-Count`, and `X-Limit` unless the list is unlimited.
-pub fn count_headers(reply: Reply, total: u64, limit: Option<u64>) -> Reply {
-    let reply = with_total(reply, total);
+pub fn count_headers<T>(response: Response<T>, total: u64, limit: Option<u64>) -> Response<T> {
+    let response = with_total(response, total);
     match limit {
-        Some(limit) => reply.header(HeaderName::from_static("x-limit"), &limit.to_string()),
-        None => reply,
+        Some(limit) => response.header(HeaderName::from_static("x-limit"), &limit.to_string()),
+        None => response,
     }
 }
 
@@ -345,24 +235,6 @@ pub fn too_long(max: u64) -> ApiError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
-
-    const ATTRIBUTES: Attributes = Attributes { known: "", excludable: "", mandatory: "", cut: "action" };
-
-    #[test]
-    fn dotted_attributes_are_cut_out() {
-        let object = model::resource::to_object(&json!({
-            "id": "1", "action": {"ref": "a.b", "pack": "a", "x": {"y": 1, "z": 2}}, "context": {"user": "u", "n": 1}, "q": 1
-        }));
-        let include = |paths: &[&str]| {
-            let include = paths.iter().map(|path| (*path).to_owned()).collect();
-            let projection = Projection { include, ..Projection::default() };
-            Value::Object(projection.apply(&ATTRIBUTES, object.clone()))
-        };
-        assert_eq!(include(&["action.ref", "action.x.y"]), json!({"id": "1", "action": {"ref": "a.b", "x": {"y": 1}}}));
-        assert_eq!(include(&["context.user"]), json!({"id": "1", "context": {"user": "u", "n": 1}}));
-        assert_eq!(include(&["action", "action.ref"])["action"]["pack"], json!("a"));
-    }
 
     #[test]
     fn filters() {

@@ -3,17 +3,19 @@
 //! Documents are read and rendered page by page. A short list is sent as a whole and cached; of a longer one the client
 //! gets the first part at once, and the rest as fast as it reads.
 
+use std::any::type_name;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
 use futures::future::{BoxFuture, try_join_all};
 use http::header::{CONTENT_ENCODING, VARY};
-use model::{Object, Resource, Versioned};
+use model::{Resource, Versioned};
+use serde::Serialize;
 use store::Document;
 
 use super::compression::{accepts_gzip, gzip};
 use super::list_cache::{self, CachedList, ListKey};
-use super::{ApiError, DocumentPages, List, Reply, RequestContext, Result, count_headers};
+use super::{ApiError, DocumentPages, List, Reply, RequestContext, Response, Result, count_headers};
 
 /// Maximum size in bytes of a list that is sent as a whole.
 const MAX_WHOLE_BYTES: usize = 8 << 20;
@@ -25,24 +27,24 @@ const MAX_GROUP_BYTES: usize = 128 << 10;
 /// Number of parsed copies of a document that showing it takes.
 const COPIES: usize = 3;
 
-type Show<T> = dyn Fn(Arc<RequestContext>, Vec<Versioned<T>>) -> BoxFuture<'static, Result<Vec<Object>>> + Send + Sync;
+type Show<T, A> = dyn Fn(Arc<RequestContext>, Vec<Versioned<T>>) -> BoxFuture<'static, Result<Vec<A>>> + Send + Sync;
 
-/// Form in which a list shows its documents, and whether that can be cached.
-pub struct View<T> {
+/// Form in which a list shows its documents `T` as entries `A`, and whether that can be cached.
+pub struct View<T, A> {
     /// Identifies everything besides the documents that `show` depends on, above all who may see what. `None` disables
     /// caching.
     name: Option<String>,
     /// Returns `true` for documents of which nothing is shown that can change without a new revision.
     is_lasting: fn(&T) -> bool,
-    /// Returns one object for each document.
-    show: Box<Show<T>>,
+    /// Returns one entry for each document.
+    show: Box<Show<T, A>>,
 }
 
-impl<T: Resource> View<T> {
+impl<T: Resource, A: Serialize + Send + 'static> View<T, A> {
     /// Shows documents together. Nothing is cached, as the view may depend on other resources.
     pub fn new<F>(show: impl Fn(Arc<RequestContext>, Vec<Versioned<T>>) -> F + Send + Sync + 'static) -> Self
     where
-        F: Future<Output = Result<Vec<Object>>> + Send + 'static,
+        F: Future<Output = Result<Vec<A>>> + Send + 'static,
     {
         Self { name: None, is_lasting: |_| false, show: Box::new(move |ctx, rows| Box::pin(show(ctx, rows))) }
     }
@@ -50,15 +52,17 @@ impl<T: Resource> View<T> {
     /// Shows each document by itself.
     pub fn each<F>(show: impl Fn(Arc<RequestContext>, Versioned<T>) -> F + Send + Sync + 'static) -> Self
     where
-        F: Future<Output = Result<Object>> + Send + 'static,
+        F: Future<Output = Result<A>> + Send + 'static,
     {
         Self::new(move |ctx, rows| try_join_all(rows.into_iter().map(|row| show(ctx.clone(), row))))
     }
 
-    /// Shows each document as `to_api` returns it, to everybody alike.
-    pub fn plain(to_api: fn(&T) -> Object) -> Self {
-        let show =
-            move |_, rows: Vec<Versioned<T>>| async move { Ok(rows.iter().map(|row| to_api(&row.doc)).collect()) };
+    /// Shows each document by converting it, to everybody alike.
+    pub fn plain() -> Self
+    where
+        A: From<T>,
+    {
+        let show = |_, rows: Vec<Versioned<T>>| async { Ok(rows.into_iter().map(|row| row.doc.into()).collect()) };
         Self::new(show).cached(String::new(), |_| true)
     }
 
@@ -69,11 +73,11 @@ impl<T: Resource> View<T> {
     }
 }
 
-struct Rendering<T> {
+struct Rendering<T, A> {
     ctx: Arc<RequestContext>,
     list: List,
     pages: DocumentPages,
-    view: View<T>,
+    view: View<T, A>,
     /// Name under which single entries are cached.
     rows: Option<Arc<str>>,
     /// JSON text that is still to be sent.
@@ -95,7 +99,7 @@ fn groups(page: &[Document]) -> Vec<&[Document]> {
     page.chunk_by(is_same_group).collect()
 }
 
-impl<T: Resource> Rendering<T> {
+impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
     /// Adds the next page to the text, and after the last one the end of the list.
     async fn render_page(&mut self) -> Result<()> {
         let page = self.pages.next().await?.unwrap_or_default();
@@ -161,14 +165,13 @@ impl<T: Resource> Rendering<T> {
         if documents.is_empty() {
             return Ok(Vec::new());
         }
-        let objects = (self.view.show)(self.ctx.clone(), documents).await?;
-        let texts = objects.into_iter().map(|object| serde_json::to_vec(&self.list.project(object)).map(Bytes::from));
-        texts.collect::<Result<_, _>>().map_err(|error| ApiError::internal(format!("response as JSON: {error}")))
+        let entries = (self.view.show)(self.ctx.clone(), documents).await?;
+        entries.iter().map(|entry| self.list.projection.render(entry).map(Bytes::from)).collect()
     }
 
     /// Sends the text, and renders the rest as fast as the client reads. After an error the connection ends before the
     /// body does, so that no client takes a part for the whole list.
-    fn stream(self) -> Reply {
+    fn stream(self) -> Response<Vec<A>> {
         let parts = futures::stream::try_unfold(Some(self), |list: Option<Self>| async move {
             let Some(mut list) = list else { return Ok(None) };
             while list.text.is_empty() {
@@ -180,16 +183,22 @@ impl<T: Resource> Rendering<T> {
             let is_last = list.pages.is_finished();
             Ok::<_, ApiError>(Some((text, (!is_last).then_some(list))))
         });
-        Reply::raw("application/json", Body::from_stream(parts))
+        Response::rendered(Reply::json_text(Body::from_stream(parts)))
     }
 }
 
 impl List {
     /// Returns the response. Only what has changed since the last request is rendered anew: the list if its collection
     /// has changed, and of its documents the new revisions.
-    pub async fn answer<T: Resource>(self, ctx: RequestContext, view: View<T>) -> Result<Reply> {
+    pub async fn answer<T, A>(self, ctx: RequestContext, view: View<T, A>) -> Result<Response<Vec<A>>>
+    where
+        T: Resource,
+        A: Serialize + Send + 'static,
+    {
         let (collection, limit) = (T::COLLECTION, self.page.limit);
-        let name = view.name.as_ref().map(|name| format!("{} {name} {:?}", collection.name, self.projection));
+        let name = view.name.as_ref().map(|name| {
+            format!("{} {name} {:?}", type_name::<(T, A)>(), (&self.projection.include, &self.projection.exclude))
+        });
         // Read before the documents: a change in between is noticed the next time.
         let changes = ctx.services().store.change_count(collection);
         let key = name.as_ref().zip(changes).map(|(name, changes)| ListKey {
@@ -218,51 +227,34 @@ impl List {
             }
         }
         let Some(key) = key.filter(|_| list_cache::is_cached(list.text.len())) else {
-            return Ok(count_headers(Reply::raw("application/json", list.text), total, limit));
+            return Ok(count_headers(Response::rendered(Reply::json_text(list.text)), total, limit));
         };
         let text = if key.is_gzipped { gzip(list.text).await? } else { list.text };
         let list = CachedList { total, text: text.into() };
         list_cache::insert(&ctx.gateway.lists, key.clone(), list.clone());
         Ok(cached_reply(&key, list, limit))
     }
-}
 
-fn cached_reply(key: &ListKey, list: CachedList, limit: Option<u64>) -> Reply {
-    let reply = count_headers(Reply::raw("application/json", list.text), list.total, limit);
-    if key.is_gzipped { reply.header(CONTENT_ENCODING, "gzip").header(VARY, "Accept-Encoding") } else { reply }
-}
-
-/// Returns the resource that the path names, as `to_api` shows it.
-pub async fn get_by_ref<T: Resource>(ctx: RequestContext, to_api: fn(&T) -> Object) -> Result<Reply> {
-    let found = ctx.by_ref::<T>().await?;
-    Reply::versioned(&to_api(&found.doc), &found)
-}
-
-/// Like [`get_by_ref`], for a resource without versions that the path names by id.
-pub async fn get_by_id<T: Resource>(ctx: RequestContext, to_api: fn(&T) -> Object) -> Result<Reply> {
-    Reply::json(&to_api(&ctx.by_id::<T>().await?.doc))
-}
-
-/// Lists resources that everybody sees as `to_api` returns them.
-pub async fn list_all<T: Resource>(ctx: RequestContext, to_api: fn(&T) -> Object) -> Result<Reply> {
-    List::parse(&ctx)?.answer(ctx, View::plain(to_api)).await
-}
-
-/// Like [`list_all`], but returns only what `is_wanted` selects: for conditions without an index, in small collections.
-pub async fn list_matching<T: Resource>(
-    ctx: &RequestContext,
-    is_wanted: impl Fn(&T) -> bool + Send,
-    to_api: fn(&T) -> Object,
-) -> Result<Reply> {
-    let mut list = List::parse(ctx)?;
-    (list.find.limit, list.find.offset) = (None, 0);
-    let mut pages = DocumentPages::find::<T>(ctx, &list.find).await?;
-    let mut found: Vec<Object> = Vec::new();
-    while let Some(row) = pages.next_row::<T>().await? {
-        if is_wanted(&row.doc) {
-            found.push(to_api(&row.doc));
+    /// Responds with the documents that `is_wanted` selects: for conditions without an index, in small collections.
+    pub async fn answer_matching<T: Resource, A: Serialize + From<T>>(
+        mut self,
+        ctx: &RequestContext,
+        is_wanted: impl Fn(&T) -> bool + Send,
+    ) -> Result<Response<Vec<A>>> {
+        (self.find.limit, self.find.offset) = (None, 0);
+        let mut pages = DocumentPages::find::<T>(ctx, &self.find).await?;
+        let mut found: Vec<T> = Vec::new();
+        while let Some(row) = pages.next_row::<T>().await? {
+            if is_wanted(&row.doc) {
+                found.push(row.doc);
+            }
         }
+        let total = found.len() as u64;
+        self.reply(&self.page.cut(found).into_iter().map(A::from).collect::<Vec<_>>(), total)
     }
-    let total = found.len() as u64;
-    list.reply(list.page.cut(found), total)
+}
+
+fn cached_reply<T>(key: &ListKey, list: CachedList, limit: Option<u64>) -> Response<T> {
+    let response = count_headers(Response::rendered(Reply::json_text(list.text)), list.total, limit);
+    if key.is_gzipped { response.header(CONTENT_ENCODING, "gzip").header(VARY, "Accept-Encoding") } else { response }
 }

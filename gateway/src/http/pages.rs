@@ -128,10 +128,11 @@ pub async fn find_all<T: Resource>(ctx: &RequestContext, find: Find) -> Result<V
 pub async fn continue_after<T: Resource>(
     ctx: &RequestContext,
     list: &mut List,
+    after: Option<&str>,
     kind: &str,
     is_visible: impl Fn(&T) -> bool + Send,
 ) -> Result<()> {
-    let Some(text) = ctx.query.text("after") else { return Ok(()) };
+    let Some(text) = after else { return Ok(()) };
     let id: Id = text.parse().map_err(ApiError::bad_request)?;
     let store = &ctx.services().store;
     let last = store.read::<T>(id).await?.filter(|last| is_visible(&last.doc));

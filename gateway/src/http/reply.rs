@@ -1,13 +1,11 @@
-//! Responses of handlers.
+//! Responses whose body has no type any more, or never had one.
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
-use model::{Resource, Versioned};
-use serde::Serialize;
 
-use super::{ApiError, Result, etag};
+use super::ApiError;
 
 /// A response before the headers that all responses share are added.
 #[derive(Debug)]
@@ -19,39 +17,14 @@ pub struct Reply {
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 
-fn to_text<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>> {
-    serde_json::to_vec(value).map_err(|error| ApiError::internal(format!("response as JSON: {error}")))
-}
-
 impl Reply {
     fn with(status: StatusCode, content_type: HeaderValue, body: Body) -> Self {
         Self { status, headers: vec![(CONTENT_TYPE, content_type)], body }
     }
 
-    /// 200 with compact JSON.
-    pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Self> {
-        Self::json_status(StatusCode::OK, value)
-    }
-
-    /// 200 with compact JSON of a resource, and its version as `ETag`.
-    pub fn versioned<T: Serialize + ?Sized, R: Resource>(value: &T, of: &Versioned<R>) -> Result<Self> {
-        let text = to_text(value)?;
-        let tag = etag::tag(&etag::etag(of), &text);
-        Ok(Self::with(StatusCode::OK, JSON, Body::from(text)).header(http::header::ETAG, &tag))
-    }
-
-    /// 201 with compact JSON.
-    pub fn created<T: Serialize + ?Sized>(value: &T) -> Result<Self> {
-        Self::json_status(StatusCode::CREATED, value)
-    }
-
-    pub fn json_status<T: Serialize + ?Sized>(status: StatusCode, value: &T) -> Result<Self> {
-        Ok(Self::with(status, JSON, Body::from(to_text(value)?)))
-    }
-
-    /// 204.
-    pub fn no_content() -> Self {
-        Self { status: StatusCode::NO_CONTENT, headers: Vec::new(), body: Body::empty() }
+    /// 200 with a body that is JSON.
+    pub fn json_text(text: impl Into<Body>) -> Self {
+        Self::with(StatusCode::OK, JSON, text.into())
     }
 
     /// 200 with a body of another type.

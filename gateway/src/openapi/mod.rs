@@ -1,32 +1,30 @@
-//! OpenAPI 3.1 description of the API: `document.json`, completed from the route table and what describes its routes and
-//! lists.
-//!
-//! `GET /openapi.json` returns it, `GET /docs` shows it.
+//! The OpenAPI 3.1 document: `GET /openapi.json` returns it, and `GET /docs` shows it.
 
-mod schemas;
+mod document;
+mod parameters;
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use api::openapi::GetOpenApi;
 use bytes::Bytes;
-use http::Method;
 use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use model::Object;
-use serde_json::{Value, json};
 
-use crate::http::description::Answer;
-use crate::http::list::{Filter, LISTS, ListSpec};
-use crate::http::route::{Route, RouteAccess, Service};
-use crate::http::{Reply, RequestContext, Result};
-use crate::routes::ROUTES;
+pub use self::document::document;
+use crate::http::{Handler, Reply, RequestContext, Response, Result, Route, RouteAccess, Spec};
+use crate::routes::routes_of;
 
-/// The parts of the document that no route determines. Its parameters and responses are copied to the operations.
-static DOCUMENT: LazyLock<Value> =
-    LazyLock::new(|| serde_json::from_str(include_str!("document.json")).unwrap_or_default());
+pub fn routes() -> Vec<Route> {
+    routes_of![GetOpenApi]
+}
 
-pub async fn get(_: RequestContext) -> Result<Reply> {
-    static TEXT: LazyLock<Bytes> = LazyLock::new(|| Bytes::from(document().to_string()));
-    Ok(Reply::raw("application/json", TEXT.clone()))
+impl Handler for GetOpenApi {
+    const SPEC: Spec = Spec::new("Get this OpenAPI document.", RouteAccess::Public);
+
+    async fn handle(self, _: RequestContext) -> Result<Response<Object>> {
+        static TEXT: LazyLock<Bytes> = LazyLock::new(|| Bytes::from(document().to_string()));
+        Ok(Response::rendered(Reply::json_text(TEXT.clone())))
+    }
 }
 
 /// Policy of the page that shows the description: style and script are in the page itself, which loads nothing else from
@@ -40,166 +38,14 @@ pub fn page() -> Reply {
     reply.header(CONTENT_SECURITY_POLICY, POLICY)
 }
 
-fn document() -> Value {
-    let mut paths: BTreeMap<String, Object> = BTreeMap::new();
-    for route in ROUTES.iter() {
-        let path = format!("/{}/v1{}", route.service.name(), route.pattern.replace("...}", "}"));
-        // Rows of one path may name the same segment differently, but a path has one name for it.
-        let path = paths.keys().find(|known| shape_of(known) == shape_of(&path)).cloned().unwrap_or(path);
-        let operation = operation(route, &path);
-        paths.entry(path).or_default().insert(route.method.as_str().to_lowercase(), operation);
-    }
-    let mut document = DOCUMENT.clone();
-    document["info"]["version"] = env!("CARGO_PKG_VERSION").into();
-    document["paths"] = json!(paths);
-    for (resource, schema) in schemas::of_lists() {
-        document["components"]["schemas"][resource] = schema;
-    }
-    document
-}
-
-/// Returns the path without the names of its parameters.
-fn shape_of(path: &str) -> Vec<&str> {
-    path.split('/').map(|part| if part.starts_with('{') { "{}" } else { part }).collect()
-}
-
-fn operation(route: &Route, path: &str) -> Value {
-    let is_login = route.pattern == "/tokens";
-    let needs = match route.access {
-        RouteAccess::Public if is_login => "A password.".to_owned(),
-        RouteAccess::Public => "No authentication required.".to_owned(),
-        RouteAccess::Login => "A login.".to_owned(),
-        RouteAccess::Admin => "An administrator's login.".to_owned(),
-        RouteAccess::Permission(name) | RouteAccess::CheckedByHandler(name) => format!("The permission `{name}`."),
-    };
-    let mut operation = json!({
-        "operationId": operation_id(route),
-        "tags": [route.pattern.split('/').nth(1).filter(|tag| !tag.is_empty()).unwrap_or("root")],
-        "summary": route.description.summary,
-        "description": format!("Needs: {needs}"),
-        "parameters": parameters(route, path),
-        "responses": responses(route),
-    });
-    if route.access == RouteAccess::Public {
-        operation["security"] = if is_login { json!([{"password": []}]) } else { json!([]) };
-    }
-    if !route.description.body.is_null() {
-        operation["requestBody"] = body(&route.description.body);
-    }
-    operation
-}
-
-fn operation_id(route: &Route) -> String {
-    let method = route.method.as_str().to_lowercase();
-    let service = Some(route.service.name()).filter(|_| route.service != Service::Api);
-    let words = route.pattern.split(['/', '{', '}', '.']).filter(|word| !word.is_empty());
-    [method.as_str()].into_iter().chain(service).chain(words).collect::<Vec<_>>().join("_")
-}
-
-fn parameters(route: &Route, path: &str) -> Vec<Value> {
-    let mut all = Vec::new();
-    for (part, own) in path.split('/').skip(3).zip(route.pattern.split('/').skip(1)) {
-        let Some(name) = part.strip_prefix('{').and_then(|part| part.strip_suffix('}')) else { continue };
-        let mut parameter = json!({
-            "name": name, "in": "path", "required": true, "schema": {"type": "string", "minLength": 1},
-        });
-        let own = own.trim_matches(['{', '}', '.']);
-        if own != name {
-            // The path has the name from another method's row.
-            parameter["description"] = format!("Here: {own}.").into();
-        }
-        all.push(parameter);
-    }
-    let description = &route.description;
-    all.extend(description.query.split_whitespace().map(parameter));
-    if let (Answer::Many(_) | Answer::Rows(_), Some(list)) = (description.answer, LISTS.get(description.list)) {
-        all.extend(list_parameters(list));
-    }
-    let headers: &[&str] = match route.method {
-        Method::GET if description.versioned => &["known"],
-        Method::PUT | Method::DELETE if description.versioned => &["unchanged", "absent"],
-        Method::POST if route.access != RouteAccess::Public => &["Idempotency-Key"],
-        _ => &[],
-    };
-    all.extend(headers.iter().copied().map(parameter));
-    all
-}
-
-/// Returns a parameter of the document, or a text in the query.
-fn parameter(name: &str) -> Value {
-    let known = DOCUMENT["components"]["parameters"].get(name).cloned();
-    known.unwrap_or_else(|| json!({"name": name, "in": "query", "schema": {"type": "string"}}))
-}
-
-fn list_parameters(list: &ListSpec) -> Vec<Value> {
-    let usual = ["limit", "offset", "include_attributes", "exclude_attributes", "id"];
-    let mut all: Vec<Value> =
-        usual.into_iter().filter(|name| *name != "offset" || !list.without_offset).map(parameter).collect();
-    let mut add = |name: &str, text: &str| {
-        all.push(json!({"name": name, "in": "query", "description": text, "schema": {"type": "string"}}));
-    };
-    if !list.sortable.is_empty() {
-        let names: Vec<&str> = list.sortable.keys().copied().collect();
-        add("sort", &format!("Sort by {}; prefix a name with - to reverse the order.", names.join(", ")));
-    }
-    for (name, filter) in &list.filters {
-        let text = match filter {
-            Filter::Text(_) => "Exact match; null matches entries without a value.",
-            Filter::Pattern(_) => "Exact match, or prefix match if the value ends in *.",
-            Filter::Texts(_) => "Matches any value in a comma-separated list.",
-            Filter::NotTexts(_) => "Excludes the values in a comma-separated list.",
-            Filter::Boolean(_) => "1, true, True, 0, false or False.",
-            Filter::Time(_) => "At that time, or FROM..TO.",
-            Filter::After(_) => "After that time.",
-            Filter::Before(_) => "Before that time.",
-        };
-        add(name, text);
-    }
-    all
-}
-
-fn body(schema: &Value) -> Value {
-    let is_text = schema["type"] == "string";
-    let kind = if is_text { "text/plain" } else { "application/json" };
-    let schema = match schema["model"].as_str() {
-        Some(name) => schemas::standard(&content::checks::schemas::load(name)),
-        None => schemas::standard(schema),
-    };
-    json!({"required": is_text, "content": {kind: {"schema": schema}}})
-}
-
-fn responses(route: &Route) -> Value {
-    let description = &route.description;
-    let reference = |name: &str| json!({"$ref": format!("#/components/schemas/{name}")});
-    let list_of = |items: Value| ("application/json", json!({"type": "array", "items": items}));
-    let content = match description.answer {
-        Answer::One(name) => Some(("application/json", reference(name))),
-        Answer::Many(name) => Some(list_of(reference(name))),
-        Answer::Rows(name) => Some(list_of(json!({"anyOf": [reference(name), reference(&format!("{name}Row"))]}))),
-        Answer::Object => Some(("application/json", json!({"type": "object"}))),
-        Answer::Array => Some(("application/json", json!({"type": "array"}))),
-        Answer::Json => Some(("application/json", json!({}))),
-        Answer::Text => Some(("*/*", json!({}))),
-        Answer::Events => Some(("text/event-stream", json!({"type": "string"}))),
-        Answer::Nothing => None,
-    };
-    let mut answer = json!({"description": description.summary});
-    if let Some((kind, schema)) = content {
-        answer["content"] = json!({kind: {"schema": schema}});
-    }
-    let mut all = Object::from_iter([(description.status.unwrap_or(200).to_string(), answer)]);
-    if route.method == Method::GET {
-        all.insert("304".to_owned(), json!({"description": "Version of the resource, for `If-None-Match`."}));
-    }
-    all.extend(DOCUMENT["components"]["responses"].as_object().cloned().unwrap_or_default());
-    Value::Object(all)
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::routes::ROUTES;
 
     #[test]
     fn every_route_is_described_once() {
@@ -211,7 +57,7 @@ mod tests {
             .flat_map(|path| path.as_object().unwrap().values())
             .collect();
         assert_eq!(operations.len(), ROUTES.len());
-        assert!(ROUTES.iter().all(|route| !route.description.summary.is_empty()));
+        assert!(ROUTES.iter().all(|route| !route.spec.summary.is_empty()));
         let ids: BTreeSet<&str> = operations.iter().map(|one| one["operationId"].as_str().unwrap()).collect();
         assert_eq!(ids.len(), operations.len(), "operation ids are unique");
     }
@@ -253,11 +99,30 @@ mod tests {
         }
     }
 
+    /// The generator numbers types that have the same name.
     #[test]
-    fn list_options_of_routes_exist() {
-        for route in ROUTES.iter().filter(|route| !route.description.list.is_empty()) {
-            assert!(LISTS.contains_key(route.description.list), "{}", route.pattern);
-        }
+    fn schemas_have_names_of_their_own() {
+        let document = document();
+        let names = document["components"]["schemas"].as_object().unwrap().keys();
+        let numbered: Vec<&String> = names.filter(|name| name.ends_with(|last: char| last.is_ascii_digit())).collect();
+        assert!(numbered.is_empty(), "{numbered:?}");
+    }
+
+    #[test]
+    fn only_users_data_and_this_document_have_no_type() {
+        let is_untyped = |schema: &Value| {
+            let entry = schema.get("items").unwrap_or(schema);
+            let has_values = entry["additionalProperties"].is_object();
+            !has_values
+                && ["$ref", "properties", "anyOf", "oneOf"].iter().all(|keyword| entry.get(keyword).is_none())
+                && entry["type"] != "string"
+        };
+        let untyped: Vec<&str> = ROUTES
+            .iter()
+            .filter(|route| api::schema::of_request(route.response.schema).is_some_and(|schema| is_untyped(&schema)))
+            .map(|route| route.pattern)
+            .collect();
+        assert!(untyped.len() <= 5, "{untyped:?}");
     }
 
     #[test]

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use api::stream::ChangedCollection;
 use bus::Event;
 use model::Id;
 use tokio::time::{Duration, Instant};
 
 use super::history::EventId;
 use super::hub::EventForm;
-use crate::http::{ApiError, Query, Result};
+use crate::http::{ApiError, Result};
 
 const MAX_INTERVAL_MILLIS: u64 = 10_000;
 /// A batch with this many events is due at once.
@@ -28,18 +29,17 @@ pub struct Batch {
     events: BTreeMap<u64, WaitingEvent>,
     /// Number of each execution's event.
     latest: HashMap<Id, u64>,
-    collections: BTreeSet<&'static str>,
+    collections: BTreeSet<ChangedCollection>,
 }
 
 impl Batch {
-    /// Returns an empty batch if the query has the parameter `every`.
-    pub fn parse(query: &Query) -> Result<Option<Self>> {
-        let Some(text) = query.text("every") else { return Ok(None) };
+    /// Returns an empty batch with the interval that the parameter `every` gives.
+    pub fn parse(text: &str) -> Result<Self> {
         let millis = text.strip_suffix("ms").and_then(|number| number.parse().ok());
         let millis = millis.filter(|millis| *millis <= MAX_INTERVAL_MILLIS).ok_or_else(|| {
             ApiError::bad_request(format!("\"every\" must be a duration such as 250ms, up to {MAX_INTERVAL_MILLIS}ms"))
         })?;
-        Ok(Some(Self::new(Duration::from_millis(millis))))
+        Ok(Self::new(Duration::from_millis(millis)))
     }
 
     fn new(interval: Duration) -> Self {
@@ -64,8 +64,8 @@ impl Batch {
         }
     }
 
-    pub fn add_collection(&mut self, name: &'static str) {
-        self.collections.insert(name);
+    pub fn add_collection(&mut self, collection: ChangedCollection) {
+        self.collections.insert(collection);
         self.begin();
     }
 
@@ -74,7 +74,7 @@ impl Batch {
     }
 
     /// Empties the batch. Returns the collections and the events that it had.
-    pub fn take(&mut self) -> (BTreeSet<&'static str>, Vec<WaitingEvent>) {
+    pub fn take(&mut self) -> (BTreeSet<ChangedCollection>, Vec<WaitingEvent>) {
         let Self { collections, events, .. } = std::mem::replace(self, Self::new(self.interval));
         (collections, events.into_values().collect())
     }

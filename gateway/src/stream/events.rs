@@ -7,10 +7,12 @@
 
 use std::sync::Arc;
 
+use api::EventStream;
+use api::stream::{CollectionChangeEvent, StreamEvents};
+use auth::Permission;
 use bus::{Change, Event};
 use bytes::{Bytes, BytesMut};
 use model::{Execution, Id};
-use serde_json::json;
 use store::StoreExt;
 use tokio::time::Instant;
 
@@ -21,7 +23,7 @@ use super::history::EventId;
 use super::hub::{EventForm, StreamItem};
 use super::{HEARTBEAT, frame};
 use crate::api::executions::visibility;
-use crate::http::{Reply, RequestContext, Result};
+use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
 struct Client {
     events: StreamClient,
@@ -47,29 +49,34 @@ const COLLECTION_CHANGED: &str = "st2.collection__change";
 /// Sent to clients that missed events which are no longer known.
 const LOST: Bytes = Bytes::from_static(b"event: st2.stream__lost\ndata: {}\n\n");
 
-pub async fn follow(ctx: RequestContext) -> Result<Reply> {
-    let events = StreamClient::subscribe(&ctx).await?;
-    let filter = Filter::parse(&ctx.query, ctx.isolated_user())?;
-    // Clients request an execution first and listen then: it may have ended in between.
-    let unseen = filter.last();
-    let mut client = Client {
-        events,
-        filter,
-        greeting: vec![HEARTBEAT],
-        ended: false,
-        with_ids: ctx.query.flag("ids")?,
-        missed: Vec::new(),
-        from: 0,
-        unseen,
-        batch: Batch::parse(&ctx.query)?,
-    };
-    if let Some(seen) = ctx.header("last-event-id").or(ctx.query.text("last_event_id")) {
-        client.go_on(seen);
+impl Handler for StreamEvents {
+    const SPEC: Spec = Spec::requires("Stream events.", Permission::StreamView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<EventStream>> {
+        let events = StreamClient::subscribe(&ctx).await?;
+        let query = Self::query(&ctx)?;
+        let filter = Filter::parse(&query, ctx.isolated_user())?;
+        // Clients request an execution first and listen then: it may have ended in between.
+        let unseen = filter.last();
+        let mut client = Client {
+            events,
+            filter,
+            greeting: vec![HEARTBEAT],
+            ended: false,
+            with_ids: query.ids,
+            missed: Vec::new(),
+            from: 0,
+            unseen,
+            batch: query.every.as_deref().map(Batch::parse).transpose()?,
+        };
+        if let Some(seen) = ctx.header("last-event-id").or(query.last_event_id.as_deref()) {
+            client.go_on(seen);
+        }
+        Ok(super::reply(futures::stream::unfold(client, |mut client| async {
+            let frame = client.next().await?;
+            Some((frame, client))
+        })))
     }
-    Ok(super::reply(futures::stream::unfold(client, |mut client| async {
-        let frame = client.next().await?;
-        Some((frame, client))
-    })))
 }
 
 /// Returns `false` for an event about an execution whose action the caller's roles hide.
@@ -176,7 +183,7 @@ impl Client {
         let (collections, events) = self.batch.as_mut().map(Batch::take).unwrap_or_default();
         let mut frames = BytesMut::new();
         for collection in collections {
-            frames.extend_from_slice(&frame(COLLECTION_CHANGED, &json!({"collection": collection}).to_string()));
+            frames.extend_from_slice(&frame(COLLECTION_CHANGED, &CollectionChangeEvent { collection }));
         }
         for (id, forms) in events {
             frames.extend_from_slice(&self.take(id, &forms).await.unwrap_or_default());

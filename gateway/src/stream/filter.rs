@@ -1,10 +1,11 @@
 //! Selection of the events that a client receives.
 
+use api::stream::StreamQuery;
 use expr::criteria::wildcard_regex;
 use model::Id;
 use pycompat::regex::{Flags, PyRegex};
 
-use crate::http::{ApiError, Query, Result};
+use crate::http::{ApiError, Result};
 
 /// Kind of resource that an event is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,8 +62,8 @@ pub struct Filter {
 
 impl Filter {
     /// Parses the parameters. Under isolation, `only_user` is the user whose executions may be seen.
-    pub fn parse(query: &Query, only_user: Option<&str>) -> Result<Self> {
-        let mut events = query.list("events");
+    pub fn parse(query: &StreamQuery, only_user: Option<&str>) -> Result<Self> {
+        let mut events: Vec<&str> = query.events.iter().map(String::as_str).collect();
         if events.is_empty() {
             events = DEFAULT.to_vec();
         }
@@ -72,15 +73,15 @@ impl Filter {
                 format!("\"events\" accepts up to {MAX_EVENT_NAMES} names of up to {MAX_EVENT_NAME_BYTES} characters");
             return Err(ApiError::bad_request(fault));
         }
-        let executions = query.list("execution_ids");
-        let end_execution = query.text("end_execution_id").and_then(|id| id.parse().ok());
+        let executions = &query.execution_ids;
+        let end_execution = query.end_execution_id.as_ref().and_then(|id| id.parse().ok());
         Ok(Self {
             events: events.into_iter().filter_map(compile).collect(),
-            actions: query.list("action_refs").into_iter().map(str::to_owned).collect(),
+            actions: query.action_refs.clone(),
             executions: (!executions.is_empty()).then(|| executions.iter().filter_map(|id| id.parse().ok()).collect()),
-            end: query.text("end_event").map(str::to_owned).zip(end_execution),
+            end: query.end_event.clone().zip(end_execution),
             only_user: only_user.map(str::to_owned),
-            rows: query.text("view") == Some("row"),
+            rows: query.view.as_deref() == Some("row"),
         })
     }
 
@@ -125,7 +126,13 @@ fn compile(glob: &str) -> Option<PyRegex> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+
+    fn parse(query: Value, only_user: Option<&str>) -> Result<Filter> {
+        Filter::parse(&serde_json::from_value(query).unwrap(), only_user)
+    }
 
     #[test]
     fn globs() {
@@ -155,8 +162,7 @@ mod tests {
         assert!(!glob.matches_start(&text).unwrap_or(false));
         // Trying all ways to divide the text among the stars would take exponential time.
         assert!(start.elapsed() < std::time::Duration::from_secs(20));
-        let many = format!("events={}", vec!["a"; MAX_EVENT_NAMES + 1].join(","));
-        assert!(Filter::parse(&Query::parse(Some(&many)), None).is_err());
+        assert!(parse(json!({"events": vec!["a"; MAX_EVENT_NAMES + 1]}), None).is_err());
     }
 
     fn event(name: &str, about: EventKind, action: Option<&str>, id: Option<&str>) -> Meta {
@@ -177,27 +183,27 @@ mod tests {
         let live = event("st2.liveaction__update", EventKind::Liveaction, Some("core.noop"), Some(id));
         let announcement = event("st2.announcement__x", EventKind::Other, None, None);
         let output = event("st2.execution.output__create", EventKind::Output, Some("core.noop"), Some(id));
-        let wanted = |query: &str| {
-            let filter = Filter::parse(&Query::parse(Some(query)), None).unwrap();
+        let wanted = |query: Value| {
+            let filter = parse(query, None).unwrap();
             [&execution, &live, &announcement, &output].map(|event| filter.wants(event))
         };
-        assert_eq!(wanted(""), [true, true, true, false]);
-        assert_eq!(wanted("events=st2.execution.output__create"), [false, false, false, true]);
-        assert_eq!(wanted("events=[z-a],st2.announcement__*"), [false, false, true, false]);
-        assert_eq!(wanted("events=[z-a]"), [false; 4]);
-        assert_eq!(wanted("view=row"), [false, true, true, false]);
+        assert_eq!(wanted(json!({})), [true, true, true, false]);
+        assert_eq!(wanted(json!({"events": ["st2.execution.output__create"]})), [false, false, false, true]);
+        assert_eq!(wanted(json!({"events": ["[z-a]", "st2.announcement__*"]})), [false, false, true, false]);
+        assert_eq!(wanted(json!({"events": ["[z-a]"]})), [false; 4]);
+        assert_eq!(wanted(json!({"view": "row"})), [false, true, true, false]);
         let row = Meta { about: EventKind::Row, ..execution.clone() };
-        let wants_row = |query: &str| Filter::parse(&Query::parse(Some(query)), None).unwrap().wants(&row);
-        assert_eq!((wants_row("view=row"), wants_row("")), (true, false));
-        assert_eq!(wanted("action_refs=core.noop,a.b"), [true, true, false, false]);
-        assert_eq!(wanted("action_refs=a.b"), [false; 4]);
-        assert_eq!(wanted(&format!("execution_ids={id}")), [true, false, false, false]);
-        let ending = format!("end_event=st2.execution__update&end_execution_id={id}");
-        let filter = Filter::parse(&Query::parse(Some(&ending)), None).unwrap();
+        let wants_row = |query: Value| parse(query, None).unwrap().wants(&row);
+        assert_eq!((wants_row(json!({"view": "row"})), wants_row(json!({}))), (true, false));
+        assert_eq!(wanted(json!({"action_refs": ["core.noop", "a.b"]})), [true, true, false, false]);
+        assert_eq!(wanted(json!({"action_refs": ["a.b"]})), [false; 4]);
+        assert_eq!(wanted(json!({"execution_ids": [id]})), [true, false, false, false]);
+        let ending = json!({"end_event": "st2.execution__update", "end_execution_id": id});
+        let filter = parse(ending, None).unwrap();
         assert!(filter.ends(&execution) && !filter.ends(&live));
         assert_eq!(filter.last(), execution.id);
         let seen_by = |user: &str| {
-            let filter = Filter::parse(&Query::parse(Some("events=*")), Some(user)).unwrap();
+            let filter = parse(json!({"events": ["*"]}), Some(user)).unwrap();
             let unknown = Meta { user: None, ..output.clone() };
             [&execution, &live, &output, &announcement, &unknown].map(|event| filter.wants(event))
         };

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use api::stream::{AnnouncementEvent, ChangedCollection};
 use bus::{Change, Event, SubscriptionItem, Topic};
 use bytes::Bytes;
 use domain::execution_view::{self, ViewOptions};
@@ -10,7 +11,6 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use model::{Collection, Execution, Id, Resource};
 use quick_cache::sync::Cache;
-use serde_json::{Value, json};
 use store::StoreExt;
 use tokio::sync::broadcast;
 use tokio::time::{Duration, Instant, sleep_until};
@@ -38,8 +38,8 @@ pub struct EventForm {
 pub enum StreamItem {
     /// An event with its forms, in the order in which they are sent.
     Event { id: EventId, event: Arc<Event>, forms: Arc<[EventForm]> },
-    /// Something has changed in the collection with this name in the API.
-    Changed(&'static str),
+    /// Something has changed in this collection.
+    Changed(ChangedCollection),
     /// Events were lost: a client that follows a resource has to read it again.
     Lost,
     /// This client can't keep up, and has missed as many events.
@@ -67,17 +67,17 @@ const MAX_CACHED_OWNERS: usize = 10_000;
 const CHANGES_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Collections of whose changes clients are told, with their names in the API.
-const COLLECTIONS: [(&Collection, &str); 10] = [
-    (model::Action::COLLECTION, "actions"),
-    (model::KeyValue::COLLECTION, "keys"),
-    (model::Pack::COLLECTION, "packs"),
-    (model::PackDeployment::COLLECTION, "packs"),
-    (model::Policy::COLLECTION, "policies"),
-    (model::Rule::COLLECTION, "rules"),
-    (model::SensorType::COLLECTION, "sensortypes"),
-    (model::SensorReport::COLLECTION, "sensor_states"),
-    (model::TriggerInstance::COLLECTION, "triggerinstances"),
-    (model::TriggerType::COLLECTION, "triggertypes"),
+const COLLECTIONS: [(&Collection, ChangedCollection); 10] = [
+    (model::Action::COLLECTION, ChangedCollection::Actions),
+    (model::KeyValue::COLLECTION, ChangedCollection::Keys),
+    (model::Pack::COLLECTION, ChangedCollection::Packs),
+    (model::PackDeployment::COLLECTION, ChangedCollection::Packs),
+    (model::Policy::COLLECTION, ChangedCollection::Policies),
+    (model::Rule::COLLECTION, ChangedCollection::Rules),
+    (model::SensorType::COLLECTION, ChangedCollection::SensorTypes),
+    (model::SensorReport::COLLECTION, ChangedCollection::SensorStates),
+    (model::TriggerInstance::COLLECTION, ChangedCollection::TriggerInstances),
+    (model::TriggerType::COLLECTION, ChangedCollection::TriggerTypes),
 ];
 
 impl StreamHub {
@@ -199,27 +199,29 @@ impl StreamHub {
 
 /// Returns the frame of an event in one of its forms; `None` if it can't be shown.
 async fn render(gateway: Arc<GatewayOptions>, event: Arc<Event>, meta: Arc<Meta>) -> Option<Bytes> {
-    let body = match event.as_ref() {
+    let (services, name) = (&gateway.services, &meta.name);
+    match event.as_ref() {
         Event::Execution(change, execution) => {
             let options = ViewOptions { fresh: *change == Change::Create, ..ViewOptions::default() };
-            let shown = match meta.about {
-                EventKind::Liveaction => execution_view::liveaction(&gateway.services, execution).await,
-                EventKind::Row => row::read(&gateway.services, execution).await,
-                _ => execution_view::execution(&gateway.services, execution, options).await,
+            let encoded = match meta.about {
+                EventKind::Liveaction => {
+                    execution_view::liveaction(services, execution).await.map(|live| frame(name, &live))
+                }
+                EventKind::Row => row::read(services, execution).await.map(|row| frame(name, &row)),
+                _ => execution_view::execution(services, execution, options).await.map(|shown| frame(name, &shown)),
             };
-            let shown = shown.inspect_err(|error| {
+            let encoded = encoded.inspect_err(|error| {
                 tracing::warn!(execution = %execution.id, %error, "an event could not be shown on the stream");
             });
-            Value::Object(shown.ok()?)
+            encoded.ok()
         }
-        Event::Output(chunk) => return Some(super::chunk_frame(chunk)),
+        Event::Output(chunk) => Some(super::chunk_frame(model::OutputChunk::clone(chunk))),
         Event::Announcement { payload, trace_context, .. } => {
-            json!({"payload": payload, "trace_context": trace_context})
+            Some(frame(name, &AnnouncementEvent { payload: payload.clone(), trace_context: trace_context.clone() }))
         }
-        Event::Alias(_, alias) => Value::Object(alias.to_api()),
-        Event::Content { .. } | Event::Cancel { .. } => return None,
-    };
-    Some(frame(&meta.name, &body.to_string()))
+        Event::Alias(_, alias) => Some(frame(name, &**alias)),
+        Event::Content { .. } | Event::Cancel { .. } => None,
+    }
 }
 
 const fn suffix(change: Change) -> &'static str {

@@ -6,11 +6,12 @@
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
+use api::EventStream;
+use api::stream::{OutputBeginEvent, StreamExecutionOutput};
 use auth::Permission;
 use bus::Event;
 use bytes::Bytes;
 use model::{Execution, Id, OutputChunk, Status, Timestamp};
-use serde_json::json;
 use store::{StoreError, StoreExt};
 use tokio::time::Instant;
 
@@ -19,10 +20,13 @@ use super::hub::StreamItem;
 use super::{HEARTBEAT, OUTPUT_CREATED, chunk_frame, frame};
 use crate::api::executions;
 use crate::api::executions::stored_output::{Cursor, Direction, StoredOutput, TaskNames, show};
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 const DEFAULT_TAIL: i64 = 500;
 const MAX_TAIL: i64 = 10_000;
+
+/// The last event. Its data isn't JSON.
+const EOF: Bytes = Bytes::from_static(b"event: EOF\ndata: ''\n\n");
 
 enum Phase {
     /// Reads stored chunks; `last` if nothing follows them.
@@ -48,36 +52,39 @@ struct Follower {
     silence: Instant,
 }
 
-pub async fn follow(ctx: RequestContext) -> Result<Reply> {
-    // Subscribed before anything is read: what happens meanwhile comes twice, but is not missed.
-    let events = StreamClient::subscribe(&ctx).await?;
-    let execution = executions::find(&ctx, Permission::ExecutionView).await?;
-    let below = ctx.query.flag("below")?;
-    let tail = if below || ctx.query.text("tail").is_some() { Some(tail_lines(&ctx)?) } else { None };
-    let output = StoredOutput::select(ctx.services(), execution.id, below, ctx.query.text("output_type")).await?;
-    let mut follower = Follower {
-        events,
-        output,
-        tasks: tail.map(|_| TaskNames::default()),
-        sent: SentChunks::default(),
-        first: None,
-        pending: VecDeque::new(),
-        phase: Phase::Live,
-        silence: Instant::now() + ctx.gateway.options.limits.heartbeat,
-    };
-    let last = follower.is_last(execution.status);
-    match tail {
-        Some(lines) => follower.send_tail(lines, last).await?,
-        None => follower.phase = Phase::Read { from: None, last },
+impl Handler for StreamExecutionOutput {
+    const SPEC: Spec = Spec::requires("Stream an execution's output.", Permission::StreamView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<EventStream>> {
+        // Subscribed before anything is read: what happens meanwhile comes twice, but is not missed.
+        let events = StreamClient::subscribe(&ctx).await?;
+        let execution = executions::find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let query = Self::query(&ctx)?;
+        let tail = query.tail.or(query.output.below.then_some(DEFAULT_TAIL)).map(tail_lines).transpose()?;
+        let output = StoredOutput::select(ctx.services(), execution.id, &query.output).await?;
+        let mut follower = Follower {
+            events,
+            output,
+            tasks: tail.map(|_| TaskNames::default()),
+            sent: SentChunks::default(),
+            first: None,
+            pending: VecDeque::new(),
+            phase: Phase::Live,
+            silence: Instant::now() + ctx.gateway.options.limits.heartbeat,
+        };
+        let last = follower.is_last(execution.status);
+        match tail {
+            Some(lines) => follower.send_tail(lines, last).await?,
+            None => follower.phase = Phase::Read { from: None, last },
+        }
+        Ok(super::reply(futures::stream::unfold(follower, |mut follower| async {
+            let frame = follower.next().await?;
+            Some((frame, follower))
+        })))
     }
-    Ok(super::reply(futures::stream::unfold(follower, |mut follower| async {
-        let frame = follower.next().await?;
-        Some((frame, follower))
-    })))
 }
 
-fn tail_lines(ctx: &RequestContext) -> Result<usize> {
-    let lines = ctx.query.integer("tail")?.unwrap_or(DEFAULT_TAIL);
+fn tail_lines(lines: i64) -> Result<usize> {
     let valid = usize::try_from(lines).ok().filter(|_| (1..=MAX_TAIL).contains(&lines));
     valid.ok_or_else(|| ApiError::bad_request(format!("\"tail\" must be between 1 and {MAX_TAIL}.")))
 }
@@ -111,7 +118,7 @@ impl Follower {
     }
 
     fn end(&mut self) {
-        self.pending.push_back(frame("EOF", "''"));
+        self.pending.push_back(EOF);
         self.phase = Phase::End;
     }
 
@@ -120,9 +127,9 @@ impl Follower {
         let services = self.events.ctx.services();
         let page = self.output.read(services, Direction::Backward, None, lines).await?;
         self.first = page.chunks.first().map(|chunk| (chunk.timestamp, chunk.seq));
-        let begin = json!({"before": page.next.map(|cursor| cursor.to_string())});
-        self.pending.push_back(frame("st2.execution.output__begin", &begin.to_string()));
-        self.send(&page.chunks).await?;
+        let begin = OutputBeginEvent { before: page.next.map(|cursor| cursor.to_string()) };
+        self.pending.push_back(frame("st2.execution.output__begin", &begin));
+        self.send(page.chunks).await?;
         if last {
             self.end();
         }
@@ -130,14 +137,14 @@ impl Follower {
     }
 
     /// Sends the chunks that weren't sent.
-    async fn send(&mut self, chunks: &[OutputChunk]) -> Result<(), StoreError> {
+    async fn send(&mut self, chunks: Vec<OutputChunk>) -> Result<(), StoreError> {
         if let Some(tasks) = &mut self.tasks {
-            tasks.load(self.events.ctx.services(), chunks).await?;
+            tasks.load(self.events.ctx.services(), &chunks).await?;
         }
         for chunk in chunks {
-            if self.sent.insert(chunk) {
+            if self.sent.insert(&chunk) {
                 self.pending.push_back(match &self.tasks {
-                    Some(tasks) => frame(OUTPUT_CREATED, &show(chunk, tasks).to_string()),
+                    Some(tasks) => frame(OUTPUT_CREATED, &show(chunk, tasks)),
                     None => chunk_frame(chunk),
                 });
             }
@@ -149,7 +156,7 @@ impl Follower {
         let services = self.events.ctx.services();
         let mut page = self.output.read(services, Direction::Forward, from, usize::MAX).await?;
         page.chunks.retain(|chunk| self.first.is_none_or(|first| (chunk.timestamp, chunk.seq) >= first));
-        self.send(&page.chunks).await?;
+        self.send(page.chunks).await?;
         match page.next {
             Some(next) => self.phase = Phase::Read { from: Some(next), last },
             None if last => self.end(),
@@ -171,7 +178,7 @@ impl Follower {
         self.sent.forget_old();
         let outcome = match self.events.next(self.silence).await? {
             StreamItem::Event { event, .. } => match event.as_ref() {
-                Event::Output(chunk) if self.output.contains(chunk) => self.send(std::slice::from_ref(&**chunk)).await,
+                Event::Output(chunk) if self.output.contains(chunk) => self.send(vec![OutputChunk::clone(chunk)]).await,
                 Event::Execution(_, execution) if execution.id == self.output.root => {
                     if self.is_last(execution.status) {
                         self.read_again(true);

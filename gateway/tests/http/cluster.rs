@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use api::cluster::ClusterStatus;
 use async_trait::async_trait;
 use gateway::{Cluster, ClusterError, Dependency, Readiness};
 use model::{NodeReport, NodeState, ServiceAddress};
@@ -17,12 +18,13 @@ struct Group(Mutex<Vec<String>>);
 
 #[async_trait]
 impl Cluster for Group {
-    async fn status(&self) -> Result<Value, ClusterError> {
+    async fn status(&self) -> Result<ClusterStatus, ClusterError> {
         let member = |name: &str| json!({"name": name, "address": format!("{name}:7300"), "voter": true, "lag": 0});
         let members = ["n1", "n2", "n3"].map(member);
-        Ok(json!({"leader": "n1", "node": "n1", "members": members, "sessions": [
+        let status = json!({"leader": "n1", "node": "n1", "members": members, "sessions": [
             {"node": "n1", "roles": ["api", "raft"]}, {"node": "n2", "roles": ["api", "runner"]},
-        ]}))
+        ]});
+        Ok(serde_json::from_value(status).unwrap())
     }
 
     async fn remove(&self, member: &str) -> Result<(), ClusterError> {

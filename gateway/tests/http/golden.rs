@@ -236,7 +236,7 @@ impl Replay {
                     }
                 }
                 // Squall's errors also name the field that is wrong.
-                let is_own = |key: &str| key == "field" && theirs.contains_key("faultstring");
+                let is_own = |key: &str| ["field", "permission"].contains(&key) && theirs.contains_key("faultstring");
                 let more = ours.keys().filter(|key| !theirs.contains_key(*key) && !is_own(key));
                 out.extend(more.map(|key| format!("{path}.{key} is too much")));
             }

@@ -127,7 +127,7 @@ async fn user_without_role_is_forbidden() {
     assert_eq!(post(&server, "st2admin", "/v1/actionalias", alias).await.status, 201);
     let mut walked = 0;
     for route in gateway::routes::ROUTES.iter() {
-        if matches!(route.access, RouteAccess::Public | RouteAccess::Login)
+        if matches!(route.spec.access, RouteAccess::Public | RouteAccess::Login)
             || (route.pattern == "/keys" && route.method == Method::GET)
         {
             continue;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use domain::DomainError;
 use domain::workflows::{PastValues, WorkflowService};
@@ -16,7 +17,7 @@ use super::support::Server;
 #[derive(Debug)]
 struct OneWorkflow {
     execution: Id,
-    view: Value,
+    view: Option<WorkflowView>,
 }
 
 #[async_trait]
@@ -37,7 +38,7 @@ impl WorkflowService for OneWorkflow {
         Ok(false)
     }
 
-    async fn inspect(&self, _: &str) -> Result<Vec<Value>, DomainError> {
+    async fn inspect(&self, _: &str) -> Result<Vec<WorkflowFault>, DomainError> {
         Ok(Vec::new())
     }
 
@@ -54,9 +55,27 @@ impl WorkflowService for OneWorkflow {
         Ok((execution.id == self.execution && task != Some("other")).then(|| answers.collect()))
     }
 
-    async fn view(&self, execution: Id) -> Result<Option<Value>, DomainError> {
-        Ok((execution == self.execution).then(|| self.view.clone()))
+    async fn view(&self, execution: Id) -> Result<Option<WorkflowView>, DomainError> {
+        Ok(self.view.clone().filter(|_| execution == self.execution))
     }
+}
+
+/// Returns the view of a running workflow. Each task has an id, a name, a status, and `true` if it has items.
+fn view_of(root: &Execution, engine: &str, tasks: &[(Id, &str, &str, bool)]) -> Value {
+    let at = "2020-01-01T00:00:00.000000Z";
+    let nodes = tasks.iter().map(
+        |(_, name, _, with_items)| json!({"name": name, "kind": "task", "action": null, "with_items": with_items}),
+    );
+    let instances = tasks.iter().map(|(id, name, status, _)| {
+        json!({"id": id, "task": name, "status": status, "updated": at, "started": null, "ended": null})
+    });
+    json!({
+        "id": root.workflow_id(), "engine": engine, "execution": root.id, "status": "running",
+        "created": at, "updated": at, "finished": null,
+        "graph": {"starts": [], "nodes": nodes.collect::<Value>(), "edges": []},
+        "tasks": instances.collect::<Value>(),
+        "truncated": false,
+    })
 }
 
 /// Adds an execution of a task: its second, third, … one has a later start.
@@ -82,16 +101,8 @@ async fn tasks_have_rows_of_their_tries_and_counts_of_their_items() {
         add(&server, &root, items, number, Status::Running).await;
     }
     let failed = add(&server, &root, items, 5, Status::Timeout).await;
-    let view = json!({
-        "engine": "orquesta",
-        "graph": {"nodes": [{"name": "a", "with_items": false}, {"name": "b", "with_items": true}]},
-        "tasks": [
-            {"id": tried, "task": "a", "status": "succeeded", "updated": "2020-01-01T00:00:00.000000Z"},
-            {"id": items, "task": "b", "status": "running", "updated": "2020-01-01T00:00:00.000000Z"},
-        ],
-        "truncated": false,
-    });
-    let engine = OneWorkflow { execution: root.id, view: view.clone() };
+    let view = view_of(&root, "orquesta", &[(tried, "a", "succeeded", false), (items, "b", "running", true)]);
+    let engine = OneWorkflow { execution: root.id, view: serde_json::from_value(view.clone()).unwrap() };
     assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
 
     let path = format!("/v1/executions/{}/workflow", root.id);
@@ -122,16 +133,10 @@ async fn tasks_of_a_continued_workflow_have_no_tries_of_the_rerun() {
     let task = Id::of_content(b"task");
     let first = add(&server, &root, task, 1, Status::Failed).await;
     add(&server, &rerun, task, 20, Status::Succeeded).await;
-    let view = json!({
-        "engine": "mistral",
-        "execution": root.id,
-        "continued_by": rerun.id,
-        "finished": root.start_timestamp.saturating_add(std::time::Duration::from_secs(10)),
-        "graph": {"nodes": [{"name": "a", "with_items": false}]},
-        "tasks": [{"id": task, "task": "a", "status": "failed", "updated": "2020-01-01T00:00:00.000000Z"}],
-        "truncated": false,
-    });
-    let engine = OneWorkflow { execution: root.id, view };
+    let mut view = view_of(&root, "mistral", &[(task, "a", "failed", false)]);
+    view["continued_by"] = json!(rerun.id);
+    view["finished"] = json!(root.start_timestamp.saturating_add(std::time::Duration::from_secs(10)));
+    let engine = OneWorkflow { execution: root.id, view: serde_json::from_value(view).unwrap() };
     assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
     let rows = server.get(&format!("/v1/executions/{}/workflow?view=row", root.id)).await.json();
     let tries = rows["tasks"][0]["executions"].as_array().unwrap();
@@ -143,7 +148,7 @@ async fn with_workflow() -> (Server, Execution) {
     let server = Server::start().await;
     server.action("acme", "say", "orquesta", json!({})).await;
     let root = run(&server).await;
-    let engine = OneWorkflow { execution: root.id, view: json!({}) };
+    let engine = OneWorkflow { execution: root.id, view: None };
     assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
     (server, root.doc)
 }

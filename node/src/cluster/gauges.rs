@@ -3,7 +3,8 @@
 use std::sync::OnceLock;
 use std::time::UNIX_EPOCH;
 
-use raft::{MemberStatus, RaftGroup};
+use api::cluster::ClusterMember;
+use raft::RaftGroup;
 
 /// The term at the first sample. Elections before it aren't counted: they would look like many at each restart.
 static FIRST_TERM: OnceLock<u64> = OnceLock::new();
@@ -18,7 +19,7 @@ pub fn sample(group: &RaftGroup) {
     let lag = status.members.iter().filter(|member| member.reachable).filter_map(|member| member.lag).max();
     metrics::gauge!("squall_raft_lag_entries").set(lag.unwrap_or(0) as f64);
     // Only a leader ends sessions. Without one, the node asks all members for their votes, so it knows who answers.
-    let is_down = |member: &&MemberStatus| {
+    let is_down = |member: &&ClusterMember| {
         !status.sessions.iter().any(|session| session.node_id == member.id) || !has_leader && !member.reachable
     };
     metrics::gauge!("squall_raft_members_down").set(status.members.iter().filter(is_down).count() as f64);

@@ -50,7 +50,7 @@ impl PeerClient {
 
     pub async fn status(&self) -> Result<Value> {
         let status = admin::status(&self.address, &self.tls).await.with_context(|| self.asked())?;
-        Ok(shown(&status))
+        Ok(serde_json::to_value(shown(status))?)
     }
 
     pub async fn remove(&self, member: &str) -> Result<()> {

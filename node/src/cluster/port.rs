@@ -1,9 +1,9 @@
 //! The Raft group as the other crates see it: `/v1/cluster` of the gateway, and the nodes that have packs.
 
+use api::cluster::{ClusterStatus, NodeSession};
 use async_trait::async_trait;
 use gateway::{Cluster, ClusterError};
-use raft::{RaftError, SessionStatus};
-use serde_json::Value;
+use raft::RaftError;
 
 use super::status_json::shown;
 use crate::config::Role;
@@ -25,8 +25,8 @@ impl Membership {
     }
 
     /// Returns the sessions of the nodes with the role `runner`.
-    fn runners(&self) -> impl Iterator<Item = SessionStatus> {
-        let is_runner = |session: &SessionStatus| session.roles.iter().any(|role| role == Role::Runner.name());
+    fn runners(&self) -> impl Iterator<Item = NodeSession> {
+        let is_runner = |session: &NodeSession| session.roles.iter().any(|role| role == Role::Runner.name());
         self.group.status().sessions.into_iter().filter(is_runner)
     }
 
@@ -72,8 +72,8 @@ impl domain::ClusterNodes for Membership {
 
 #[async_trait]
 impl Cluster for Membership {
-    async fn status(&self) -> Result<Value, ClusterError> {
-        Ok(shown(&self.group.status()))
+    async fn status(&self) -> Result<ClusterStatus, ClusterError> {
+        Ok(shown(self.group.status()))
     }
 
     async fn remove(&self, member: &str) -> Result<(), ClusterError> {

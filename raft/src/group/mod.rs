@@ -40,7 +40,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 pub(crate) use leases::LeaseLimits;
-pub use status::{DutyStatus, LeaseStatus, MemberStatus, SensorStatus, SessionStatus, Status};
+pub use status::Status;
 
 use self::core::Core;
 use self::leases::{AcceptedRenewal, RelinquishedLeases};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
+use api::cluster::{ClusterMember, DutyAssignment, FormatVersions, NodeLease, NodeSession, SensorAssignment};
 use openraft::RaftMetrics;
 use openraft::async_runtime::WatchReceiver;
 use serde::{Deserialize, Serialize};
@@ -35,13 +36,13 @@ pub struct Status {
     /// Names of the voters, ordered by id.
     pub voters: Vec<String>,
     /// All members, including learners.
-    pub members: Vec<MemberStatus>,
-    pub sessions: Vec<SessionStatus>,
-    pub duties: Vec<DutyStatus>,
-    pub sensors: Vec<SensorStatus>,
+    pub members: Vec<ClusterMember>,
+    pub sessions: Vec<NodeSession>,
+    pub duties: Vec<DutyAssignment>,
+    pub sensors: Vec<SensorAssignment>,
     /// Duties and sensors that the reporting node may use at this moment, by its own clock. The group may already have
     /// assigned one to this node that it doesn't use yet, or still assign one that it has given up.
-    pub leases: Vec<LeaseStatus>,
+    pub leases: Vec<NodeLease>,
     /// The version of commands that all members agreed on.
     pub version: u16,
     /// Names of the agreed values, and their lengths in bytes.
@@ -56,67 +57,10 @@ pub struct Status {
     pub trouble: Option<String>,
 }
 
-/// A member, as seen by the node that reports the status.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct MemberStatus {
-    pub name: String,
-    /// 16 hex digits.
-    pub id: String,
-    pub address: Option<String>,
-    /// `true` for voters, `false` for learners.
-    pub voter: bool,
-    /// The node had contact with the member recently. Followers have contact with each other only now and then.
-    pub reachable: bool,
-    /// Number of log entries that the member lacks, if the reporting node leads.
-    pub lag: Option<u64>,
-    pub last_contact_ms: Option<u64>,
-    /// Highest versions that the member can read.
-    pub reads: SupportedVersions,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SessionStatus {
-    pub node: String,
-    pub node_id: String,
-    pub epoch: u64,
-    pub roles: Vec<String>,
-    /// The session wasn't renewed in time, and its duties and sensors were given to other nodes.
-    pub suspended: bool,
-    /// The node hands over its duties and sensors before it stops.
-    pub draining: bool,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SensorStatus {
-    pub sensor: String,
-    pub epoch: u64,
-    /// Name of the node that runs the sensor.
-    pub node: Option<String>,
-    /// The node should stop the sensor.
-    pub moves: bool,
-    /// Names of the only nodes that may run the sensor; if empty, any node may.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub pinned_to: Vec<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DutyStatus {
-    pub duty: model::Duty,
-    pub epoch: u64,
-    /// Name of the node that holds the duty.
-    pub holder: Option<String>,
-    pub handing_to: Option<String>,
-}
-
-/// A lease that the reporting node holds.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LeaseStatus {
-    /// Name of the duty, or reference of the sensor.
-    pub name: String,
-    pub epoch: u64,
-    /// Time that is left unless the lease is renewed.
-    pub valid_ms: u64,
+impl From<SupportedVersions> for FormatVersions {
+    fn from(SupportedVersions { command, snapshot, wire }: SupportedVersions) -> Self {
+        Self { command, snapshot, wire }
+    }
 }
 
 fn name(state: &State, node: NodeId) -> String {
@@ -124,7 +68,7 @@ fn name(state: &State, node: NodeId) -> String {
 }
 
 fn fill(status: &mut Status, state: &State) {
-    let session = |(&node, session): (&NodeId, &crate::state::SessionState)| SessionStatus {
+    let session = |(&node, session): (&NodeId, &crate::state::SessionState)| NodeSession {
         node: session.name.clone(),
         node_id: hex(node),
         epoch: session.epoch,
@@ -133,7 +77,7 @@ fn fill(status: &mut Status, state: &State) {
         draining: session.draining,
     };
     status.sessions = state.sessions.iter().map(session).collect();
-    let duty = |(&duty, held): (&model::Duty, &crate::state::DutyState)| DutyStatus {
+    let duty = |(&duty, held): (&model::Duty, &crate::state::DutyState)| DutyAssignment {
         duty,
         epoch: held.epoch,
         holder: held.holder.map(|holder| name(state, holder.node)),
@@ -144,7 +88,7 @@ fn fill(status: &mut Status, state: &State) {
         **duty != model::Duty::Chatops || state.sessions.values().any(|session| session.duties.contains(*duty))
     };
     status.duties = state.duties.iter().filter(is_wanted).map(duty).collect();
-    let sensor = |(sensor, held): (&String, &crate::state::SensorState)| SensorStatus {
+    let sensor = |(sensor, held): (&String, &crate::state::SensorState)| SensorAssignment {
         sensor: sensor.clone(),
         epoch: held.epoch,
         node: held.holder.map(|holder| name(state, holder.node)),
@@ -189,7 +133,7 @@ pub fn status(inner: &Inner) -> Status {
     status
 }
 
-fn held_leases(inner: &Inner) -> Vec<LeaseStatus> {
+fn held_leases(inner: &Inner) -> Vec<NodeLease> {
     let now = Instant::now();
     let duty = |duty: model::Duty| Some((duty.as_str().to_owned(), (*inner.duties[slot(duty)].borrow())?));
     let duties = model::Duty::ALL.into_iter().filter_map(duty);
@@ -197,11 +141,11 @@ fn held_leases(inner: &Inner) -> Vec<LeaseStatus> {
     let sensors = sensors.iter().map(|(sensor, lease)| (sensor.clone(), *lease));
     // The notification that a lease has expired may be late.
     let held = duties.chain(sensors).filter(|(_, lease)| lease.valid_until > now);
-    held.map(|(name, lease)| LeaseStatus { name, epoch: lease.epoch, valid_ms: millis(lease.valid_until - now) })
+    held.map(|(name, lease)| NodeLease { name, epoch: lease.epoch, valid_ms: millis(lease.valid_until - now) })
         .collect()
 }
 
-fn member_status(inner: &Inner, metrics: &RaftMetrics<TypeConfig>, id: NodeId, peer: &Peer) -> MemberStatus {
+fn member_status(inner: &Inner, metrics: &RaftMetrics<TypeConfig>, id: NodeId, peer: &Peer) -> ClusterMember {
     let is_this_node = id == inner.identity.node_id;
     let last_contact = inner.peers().and_then(|peers| peers.last_seen(id)).map(|at| at.elapsed());
     // Numbers of entries.
@@ -209,7 +153,7 @@ fn member_status(inner: &Inner, metrics: &RaftMetrics<TypeConfig>, id: NodeId, p
         let matched = replication.get(&id).copied().flatten().map_or(0, |at| at.index + 1);
         metrics.last_log_index.map_or(0, |last| last + 1).saturating_sub(matched)
     });
-    MemberStatus {
+    ClusterMember {
         name: peer.name.clone(),
         id: hex(id),
         address: peer.address.clone(),
@@ -217,6 +161,6 @@ fn member_status(inner: &Inner, metrics: &RaftMetrics<TypeConfig>, id: NodeId, p
         reachable: is_this_node || last_contact.is_some_and(|since| since < REACHABLE_TIMEOUT),
         lag: if is_this_node { Some(0) } else { missing },
         last_contact_ms: last_contact.map(millis),
-        reads: peer.reads,
+        reads: peer.reads.into(),
     }
 }

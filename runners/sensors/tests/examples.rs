@@ -51,7 +51,11 @@ async fn in_shell() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn in_rust() {
-    assert_eq!(block("rust", "use std::io"), include_str!("programs/rust_sensor.rs"), "the page shows what is run here");
+    assert_eq!(
+        block("rust", "use std::io"),
+        include_str!("programs/rust_sensor.rs"),
+        "the page shows what is run here"
+    );
     let program = std::env::current_exe().unwrap();
     let script = format!("#!/bin/sh\nexec '{}' --exact examples::itself --ignored\n", program.display());
     let Some(bed) = running(&script).await else { return };

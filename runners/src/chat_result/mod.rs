@@ -34,7 +34,7 @@ impl Runner for ChatResult {
         };
         let alias = alias_of(run, &execution).await?;
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-        let mut shown = execution_view::execution(run.services, &execution, options).await?;
+        let mut shown = execution_view::execution(run.services, &execution, options).await?.into_object();
         shown.retain(|name, _| !HIDDEN.contains(&name.as_str()));
         let formatted = formatted(&shown, alias.as_ref());
         let status = if formatted.is_ok() { Status::Succeeded } else { Status::Failed };
@@ -56,7 +56,7 @@ fn formatted(execution: &Object, alias: Option<&ActionAlias>) -> Result<Object, 
     let mut vars = Object::new();
     vars.insert("execution".to_owned(), Value::Object(execution.clone()));
     if let Some(alias) = alias {
-        vars.insert("alias".to_owned(), Value::Object(alias.to_api()));
+        vars.insert("alias".to_owned(), json!(alias));
     }
     let context = Context { vars: &vars, keys: &EmptyKeySource };
     let template = result.and_then(|result| result.get("format")).and_then(Value::as_str);

@@ -118,7 +118,8 @@ impl Workflows {
             return Err(HandoffError::faults(&json!(errors)));
         }
         for warning in &warnings {
-            tracing::warn!(action = %run.execution.action, warning = describe(warning), "the workflow has a fault");
+            let warning = describe(warning.spec_path.as_deref(), &warning.message);
+            tracing::warn!(action = %run.execution.action, warning, "the workflow has a fault");
         }
         let parameters = &run.parameters.runner;
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));
@@ -142,7 +143,8 @@ impl Workflows {
 
 /// Adds the errors of a result as text, where clients of Mistral workflows look for the reason of a failure.
 fn with_mistral_reason(mut result: Value) -> Value {
-    let errors: Vec<String> = result["errors"].as_array().into_iter().flatten().map(describe).collect();
+    let line = |error: &Value| describe(error["spec_path"].as_str(), error["message"].as_str().unwrap_or_default());
+    let errors: Vec<String> = result["errors"].as_array().into_iter().flatten().map(line).collect();
     let reason = errors.join("\n");
     if let (Value::Object(result), Value::Object(failure)) = (&mut result, mistral::failure_result(&reason)) {
         result.extend(failure);
@@ -152,9 +154,8 @@ fn with_mistral_reason(mut result: Value) -> Value {
 }
 
 /// Returns the message of a fault, after its place if it has one.
-fn describe(fault: &Value) -> String {
-    let message = fault["message"].as_str().unwrap_or_default();
-    fault["spec_path"].as_str().map_or_else(|| message.to_owned(), |place| format!("{place}: {message}"))
+fn describe(place: Option<&str>, message: &str) -> String {
+    place.map_or_else(|| message.to_owned(), |place| format!("{place}: {message}"))
 }
 
 fn unknown_tasks(document: &Document, names: Option<&Value>) -> Vec<String> {

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
+use api::workflows::{ExpressionLanguage, WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
 use domain::{DomainError, Services};
 use expr::TextCache;
 use model::Object;
-use serde_json::{Value, json};
+use serde_json::Value;
 use workflow::mistral::{self, Call, Workbook, is_standard_action};
-use workflow::orquesta::{Definition, Document, LoadError, inspect};
+use workflow::orquesta::{Definition, Document, InspectionFault, LoadError, inspect};
 
 /// Variables that every workflow gets.
 const GIVEN: [&str; 2] = ["st2", "parent"];
@@ -19,7 +20,7 @@ const TASK: &str = r"properties.tasks.patternProperties.^\w+$";
 struct InspectedDefinition {
     document: Document,
     definition: Definition,
-    faults: Vec<Value>,
+    faults: Vec<WorkflowFault>,
     /// Size of the document as JSON, in bytes. A short text with aliases can be a large document.
     size: usize,
 }
@@ -35,17 +36,30 @@ static INSPECTED: LazyLock<TextCache<Result<Arc<InspectedDefinition>, LoadError>
 impl InspectedDefinition {
     fn read(text: &str) -> Result<Arc<Self>, LoadError> {
         let document = Document::load(text)?;
-        let faults = inspect(&document, &GIVEN).iter().map(|fault| json!(fault)).collect();
+        let faults = inspect(&document, &GIVEN).into_iter().map(shown).collect();
         let size = serde_json::to_string(document.root()).map_or(usize::MAX, |text| text.len());
         Ok(Arc::new(Self { definition: Definition::read(&document), document, faults, size }))
     }
+}
+
+fn shown(fault: InspectionFault) -> WorkflowFault {
+    let InspectionFault { kind, message, spec_path, schema_path, language, expression } = fault;
+    let kind = match kind {
+        "context" => WorkflowFaultKind::Context,
+        "expression" => WorkflowFaultKind::Expression,
+        "syntax" => WorkflowFaultKind::Syntax,
+        _ => WorkflowFaultKind::Semantic,
+    };
+    let by_name = |name| if name == "jinja" { ExpressionLanguage::Jinja } else { ExpressionLanguage::Yaql };
+    let language = language.map(|language| language.map(by_name));
+    WorkflowFault { kind, message, spec_path, schema_path, language, expression, severity: None }
 }
 
 /// Reads a definition, and returns its faults sorted by type and place. Uses a blocking thread.
 pub async fn examine(
     services: &Services,
     text: String,
-) -> Result<Result<(Document, Vec<Value>), LoadError>, DomainError> {
+) -> Result<Result<(Document, Vec<WorkflowFault>), LoadError>, DomainError> {
     let read = match INSPECTED.get(&text) {
         Some(known) => known,
         None => {
@@ -66,9 +80,7 @@ pub async fn examine(
     });
     let ContentFaults { actions, inputs } = content(services, calls.collect()).await?;
     let mut faults = [actions, inputs].concat();
-    faults.sort_by_key(|fault| {
-        ["schema_path", "spec_path"].map(|key| fault[key].as_str().unwrap_or_default().to_owned())
-    });
+    faults.sort_by(|a, b| (&a.schema_path, &a.spec_path).cmp(&(&b.schema_path, &b.spec_path)));
     faults.extend(inspected.faults.iter().cloned());
     Ok(Ok((inspected.document.clone(), faults)))
 }
@@ -78,9 +90,10 @@ pub async fn examine(
 pub struct MistralFile {
     pub document: Value,
     /// Faults that keep it from starting.
-    pub errors: Vec<Value>,
-    /// Faults that Mistral tolerates: a duplicate key, and actions that don't exist, which fail when they are reached.
-    pub warnings: Vec<Value>,
+    pub errors: Vec<WorkflowFault>,
+    /// Faults that Mistral tolerates: a duplicate key, inline parameters that it ignores, and actions that don't exist,
+    /// which fail when they are reached.
+    pub warnings: Vec<WorkflowFault>,
 }
 
 /// Reads a Mistral workflow or workbook and looks for faults. Returns the reason if it is neither.
@@ -90,12 +103,13 @@ pub async fn examine_mistral(services: &Services, text: String) -> Result<Result
         if !mistral::is_mistral(&document) {
             return Err("The file is not a Mistral workflow or workbook with the version '2.0'.".to_owned());
         }
-        let faults: Vec<Value> = mistral::inspect(&document).iter().map(|fault| json!(fault)).collect();
-        Ok((Workbook::read(&document), document, faults, duplicate))
+        let faults: Vec<WorkflowFault> = mistral::inspect(&document).into_iter().map(shown).collect();
+        let inline = mistral::inline_warnings(&document);
+        Ok((Workbook::read(&document), document, faults, duplicate, inline))
     };
     let done = tokio::task::spawn_blocking(move || budget::compute_blocking(work)).await;
     let read = done.map_err(|error| DomainError::Internal(format!("The definition can't be inspected: {error}")))?;
-    let (workbook, document, further, duplicate) = match read {
+    let (workbook, document, further, duplicate, inline) = match read {
         Ok(read) => read,
         Err(error) => return Ok(Err(error)),
     };
@@ -122,13 +136,14 @@ pub async fn examine_mistral(services: &Services, text: String) -> Result<Result
     }
     let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, calls).await?;
     warnings.extend(duplicate.map(|duplicate| {
-        json!({"type": "syntax", "message": format!("{duplicate}; its last value is used."), "spec_path": null})
+        WorkflowFault::new(WorkflowFaultKind::Syntax, format!("{duplicate}; its last value is used."))
     }));
+    warnings.extend(inline.into_iter().map(shown));
     for fault in warnings.iter_mut().chain(&mut errors) {
-        fault["schema_path"] = Value::Null;
+        fault.schema_path = None;
     }
     for warning in &mut warnings {
-        warning["severity"] = "warning".into();
+        warning.severity = Some(WorkflowFaultSeverity::Warning);
     }
     errors.extend(further);
     Ok(Ok(MistralFile { document, errors, warnings }))
@@ -147,21 +162,18 @@ struct ActionCall<'a> {
 #[derive(Default)]
 struct ContentFaults {
     /// Actions that don't exist.
-    actions: Vec<Value>,
+    actions: Vec<WorkflowFault>,
     /// Missing and unexpected parameters.
-    inputs: Vec<Value>,
+    inputs: Vec<WorkflowFault>,
 }
 
 /// Reports tasks whose actions don't exist or don't accept the given parameters.
 async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<ContentFaults, DomainError> {
     let mut found = ContentFaults::default();
-    let fault = |message: String, spec_path: String, below: &str| {
-        json!({
-            "type": "content",
-            "message": message,
-            "spec_path": spec_path,
-            "schema_path": format!("{TASK}.properties.{below}"),
-        })
+    let fault = |message: String, spec_path: String, below: &str| WorkflowFault {
+        spec_path: Some(spec_path),
+        schema_path: Some(format!("{TASK}.properties.{below}")),
+        ..WorkflowFault::new(WorkflowFaultKind::Content, message)
     };
     for ActionCall { place, keys: [key, input_key], action: reference, input } in calls {
         if is_expression(reference) {

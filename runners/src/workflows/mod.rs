@@ -17,6 +17,7 @@ mod tests;
 
 use std::sync::Arc;
 
+use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use domain::executions::untrusted::has_untrusted_result;
 use domain::workflows::PastValues;
@@ -131,7 +132,7 @@ impl domain::workflows::WorkflowService for Workflows {
         self.deliver(workflow, message).await
     }
 
-    async fn inspect(&self, definition: &str) -> Result<Vec<Value>, DomainError> {
+    async fn inspect(&self, definition: &str) -> Result<Vec<WorkflowFault>, DomainError> {
         if definition.len() > MAX_INSPECTED {
             let text = format!(
                 "The definition has {} bytes, more than the limit of {MAX_INSPECTED}: move parts of it into workflows of their own",
@@ -182,7 +183,7 @@ impl domain::workflows::WorkflowService for Workflows {
         done.map_err(|error| DomainError::Internal(format!("The expressions can't be evaluated: {error}")))
     }
 
-    async fn view(&self, execution: Id) -> Result<Option<Value>, DomainError> {
+    async fn view(&self, execution: Id) -> Result<Option<WorkflowView>, DomainError> {
         let head = self.state.head_of_execution(execution).await.map_err(domain_error)?;
         let head = match head {
             Some(head) => head,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::workflows::{WorkflowFault, WorkflowFaultKind};
 use bus::LocalBus;
 use coordinator::LocalCoordinator;
 use domain::executions::{self, ExecutionRequest};
@@ -404,8 +405,8 @@ async fn an_input_of_a_wrong_type_lacks_no_parameters() {
     for (input, expected) in [("[{text: x}]", "syntax"), ("{}", "content")] {
         let text = format!("tasks:\n  a: {{action: p.asking, input: {input}}}\n");
         let (_, faults) = super::inspect::examine(&bench.services, text).await.unwrap().unwrap();
-        assert_eq!(faults[0]["type"], expected, "{faults:?}");
-        assert_eq!(faults.iter().any(|fault| fault["type"] == "content"), expected == "content");
+        assert_eq!(json!(faults[0].kind), expected, "{faults:?}");
+        assert_eq!(faults.iter().any(|fault| fault.kind == WorkflowFaultKind::Content), expected == "content");
     }
 }
 
@@ -415,7 +416,7 @@ async fn inline_parameters_without_quotes_are_explained() {
     for (action, is_explained) in [("p.plain cmd=date", true), ("p.gone", false)] {
         let text = format!("tasks:\n  a: {{action: {action}}}\n");
         let (_, faults) = super::inspect::examine(&bench.services, text).await.unwrap().unwrap();
-        let message = faults[0]["message"].as_str().unwrap();
+        let message = &faults[0].message;
         assert!(message.contains("is not registered in the database."), "{message}");
         assert_eq!(message.ends_with("Write inline parameters as name=\"value\"."), is_explained, "{message}");
     }
@@ -436,7 +437,8 @@ workflows:
       d: {action: std.sleep}
 ";
     let file = super::inspect::examine_mistral(&bench.services, text.to_owned()).await.unwrap().unwrap();
-    let places = |faults: &[Value]| faults.iter().map(|fault| fault["spec_path"].clone()).collect::<Vec<_>>();
+    let places =
+        |faults: &[WorkflowFault]| faults.iter().map(|fault| fault.spec_path.clone().unwrap()).collect::<Vec<_>>();
     assert_eq!(places(&file.errors), ["workflows.main.tasks.c.input.color"], "{file:?}");
     assert_eq!(places(&file.warnings), ["workflows.main.tasks.b.workflow", "actions.own.base"], "{file:?}");
 }

@@ -7,6 +7,7 @@ use domain::Services;
 use domain::catalog::Plan;
 use domain::compiled::{Compile, Compiled};
 use expr::criteria::CompiledCriteria;
+use model::resource::to_object;
 use model::{Id, ResourceSnapshot, Rule, Trigger, TriggerType};
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -116,13 +117,15 @@ impl Compile for TriggerRules {
             rule: rule.clone(),
         });
         let (trigger, trigger_type) = (&source.trigger, &source.trigger_type);
-        let type_body = trigger_type.as_ref().map_or(Value::Null, |found| Value::Object(found.to_api()));
+        let shown_trigger = api::triggers::Trigger::from(&**trigger);
+        // Unlike the list of trigger types, executions also show an empty `metadata_file`.
+        let type_body = trigger_type.as_ref().map_or(Value::Null, |found| Value::Object(to_object(&**found)));
         Self {
             trigger_name: trigger.name.clone(),
             trigger_type_name: trigger_type
                 .as_ref()
                 .map_or_else(|| trigger.type_ref.clone(), |found| found.name.clone()),
-            trigger_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(trigger.to_api()))),
+            trigger_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&shown_trigger)))),
             trigger_type_snapshot: Arc::new(ResourceSnapshot::new(type_body)),
             rules: rules.collect(),
             source,
@@ -149,8 +152,8 @@ impl RuleSnapshot {
         {
             return Ok(made.snapshot.clone());
         }
-        let shown = domain::rules::to_api(services, rule, false).await?;
-        let snapshot = Arc::new(ResourceSnapshot::new(Value::Object(shown)));
+        let shown = domain::rules::to_api(services, rule.clone(), false).await?;
+        let snapshot = Arc::new(ResourceSnapshot::new(Value::Object(to_object(&shown))));
         *self.0.lock() = Some(Made { snapshot: snapshot.clone(), action });
         Ok(snapshot)
     }

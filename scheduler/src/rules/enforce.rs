@@ -5,8 +5,9 @@ use std::sync::Arc;
 use domain::Services;
 use domain::executions::{ExecutionRequest, PreparedExecution};
 use domain::rule_matching::{execution_request, prepare_execution};
+use model::resource::to_object;
 use model::{EnforcedRule, EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::compiled::{CompiledRule, TriggerRules};
 use crate::Result;
@@ -16,8 +17,11 @@ pub(super) type Enforced = (RuleEnforcement, Option<PreparedExecution>);
 
 /// Returns a trigger instance as its executions refer to it.
 fn shown_instance(instance: &TriggerInstance) -> Value {
-    let mut shown = instance.to_api();
-    shown.insert("status".to_owned(), json!(InstanceStatus::Processing));
+    let mut shown = api::trigger_instances::TriggerInstance::new(instance, Value::Null);
+    shown.status = InstanceStatus::Processing;
+    let mut shown = to_object(&shown);
+    // Added afterwards, so that it is copied only once.
+    shown.insert("payload".to_owned(), instance.payload.clone());
     Value::Object(shown)
 }
 

@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use api::rbac::Applied;
 use model::{GroupMapping, Id, Resource, Role, RoleAssignment, User, Versioned};
-use serde::Serialize;
 use store::{Batch, Query, Store, StoreError, StoreExt};
 
-use super::definitions::{Definitions, UserFile};
+use super::definitions::{Definitions, UserFile, check};
 use super::{DefinitionError, SYSTEM_ADMIN, SYSTEM_ROLES};
 
 /// Maximum number of retries after a conflict with a concurrent change.
@@ -23,18 +23,6 @@ pub enum ApplyError {
     Superseded,
     #[error(transparent)]
     Store(#[from] StoreError),
-}
-
-/// Number of changes made by applying definitions.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
-pub struct Applied {
-    pub roles_changed: usize,
-    pub roles_removed: usize,
-    pub assignments_added: usize,
-    pub assignments_removed: usize,
-    pub mappings_changed: usize,
-    pub mappings_removed: usize,
-    pub users_changed: usize,
 }
 
 fn role_id(name: &str) -> Id {
@@ -65,7 +53,7 @@ pub async fn apply_to_version(
     definitions: &Definitions,
     expected: Option<u64>,
 ) -> Result<Applied, ApplyError> {
-    definitions.check()?;
+    check(definitions)?;
     ensure_system_roles(store).await?;
     let mut tries = 0;
     loop {
@@ -96,7 +84,7 @@ pub async fn version(store: &dyn Store) -> Result<Option<Versioned<Role>>, Store
 
 /// Returns what [`apply`] would change, and changes nothing.
 pub async fn preview(store: &dyn Store, definitions: &Definitions) -> Result<Applied, ApplyError> {
-    definitions.check()?;
+    check(definitions)?;
     Ok(plan(store, definitions).await?.1)
 }
 

@@ -3,12 +3,12 @@
 //!
 //! All files are read and checked before anything is changed. The first error ends the reading and names its file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
+pub use api::rbac::{AssignmentFile, Definitions, MappingFile, RoleFile, UserFile};
 use model::PermissionGrant;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::SYSTEM_ROLES;
@@ -22,137 +22,76 @@ const MAX_FILE: u64 = 1024 * 1024;
 #[error("{0}")]
 pub struct DefinitionError(pub String);
 
-fn yes() -> bool {
-    true
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct RoleFile {
-    pub name: String,
-    pub description: Option<String>,
-    #[serde(default = "yes")]
-    pub enabled: bool,
-    #[serde(default)]
-    pub permission_grants: Vec<PermissionGrant>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct AssignmentFile {
-    pub username: String,
-    pub description: Option<String>,
-    #[serde(default = "yes")]
-    pub enabled: bool,
-    pub roles: Vec<String>,
-    /// `assignments/<file>.yaml`; set by the reader.
-    #[serde(default)]
-    pub file_path: String,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct MappingFile {
-    pub group: String,
-    pub description: Option<String>,
-    #[serde(default = "yes")]
-    pub enabled: bool,
-    pub roles: Vec<String>,
-    /// `mappings/<file>.yaml`; set by the reader.
-    #[serde(default)]
-    pub file_path: String,
-}
-
-/// Properties of a user that StackStorm stores but offers no way to set.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct UserFile {
-    pub username: String,
-    pub description: Option<String>,
-    /// The user is a program that may request tokens for other users.
-    #[serde(default)]
-    pub is_service: bool,
-    /// Names on other services, such as `slack: bobby`.
-    #[serde(default)]
-    pub nicknames: BTreeMap<String, String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Definitions {
-    pub roles: Vec<RoleFile>,
-    pub assignments: Vec<AssignmentFile>,
-    pub mappings: Vec<MappingFile>,
-    pub users: Vec<UserFile>,
-}
-
 fn error(text: impl Into<String>) -> DefinitionError {
     DefinitionError(text.into())
 }
 
-impl Definitions {
-    /// Reads and checks the files below `root`. Blocks.
-    pub fn read(root: &Path) -> Result<Self, DefinitionError> {
-        if !root.is_dir() {
-            return Err(error(format!("there is no directory {}", root.display())));
-        }
-        let all = Self {
-            roles: files(root, "roles", "Role definition")?,
-            assignments: files(root, "assignments", "Role assignment")?,
-            mappings: files(root, "mappings", "Group to role map")?,
-            users: files(root, "users", "User")?,
-        };
-        all.check()?;
-        Ok(all)
+/// Reads and checks the files below `root`. Blocks.
+pub fn read(root: &Path) -> Result<Definitions, DefinitionError> {
+    if !root.is_dir() {
+        return Err(error(format!("there is no directory {}", root.display())));
     }
+    let all = Definitions {
+        roles: files(root, "roles", "Role definition")?,
+        assignments: files(root, "assignments", "Role assignment")?,
+        mappings: files(root, "mappings", "Group to role map")?,
+        users: files(root, "users", "User")?,
+    };
+    check(&all)?;
+    Ok(all)
+}
 
-    /// Checks names, grants and references. Definitions that a client sends must pass this check as well.
-    pub fn check(&self) -> Result<(), DefinitionError> {
-        let mut names = BTreeSet::new();
-        for role in &self.roles {
-            if SYSTEM_ROLES.contains(&role.name.as_str()) {
-                return Err(error(format!("Role \"{}\" is a system role and can't be redefined", role.name)));
-            }
-            if role.name.is_empty() {
-                return Err(error("a role without a name"));
-            }
-            if !names.insert(role.name.as_str()) {
-                return Err(error(format!("Duplicate definition file found for role \"{}\"", role.name)));
-            }
-            role.permission_grants.iter().try_for_each(|grant| check_grant(&role.name, grant))?;
+/// Checks names, grants and references. Definitions that a client sends must pass this check as well.
+pub fn check(definitions: &Definitions) -> Result<(), DefinitionError> {
+    let mut names = BTreeSet::new();
+    for role in &definitions.roles {
+        if SYSTEM_ROLES.contains(&role.name.as_str()) {
+            return Err(error(format!("Role \"{}\" is a system role and can't be redefined", role.name)));
         }
-        let enabled: BTreeSet<&str> =
-            self.roles.iter().filter(|role| role.enabled).map(|role| role.name.as_str()).chain(SYSTEM_ROLES).collect();
-        let users =
-            self.assignments.iter().map(|file| ("user", &file.username, &file.roles, file.enabled, &file.file_path));
-        let groups =
-            self.mappings.iter().map(|file| ("group", &file.group, &file.roles, file.enabled, &file.file_path));
-        let mut seen = BTreeSet::new();
-        for (kind, name, roles, is_enabled, path) in users.chain(groups) {
-            if !seen.insert((kind, name)) {
-                return Err(error(format!("Duplicate definition file found for {kind} \"{name}\"")));
-            }
-            check_roles(roles, &enabled, is_enabled, path)?;
+        if role.name.is_empty() {
+            return Err(error("a role without a name"));
         }
-        self.check_users()
+        if !names.insert(role.name.as_str()) {
+            return Err(error(format!("Duplicate definition file found for role \"{}\"", role.name)));
+        }
+        role.permission_grants.iter().try_for_each(|grant| check_grant(&role.name, grant))?;
     }
+    let enabled: BTreeSet<&str> = definitions
+        .roles
+        .iter()
+        .filter(|role| role.enabled)
+        .map(|role| role.name.as_str())
+        .chain(SYSTEM_ROLES)
+        .collect();
+    let users =
+        definitions.assignments.iter().map(|file| ("user", &file.username, &file.roles, file.enabled, &file.file_path));
+    let groups =
+        definitions.mappings.iter().map(|file| ("group", &file.group, &file.roles, file.enabled, &file.file_path));
+    let mut seen = BTreeSet::new();
+    for (kind, name, roles, is_enabled, path) in users.chain(groups) {
+        if !seen.insert((kind, name)) {
+            return Err(error(format!("Duplicate definition file found for {kind} \"{name}\"")));
+        }
+        check_roles(roles, &enabled, is_enabled, path)?;
+    }
+    check_users(definitions)
+}
 
-    fn check_users(&self) -> Result<(), DefinitionError> {
-        let (mut names, mut nicknames) = (BTreeSet::new(), BTreeSet::new());
-        for file in &self.users {
-            // Keys of users are stored as `user:name`.
-            if file.username.is_empty() || file.username.contains(':') {
-                return Err(error(format!("\"{}\" is not a valid username", file.username)));
-            }
-            if !names.insert(file.username.as_str()) {
-                return Err(error(format!("User \"{}\" is defined twice", file.username)));
-            }
-            if let Some((origin, name)) = file.nicknames.iter().find(|nickname| !nicknames.insert(*nickname)) {
-                return Err(error(format!("Two users have the nickname \"{name}\" at \"{origin}\"")));
-            }
+fn check_users(definitions: &Definitions) -> Result<(), DefinitionError> {
+    let (mut names, mut nicknames) = (BTreeSet::new(), BTreeSet::new());
+    for file in &definitions.users {
+        // Keys of users are stored as `user:name`.
+        if file.username.is_empty() || file.username.contains(':') {
+            return Err(error(format!("\"{}\" is not a valid username", file.username)));
         }
-        Ok(())
+        if !names.insert(file.username.as_str()) {
+            return Err(error(format!("User \"{}\" is defined twice", file.username)));
+        }
+        if let Some((origin, name)) = file.nicknames.iter().find(|nickname| !nicknames.insert(*nickname)) {
+            return Err(error(format!("Two users have the nickname \"{name}\" at \"{origin}\"")));
+        }
     }
+    Ok(())
 }
 
 fn check_roles(roles: &[String], known: &BTreeSet<&str>, is_enabled: bool, file: &str) -> Result<(), DefinitionError> {
@@ -252,7 +191,7 @@ mod tests {
     }
 
     fn fault(files: &[(&str, &str)]) -> String {
-        Definitions::read(tree(files).path()).unwrap_err().0
+        read(tree(files).path()).unwrap_err().0
     }
 
     const OPS: (&str, &str) = (
@@ -270,7 +209,7 @@ mod tests {
             ("assignments/ana.yaml", "username: ana\nroles: [ops, admin]\n"),
             ("mappings/devs.yaml", "group: 'CN=devs,DC=acme'\nroles: [ops]\n"),
         ]);
-        let all = Definitions::read(dir.path()).unwrap();
+        let all = read(dir.path()).unwrap();
         assert_eq!(all.roles.iter().map(|role| role.name.as_str()).collect::<Vec<_>>(), ["b", "ops"]);
         assert_eq!(all.assignments[0].file_path, "assignments/ana.yaml");
         assert_eq!(all.mappings[0].file_path, "mappings/devs.yaml");

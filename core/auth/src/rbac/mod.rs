@@ -13,7 +13,7 @@ mod tests;
 
 pub use apply::{Applied, ApplyError, apply, ensure_system_roles, sync_groups};
 pub use definitions::{DefinitionError, Definitions};
-pub use explain::{Reason, find_reason};
+pub use explain::find_reason;
 pub use grants::{Grants, Target};
 pub use permissions::Permission;
 pub use stored::{roles_of, stored_definitions};

@@ -5,7 +5,6 @@
 mod pack;
 mod resources;
 pub mod runner_names;
-pub mod schemas;
 
 pub use pack::{config_values, pack};
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};

@@ -1,12 +1,13 @@
 //! Checks of pack manifests, configuration schemas and configurations.
 
 use domain::Result;
+use api::definitions;
 use model::resource::to_object;
 use model::schema::{SchemaError, validate, validate_parameters};
 use model::{Id, Object, Pack, Timestamp};
 use serde_json::{Value, json};
 
-use super::{invalid, schemas, text};
+use super::{invalid, text};
 use crate::pack_dir::{PackDir, is_pack_ref};
 
 /// Creates the row of a pack from its manifest. A version that is a number is converted to text.
@@ -17,7 +18,7 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
         source.insert("version".to_owned(), version.into());
     }
     source.retain(|_, value| !value.is_null());
-    validate(&schemas::PACK, &Value::Object(source.clone()))?;
+    validate(&definitions::PACK, &Value::Object(source.clone()))?;
     let reference = pack_ref(&source, &dir.name)?;
     let version = text(&source, "version").unwrap_or_default();
     if semver::Version::parse(&version).is_err() {
@@ -32,7 +33,7 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
     if let Some(email) = text(&source, "email").filter(|email| !email.contains('@')) {
         return Err(invalid(format!("'{email}' is not a 'email'")));
     }
-    source.retain(|field, _| schemas::PACK["properties"].get(field).is_some());
+    source.retain(|field, _| definitions::PACK["properties"].get(field).is_some());
     source.extend(to_object(&json!({
         "id": Id::fresh(now),
         "uid": format!("pack:{reference}"),

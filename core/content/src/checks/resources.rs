@@ -2,6 +2,7 @@
 
 use std::path::{Component, Path};
 
+use api::definitions;
 use domain::Result;
 use domain::rules::RuleInput;
 use domain::token_permissions::PERMISSIONS;
@@ -10,7 +11,7 @@ use model::schema::{check_overrides, check_parameter_schemas, validate, validate
 use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
 use serde_json::{Value, json};
 
-use super::{invalid, object, runner_names, schemas, text};
+use super::{invalid, object, runner_names, text};
 use crate::builtin;
 
 fn check(schema: &Value, source: &Object) -> Result<()> {
@@ -44,7 +45,7 @@ pub fn action(
     runner: &dyn Fn(&str) -> Option<RunnerType>,
     now: Timestamp,
 ) -> Result<Action> {
-    check(&schemas::ACTION, source)?;
+    check(&definitions::ACTION, source)?;
     let runner_type = runner_names::current(&text(source, "runner_type").unwrap_or_default())?.to_owned();
     let Some(found) = runner(&runner_type) else {
         return Err(invalid(format!(
@@ -86,13 +87,13 @@ pub fn trigger_type(source: &Object, default_pack: &str, now: Timestamp) -> Resu
         let pack = text(source, "pack").unwrap_or_else(|| "None".to_owned());
         return Err(invalid(format!("Both pack and name needed for building ref. pack={pack}, name=None")));
     }
-    check(&schemas::TRIGGER_TYPE, source)?;
+    check(&definitions::TRIGGER_TYPE, source)?;
     to_resource(source, "trigger_type", default_pack, now)
 }
 
 /// Checks a rule, except for its trigger and criteria, which `domain::rules` checks.
 pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
-    check(&schemas::RULE, source)?;
+    check(&definitions::RULE, source)?;
     let invocation = |field: &str, default: &str| {
         let given = object(source, field);
         json!({"ref": text(&given, "ref").as_deref().unwrap_or(default), "parameters": object(&given, "parameters")})
@@ -116,17 +117,17 @@ pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
 }
 
 pub fn alias(source: &Object, now: Timestamp) -> Result<ActionAlias> {
-    check(&schemas::ALIAS, source)?;
+    check(&definitions::ALIAS, source)?;
     to_resource(source, "action_alias", "", now)
 }
 
 /// Checks a policy. Its parameters are checked against the policy type, whose defaults are added.
 pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Policy> {
-    check(&schemas::POLICY, source)?;
+    check(&definitions::POLICY, source)?;
     let mut policy: Policy = to_resource(source, "policy", default_pack, now)?;
     let policy_type = &policy.policy_type;
     let Some(schema) = builtin::policy_type_parameters(policy_type) else {
-        let known: Vec<String> = builtin::policy_types().iter().filter_map(|known| text(known, "ref")).collect();
+        let known: Vec<String> = builtin::policy_types().into_iter().map(|known| known.reference).collect();
         let known = known.join(", ");
         return Err(invalid(format!("Referenced policy_type \"{policy_type}\" doesnt exist (known: {known})")));
     };
@@ -136,7 +137,7 @@ pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Pol
 
 /// Removes unknown fields from a sensor's trigger type. Some packs have them, to describe their payloads.
 fn known_fields(trigger_type: &Object, sensor: &str) -> Object {
-    let is_known = |field: &str| schemas::TRIGGER_TYPE["properties"].get(field).is_some();
+    let is_known = |field: &str| definitions::TRIGGER_TYPE["properties"].get(field).is_some();
     let (known, unknown): (Object, Object) = trigger_type.clone().into_iter().partition(|(field, _)| is_known(field));
     if !unknown.is_empty() {
         let fields: Vec<String> = unknown.into_iter().map(|(field, _)| field).collect();
@@ -147,7 +148,7 @@ fn known_fields(trigger_type: &Object, sensor: &str) -> Object {
 
 /// Checks a sensor's metadata file, and returns the sensor with the trigger types that it defines.
 pub fn sensor(source: &Object, pack: &str, pack_path: &Path, now: Timestamp) -> Result<(SensorType, Vec<TriggerType>)> {
-    check(&schemas::SENSOR, source)?;
+    check(&definitions::SENSOR, source)?;
     let name = text(source, "class_name").unwrap_or_default();
     let file = text(source, "entry_point").unwrap_or_default();
     if !stays_below(&file) {

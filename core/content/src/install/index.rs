@@ -1,7 +1,9 @@
 //! Indexes of packs: JSON documents at a URL or in a file.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api::packs::{IndexCounts, IndexErrorKind, IndexStatus, IndexedPackCount, PackIndexHealth};
 use model::{Object, has_text, url_mask};
 use serde_json::{Value, json};
 
@@ -13,24 +15,24 @@ const MAX_BYTES: usize = 64 * 1024 * 1024;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Indexes {
+    /// Entries by name, as the indexes have them.
     pub packs: Object,
-    /// `{url, packs, message, error}` for each.
-    pub status: Vec<Value>,
+    pub status: Vec<IndexStatus>,
 }
 
-/// Kind of an error, as the API shows it, and its message.
-type IndexError = (&'static str, String);
+/// Kind of an error, and its message.
+type IndexError = (IndexErrorKind, String);
 
 fn unresponsive(error: impl ToString) -> IndexError {
-    ("unresponsive", error.to_string())
+    (IndexErrorKind::Unresponsive, error.to_string())
 }
 
 fn malformed(error: impl ToString) -> IndexError {
-    ("malformed", error.to_string())
+    (IndexErrorKind::Malformed, error.to_string())
 }
 
 fn too_large() -> IndexError {
-    ("other errors", format!("the index has more than {MAX_BYTES} bytes"))
+    (IndexErrorKind::Other, format!("the index has more than {MAX_BYTES} bytes"))
 }
 
 /// Reads all indexes. If several contain the same pack, the first one counts.
@@ -45,11 +47,11 @@ pub async fn read(urls: &[String], environment: &[(String, String)]) -> Indexes 
                 for (name, pack) in packs {
                     indexes.packs.entry(name).or_insert(pack);
                 }
-                ("Success.".to_owned(), Value::Null, count)
+                ("Success.".to_owned(), None, count)
             }
-            Err((kind, message)) => (message, kind.into(), 0),
+            Err((kind, message)) => (message, Some(kind), 0),
         };
-        indexes.status.push(json!({"url": shown, "packs": count, "message": message, "error": error}));
+        indexes.status.push(IndexStatus { url: shown, packs: count, message, error });
     }
     indexes
 }
@@ -69,14 +71,14 @@ async fn one(url: &str, environment: &[(String, String)]) -> Result<Object, Inde
     match document.get("packs").and_then(Value::as_object) {
         Some(packs) if !packs.is_empty() => Ok(packs.clone()),
         None if !document.is_empty() => Err(malformed("Index should have root element: packs.")),
-        _ => Err(("empty", "The index URL returned an empty object.".to_owned())),
+        _ => Err((IndexErrorKind::Empty, "The index URL returned an empty object.".to_owned())),
     }
 }
 
 async fn download(url: &str, environment: &[(String, String)]) -> Result<Vec<u8>, IndexError> {
     let failed = |error: reqwest::Error| unresponsive(error.without_url());
     let builder = proxies::apply(environment, reqwest::Client::builder().timeout(TIMEOUT));
-    let client = builder.await.map_err(|error| ("other errors", error))?.build().map_err(failed)?;
+    let client = builder.await.map_err(|error| (IndexErrorKind::Other, error))?.build().map_err(failed)?;
     let mut answer = client.get(url).send().await.map_err(failed)?;
     if !answer.status().is_success() {
         return Err(unresponsive(format!("the index returned {}", answer.status())));
@@ -97,7 +99,7 @@ impl Indexes {
         if !self.packs.is_empty() {
             return None;
         }
-        let tried: Vec<&str> = self.status.iter().filter_map(|status| status["url"].as_str()).collect();
+        let tried: Vec<&str> = self.status.iter().map(|status| status.url.as_str()).collect();
         Some(format!("No results from the index: tried {}.\nStatus: {:#}", tried.join(", "), json!(self.status)))
     }
 
@@ -119,24 +121,16 @@ impl Indexes {
         ranks.into_iter().flatten().collect()
     }
 
-    /// Returns the body for `GET /packs/index/health`. Only errors that have occurred are listed.
-    pub fn health(&self) -> Value {
-        let mut errors = Object::new();
-        for kind in self.status.iter().filter_map(|status| status["error"].as_str()) {
-            let before = errors.get(kind).and_then(Value::as_u64).unwrap_or(0);
-            errors.insert(kind.to_owned(), (before + 1).into());
+    pub fn health(&self) -> PackIndexHealth {
+        let mut errors = BTreeMap::new();
+        for kind in self.status.iter().filter_map(|status| status.error) {
+            *errors.entry(kind).or_insert(0) += 1;
         }
-        let valid = self.status.iter().filter(|status| status["error"].is_null()).count();
-        json!({
-            "indexes": {
-                "count": self.status.len(),
-                "valid": valid,
-                "invalid": self.status.len() - valid,
-                "errors": errors,
-                "status": self.status,
-            },
-            "packs": {"count": self.packs.len()},
-        })
+        let (count, invalid) = (self.status.len(), errors.values().sum::<usize>());
+        PackIndexHealth {
+            indexes: IndexCounts { count, valid: count - invalid, invalid, errors, status: self.status.clone() },
+            packs: IndexedPackCount { count: self.packs.len() },
+        }
     }
 }
 
@@ -167,7 +161,7 @@ mod tests {
         let names: Vec<_> = indexes.search("csv").iter().map(|pack| pack["name"].clone()).collect();
         assert_eq!(names, ["csv", "sheets", "other"]);
         assert!(indexes.search("plain").is_empty());
-        let health = indexes.health();
+        let health = json!(indexes.health());
         assert_eq!(health["indexes"]["valid"], 2);
         assert_eq!(health["indexes"]["errors"], json!({"unresponsive": 1, "malformed": 1, "empty": 1}));
         assert_eq!(health["packs"]["count"], 3);

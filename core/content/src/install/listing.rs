@@ -3,6 +3,7 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
+use api::packs::ListedFile;
 use domain::Services;
 use model::Id;
 
@@ -10,13 +11,6 @@ use super::error::{InstallError, Result, blocking};
 use super::pack_path::REVISIONS;
 use super::packs_root;
 use crate::pack_dir::PackDir;
-
-/// A file of a pack; the path is relative to the pack.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ListedFile {
-    pub path: String,
-    pub size: u64,
-}
 
 /// Files of a pack, sorted by path, without compiled Python and those of git.
 #[derive(Debug, Clone, PartialEq, Eq)]

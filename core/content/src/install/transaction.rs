@@ -2,7 +2,7 @@
 //! succeeds, or it is undone.
 
 use model::{Id, PackDeployment, RegistrationLease};
-use serde_json::Value;
+use serde_json::json;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -89,7 +89,7 @@ async fn attempt(
         go_on()?;
         context.progress.report(format!("registering {}", request.packs.as_deref().unwrap_or_default().join(", ")));
         let counts = register(services, request).await?;
-        context.progress.report(Value::Object(counts.processed).to_string());
+        context.progress.report(json!(counts.processed).to_string());
         warnings = counts.skipped;
     }
     go_on()?;

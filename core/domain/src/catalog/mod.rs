@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Bus, Event, SubscriptionItem, Topic};
+use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
     Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, Policy, Resource, ResourceSnapshot, Rule, RunnerType,
@@ -42,8 +43,8 @@ impl Plan {
         let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
         durations::add_maximums(&mut parameters, &action, &runner);
         Self {
-            action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(action.to_api()))),
-            runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(runner.to_api()))),
+            action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*action)))),
+            runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*runner)))),
             wants_config: parameters.values().any(mentions_config),
             parameters,
             action,

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::rights::limited;
 use crate::datastore::DatastoreCaller;
-use crate::execution_view::{self, ViewOptions};
+use crate::execution_view;
 use crate::rendering::render_for;
 use crate::triggers::pending_instance;
 use crate::{DomainError, Result, Services};
@@ -32,7 +32,7 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
     {
         return Ok(None);
     }
-    let shown = execution_view::execution(services, execution, ViewOptions::default()).await?;
+    let (parameters, _) = execution_view::masked_parameters(services, execution).await?;
     // The payload is stored and shown in clear, and rules pass it on.
     let result = match preview(services, execution).await? {
         Some(preview) => preview,
@@ -46,7 +46,7 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
         "action_name": execution.action,
         "action_ref": execution.action,
         "runner_ref": execution.runner_type,
-        "parameters": shown.get("parameters").cloned().unwrap_or_else(|| json!({})),
+        "parameters": parameters,
         "result": result,
     });
     let id = follower_id("action-trigger", execution, &[execution.status.as_str()]);

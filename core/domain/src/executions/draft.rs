@@ -1,6 +1,9 @@
 //! Drafts: executions of a workflow with a definition that isn't saved. The definition is part of the execution's
 //! snapshot of the action, so it lasts as long as the execution.
 
+use std::sync::Arc;
+
+use api::executions::{ActionSnapshot, Verbatim};
 use model::{Execution, ResourceSnapshot};
 use serde_json::Value;
 
@@ -22,14 +25,13 @@ pub(super) fn snapshot(action: &ResourceSnapshot, definition: &str) -> ResourceS
 
 /// Returns an action's snapshot as executions show it: with `draft` instead of the definition, which takes a permission
 /// on the action.
-pub fn shown(action: &Value) -> Value {
-    let mut shown = action.clone();
-    if let Some(fields) = shown.as_object_mut()
-        && fields.remove(DEFINITION).is_some()
-    {
-        fields.insert("draft".to_owned(), true.into());
-    }
-    shown
+pub fn shown(action: &Arc<ResourceSnapshot>) -> Verbatim<ActionSnapshot> {
+    let Some(fields) = action.body.as_object().filter(|fields| fields.contains_key(DEFINITION)) else {
+        return action.clone().into();
+    };
+    let others =
+        fields.iter().filter(|(name, _)| *name != DEFINITION).map(|(name, value)| (name.as_str(), value.clone()));
+    others.chain([("draft", true.into())]).collect::<Value>().into()
 }
 
 /// Returns the users whose rights limit another execution of the same draft.

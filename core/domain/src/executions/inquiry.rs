@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use model::{Execution, Id, Object, Status, Timestamp, Versioned, texts};
-use serde_json::{Value, json};
+use serde_json::{Number, Value};
 
 use super::StoredExecution;
 use super::cancel::root_of;
@@ -27,7 +27,8 @@ pub struct Inquiry {
     pub users: Vec<String>,
     /// Minutes until the inquiry expires; `None` if it doesn't.
     pub ttl: Option<u64>,
-    shown: Value,
+    /// The TTL as it was given, which may be zero or negative.
+    given_ttl: Option<Number>,
 }
 
 impl Inquiry {
@@ -38,19 +39,13 @@ impl Inquiry {
             roles: texts(result.get("roles")),
             users: texts(result.get("users")),
             ttl: result.get("ttl").and_then(Value::as_u64).filter(|ttl| *ttl > 0),
-            shown: result.get("ttl").cloned().unwrap_or_default(),
+            given_ttl: result.get("ttl").and_then(Value::as_number).cloned(),
         }
     }
 
-    pub fn to_api(&self, id: Id) -> Object {
-        Object::from_iter([
-            ("id".to_owned(), json!(id)),
-            ("route".to_owned(), json!(self.route)),
-            ("ttl".to_owned(), self.shown.clone()),
-            ("users".to_owned(), json!(self.users)),
-            ("roles".to_owned(), json!(self.roles)),
-            ("schema".to_owned(), json!(self.schema)),
-        ])
+    pub fn into_api(self, id: Id) -> api::inquiries::Inquiry {
+        let Self { schema, route, roles, users, given_ttl, .. } = self;
+        api::inquiries::Inquiry { id, route, ttl: given_ttl, users, roles, schema }
     }
 
     /// Returns the time at which the inquiry expires: when more whole minutes than its TTL have passed since `since`.
@@ -171,6 +166,8 @@ pub async fn complete(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -182,7 +179,7 @@ mod tests {
         for ttl in [json!(0), json!(-1), json!(u32::MAX), json!(u64::MAX), Value::Null] {
             let ever = Inquiry::from_result(&json!({ "ttl": ttl }));
             assert!(!ever.is_expired(now, now.saturating_add(Duration::from_secs(1_000_000))), "{ttl}");
-            assert_eq!(ever.to_api(Id::fresh(now))["ttl"], ttl);
+            assert_eq!(json!(ever.into_api(Id::fresh(now)).ttl), ttl);
         }
     }
 }

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use model::Id;
-use serde_json::{Value, json};
+use api::workflows::{
+    WorkflowEdge, WorkflowEngine, WorkflowGraph, WorkflowJoin, WorkflowNode, WorkflowNodeKind, WorkflowStatus,
+    WorkflowTask, WorkflowView,
+};
+use model::{Id, Timestamp};
+use serde::Deserialize;
 use workflow_state::limits::MAX_PAGE;
 use workflow_state::{Reader, Task, TaskQuery, WorkflowChanges, WorkflowRow};
 
@@ -14,39 +18,44 @@ use crate::chain::{self, Entry};
 use crate::mistral::{self, Call, Plan, Workbook};
 use crate::orquesta::{Definition, Graph, Join, Node};
 
-/// Returns `{id, engine, execution, status, created, updated, finished, graph: {nodes, edges}, tasks, truncated}`. The
-/// nodes are tasks and engine commands; `tasks` contains their instances in the order in which they started, and
-/// `truncated` tells whether there are more. Fails if the state is unavailable or can't be read.
-pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Value> {
+/// Returns the view of a workflow. Fails if the state is unavailable or can't be read.
+pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<WorkflowView> {
     let loader = Loader::new(state, head.id);
-    let (graph, tasks, truncated) = if head.engine == CHAIN {
+    let (engine, graph, tasks, truncated) = if head.engine == CHAIN {
         let begin: Option<chain::Begin> = loader.document("chain").await?;
         let entries: Vec<Entry> = loader.list("entry").await?;
-        let graph = begin.map(|begin| chain_graph(&begin.definition)).unwrap_or_default();
-        (graph, entries.iter().map(chain_task).collect(), false)
+        let graph = begin.map(|begin| chain_graph(&begin.definition));
+        let tasks = entries.into_iter().map(|entry| chain_task(&loader, entry)).collect::<Result<_>>()?;
+        (WorkflowEngine::ActionChain, graph, tasks, false)
     } else if head.engine == MISTRAL {
         let begin: mistral::Begin = loader.required_document("mistral").await?;
         let (mut tasks, truncated) = tasks(&loader).await?;
         // Tasks of the workflows that it runs aren't part of its graph.
-        tasks.retain(|task| task["route"] == 0);
-        (mistral_graph(&begin), tasks, truncated)
+        tasks.retain(|task| task.route == Some(0));
+        (WorkflowEngine::Mistral, mistral_graph(&begin), tasks, truncated)
     } else {
         let definition = Definition::read(&load_definition(&loader).await?);
         let (tasks, truncated) = tasks(&loader).await?;
-        (graph(&definition), tasks, truncated)
+        (WorkflowEngine::Orquesta, Some(graph(&definition)), tasks, truncated)
     };
-    Ok(json!({
-        "id": head.id,
-        "engine": head.engine,
-        "execution": head.execution,
-        "status": head.status,
-        "created": head.created,
-        "updated": head.updated,
-        "finished": head.finished,
-        "graph": graph,
-        "tasks": tasks,
-        "truncated": truncated,
-    }))
+    Ok(WorkflowView {
+        id: head.id,
+        engine,
+        execution: head.execution,
+        status: status(&loader, &head.status)?,
+        created: head.created,
+        updated: head.updated,
+        finished: head.finished,
+        graph,
+        tasks,
+        truncated,
+        continued_by: None,
+        as_of: None,
+    })
+}
+
+fn status(loader: &Loader<'_>, text: &str) -> Result<WorkflowStatus> {
+    WorkflowStatus::parse(text).ok_or_else(|| loader.corrupt(format!("the status '{text}'")))
 }
 
 /// Key of the document with the view that a workflow had when a re-run continued it under another execution.
@@ -62,139 +71,188 @@ pub(super) async fn keep_former_view(
     changes: &mut WorkflowChanges,
 ) -> Result<()> {
     let mut view = workflow_view(state, head).await?;
-    view["continued_by"] = json!(changes.head.execution);
+    view.continued_by = Some(changes.head.execution);
     changes.json_document(&former_view_key(head.execution), &view)
 }
 
 /// Returns the view that a workflow had for an execution, with the re-run that has continued it as `continued_by`.
 /// Returns `None` if the execution never represented the workflow, or if a node of an earlier release continued it.
-pub async fn former_view(state: &dyn Reader, workflow: Id, execution: Id) -> Result<Option<Value>> {
+pub async fn former_view(state: &dyn Reader, workflow: Id, execution: Id) -> Result<Option<WorkflowView>> {
     Loader::new(state, workflow).document(&former_view_key(execution)).await
 }
 
-fn graph(definition: &Definition) -> Value {
+fn graph(definition: &Definition) -> WorkflowGraph {
     let graph = Graph::compose(definition);
     let edges = graph.nodes().iter().flat_map(|node| {
-        node.edges.iter().map(|edge| {
-            json!({
-                "from": node.name,
-                "to": graph.get(edge.target).name,
-                "transition": edge.transition,
-                "when": edge.when,
-            })
+        node.edges.iter().map(|edge| WorkflowEdge {
+            from: node.name.to_string(),
+            to: graph.get(edge.target).name.to_string(),
+            transition: Some(edge.transition),
+            when: edge.when.as_deref().map(str::to_owned),
         })
     });
-    let edges: Vec<Value> = edges.collect();
-    let starts: Vec<&str> = graph.starts().iter().map(|start| &*graph.get(*start).name).collect();
-    let nodes: Vec<Value> = graph.nodes().iter().map(|node| shown(node, definition)).collect();
-    json!({"starts": starts, "nodes": nodes, "edges": edges})
+    WorkflowGraph {
+        starts: graph.starts().iter().map(|start| graph.get(*start).name.to_string()).collect(),
+        nodes: graph.nodes().iter().map(|node| shown(node, definition)).collect(),
+        edges: edges.collect(),
+    }
 }
 
-fn shown(node: &Node, definition: &Definition) -> Value {
+fn shown(node: &Node, definition: &Definition) -> WorkflowNode {
     let task = definition.tasks.get(&*node.name);
-    json!({
-        "name": node.name,
-        "kind": if node.command.is_some() { "command" } else { "task" },
-        "action": task.and_then(|task| task.action.as_deref()),
-        "with_items": task.is_some_and(|task| task.with.is_some()),
-        "join": node.barrier.map(shown_join),
-        "split": node.split,
-        "cyclic": node.cyclic,
-        "retries": node.retry.is_some(),
-    })
+    WorkflowNode {
+        name: node.name.to_string(),
+        kind: if node.command.is_some() { WorkflowNodeKind::Command } else { WorkflowNodeKind::Task },
+        action: task.and_then(|task| task.action.clone()),
+        with_items: Some(task.is_some_and(|task| task.with.is_some())),
+        join: Some(node.barrier.map(shown_join)),
+        split: Some(node.split),
+        cyclic: Some(node.cyclic),
+        retries: Some(node.retry.is_some()),
+    }
 }
 
 /// Returns the first [`MAX_PAGE`] task instances, and `true` if there are more.
-async fn tasks(loader: &Loader<'_>) -> Result<(Vec<Value>, bool)> {
+async fn tasks(loader: &Loader<'_>) -> Result<(Vec<WorkflowTask>, bool)> {
     let mut query = TaskQuery { limit: MAX_PAGE, ..TaskQuery::default() };
     let tasks = loader.state.tasks(loader.workflow, &query).await?;
     query = TaskQuery { after: tasks.last().map(|task| task.seq), limit: 1, ..query };
     let has_more = tasks.len() == MAX_PAGE as usize && !loader.state.tasks(loader.workflow, &query).await?.is_empty();
-    let view = |task: &Task| {
-        let body: Value = model::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
-        json!({
-            "id": task.id,
-            "seq": task.seq,
-            "task": task.task,
-            "route": task.route,
-            "status": task.status,
-            "created": task.created,
-            "updated": task.updated,
-            "started": body.get("started"),
-            "ended": body.get("ended"),
-            "before": body.get("prev"),
-            "items": body.get("items").and_then(Value::as_array).map(Vec::len),
-            "item_counts": item_counts(&body),
-        })
-    };
-    Ok((tasks.iter().map(view).collect(), has_more))
+    Ok((tasks.into_iter().map(|task| shown_task(loader, task)).collect::<Result<_>>()?, has_more))
 }
 
-/// Returns how many items of a completed task have which status.
-fn item_counts(task: &Value) -> Option<BTreeMap<&str, usize>> {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for status in task.get("items")?.as_array()?.iter().filter_map(Value::as_str) {
+/// The fields that the bodies of Orquesta's and Mistral's tasks share.
+#[derive(Default, Deserialize)]
+struct TaskBody {
+    started: Option<Timestamp>,
+    ended: Option<Timestamp>,
+    prev: Option<BTreeMap<String, u32>>,
+    /// Statuses of the items, once the task has completed.
+    items: Option<Vec<String>>,
+}
+
+fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
+    let body: TaskBody = model::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
+    Ok(WorkflowTask {
+        seq: Some(task.seq),
+        route: Some(task.route),
+        created: Some(task.created),
+        updated: Some(task.updated),
+        started: body.started,
+        ended: body.ended,
+        before: Some(body.prev),
+        items: Some(body.items.as_ref().map(Vec::len)),
+        item_counts: Some(body.items.map(count_by_status)),
+        ..WorkflowTask::new(Some(task.id), task.task, status(loader, &task.status)?)
+    })
+}
+
+fn count_by_status(statuses: Vec<String>) -> BTreeMap<String, u64> {
+    let mut counts = BTreeMap::new();
+    for status in statuses {
         *counts.entry(status).or_default() += 1;
     }
-    Some(counts)
+    counts
 }
 
-fn mistral_graph(begin: &mistral::Begin) -> Value {
+fn mistral_graph(begin: &mistral::Begin) -> Option<WorkflowGraph> {
     let workbook = Workbook::read(&begin.document);
-    let Ok(plan) = Plan::new(&workbook, &begin.workflow, begin.target.as_deref()) else { return Value::Null };
-    let mut edges = Vec::new();
-    let nodes = plan.workflow.tasks.iter().map(|(name, task)| {
-        for (number, (clause, target)) in task.transitions().enumerate() {
-            edges.push(json!({"from": name, "to": target.name, "transition": number, "when": clause}));
-        }
+    let plan = Plan::new(&workbook, &begin.workflow, begin.target.as_deref()).ok()?;
+    let (mut nodes, mut edges) = (Vec::new(), Vec::new());
+    for (name, task) in &plan.workflow.tasks {
+        edges.extend(task.transitions().enumerate().map(|(number, (clause, target))| WorkflowEdge {
+            from: name.clone(),
+            to: target.name.clone(),
+            transition: Some(number),
+            when: Some(clause.to_owned()),
+        }));
         let (Call::Action(action) | Call::Workflow(action)) = &task.call;
-        json!({
-            "name": name,
-            "kind": "task",
-            "action": action,
-            "with_items": !task.items.is_empty(),
-            "join": task.join.map(shown_join),
-            "split": false,
-            "cyclic": false,
-            "retries": task.policies.retry.is_some(),
-        })
-    });
-    let mut nodes: Vec<Value> = nodes.collect();
+        nodes.push(WorkflowNode {
+            name: name.clone(),
+            kind: WorkflowNodeKind::Task,
+            action: Some(action.clone()),
+            with_items: Some(!task.items.is_empty()),
+            join: Some(task.join.map(shown_join)),
+            split: Some(false),
+            cyclic: Some(false),
+            retries: Some(task.policies.retry.is_some()),
+        });
+    }
     for command in mistral::COMMANDS {
-        if edges.iter().any(|edge| edge["to"] == command) && !plan.workflow.tasks.contains_key(command) {
-            nodes.push(json!({"name": command, "kind": "command", "action": null}));
+        if edges.iter().any(|edge| edge.to == command) && !plan.workflow.tasks.contains_key(command) {
+            nodes.push(WorkflowNode::new(command.to_owned(), WorkflowNodeKind::Command, None));
         }
     }
-    json!({"starts": plan.starts().collect::<Vec<_>>(), "nodes": nodes, "edges": edges})
+    Some(WorkflowGraph { starts: plan.starts().cloned().collect(), nodes, edges })
 }
 
-fn shown_join(join: Join) -> Value {
+const fn shown_join(join: Join) -> WorkflowJoin {
     match join {
-        Join::All => json!("all"),
-        Join::Count(count) => json!(count),
+        Join::All => WorkflowJoin::All,
+        Join::Count(count) => WorkflowJoin::Count(count),
     }
 }
 
-fn chain_graph(definition: &chain::Definition) -> Value {
-    let nodes: Vec<Value> =
-        definition.chain.iter().map(|node| json!({"name": node.name, "kind": "task", "action": node.action})).collect();
+fn chain_graph(definition: &chain::Definition) -> WorkflowGraph {
+    let nodes = definition
+        .chain
+        .iter()
+        .map(|node| WorkflowNode::new(node.name.clone(), WorkflowNodeKind::Task, Some(node.action.clone())));
     let edges = definition.chain.iter().flat_map(|node| {
         [("succeeded", &node.on_success), ("failed", &node.on_failure)].into_iter().filter_map(|(when, target)| {
-            let target = target.as_deref().filter(|target| !target.is_empty())?;
-            Some(json!({"from": node.name, "to": target, "when": when}))
+            let to = target.clone().filter(|target| !target.is_empty())?;
+            Some(WorkflowEdge { from: node.name.clone(), to, transition: None, when: Some(when.to_owned()) })
         })
     });
-    let edges: Vec<Value> = edges.collect();
-    let starts: Vec<&str> = definition.first().into_iter().collect();
-    json!({"starts": starts, "nodes": nodes, "edges": edges})
+    let starts = definition.first().into_iter().map(str::to_owned).collect();
+    WorkflowGraph { starts, nodes: nodes.collect(), edges: edges.collect() }
 }
 
-fn chain_task(entry: &Entry) -> Value {
-    json!({
-        "id": entry.execution,
-        "task": entry.name,
-        "status": entry.status,
-        "started": entry.created,
-        "ended": entry.updated,
-    })
+fn chain_task(loader: &Loader<'_>, entry: Entry) -> Result<WorkflowTask> {
+    let task = WorkflowTask::new(entry.execution, entry.name, status(loader, &entry.status.to_string())?);
+    Ok(WorkflowTask { started: Some(entry.created), ended: Some(entry.updated), ..task })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::orquesta::Status;
+
+    #[test]
+    fn every_status_can_be_shown() {
+        for status in Status::ALL {
+            assert_eq!(json!(WorkflowStatus::parse(&status.to_string()).unwrap()), json!(status));
+        }
+    }
+
+    #[test]
+    fn stored_views_keep_their_null_and_absent_fields() {
+        let (id, at) = (Id::of_content(b"id"), "2026-01-02T03:04:05.000006Z");
+        let node = |join| {
+            json!({"name": "a", "kind": "task", "action": "p.a", "with_items": false, "join": join, "split": false,
+                "cyclic": false, "retries": false})
+        };
+        let stored = json!({
+            "id": id, "engine": "mistral", "execution": id, "status": "failed", "created": at, "updated": at,
+            "finished": null,
+            "graph": {
+                "starts": ["a"],
+                "nodes": [
+                    node(json!(null)), node(json!("all")), node(json!(2)),
+                    {"name": "fail", "kind": "command", "action": null},
+                ],
+                "edges": [{"from": "a", "to": "fail", "transition": 0, "when": null}],
+            },
+            "tasks": [
+                {"id": id, "seq": 0, "task": "a", "route": 0, "status": "null", "created": at, "updated": at,
+                    "started": null, "ended": null, "before": null, "items": null, "item_counts": null},
+                {"id": null, "task": "a", "status": "failed", "started": at, "ended": at},
+            ],
+            "truncated": false, "continued_by": id,
+        });
+        let view: WorkflowView = serde_json::from_value(stored.clone()).unwrap();
+        assert_eq!(serde_json::to_string(&view).unwrap(), stored.to_string());
+    }
 }

@@ -75,11 +75,11 @@ async fn cancel_waits_for_what_runs_and_a_rerun_goes_on() {
         "expressions see the execution that shows the workflow now"
     );
     assert_eq!(state.head_of_execution(id(3)).await.unwrap().unwrap().id, id(1));
-    let former = view::former_view(&*state, id(1), id(2)).await.unwrap().unwrap();
+    let former = json!(view::former_view(&*state, id(1), id(2)).await.unwrap().unwrap());
     assert_eq!((&former["status"], &former["continued_by"]), (&json!("canceled"), &json!(id(3))));
     let tasks = former["tasks"].as_array().unwrap();
     assert!(!tasks.is_empty() && tasks.iter().all(|task| task["task"] == "a"), "{former:#}");
-    assert_eq!(view::former_view(&*state, id(1), id(3)).await.unwrap(), None);
+    assert!(view::former_view(&*state, id(1), id(3)).await.unwrap().is_none());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -62,7 +62,7 @@ async fn mistral_workflow_continues_from_its_stored_state() {
         assert_eq!(world.orders.lock().len(), 10 + 3 + 1);
         let head = state.head(id(1)).await.unwrap().unwrap();
         assert!(head.finished.is_some());
-        let picture = view::workflow_view(&*state, &head).await.unwrap();
+        let picture = json!(view::workflow_view(&*state, &head).await.unwrap());
         assert_eq!(picture["graph"]["starts"], json!(["each", "other"]));
         assert_eq!(picture["tasks"].as_array().unwrap().len(), 3);
     }

@@ -2,6 +2,9 @@
 
 use std::path::PathBuf;
 
+use api::Empty;
+use api::actions::{CreateAction, DeleteAction, UpdateAction};
+use api::definitions::ActionDefinition;
 use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
@@ -16,10 +19,14 @@ use super::ownership::Ownership;
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::{refuse_duplicate, refuse_system_pack};
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
-async fn parse(ctx: &RequestContext, default_pack: &str) -> Result<(Action, Vec<FileChange>)> {
-    let mut body = ctx.object()?;
+async fn parse(
+    ctx: &RequestContext,
+    definition: ActionDefinition,
+    default_pack: &str,
+) -> Result<(Action, Vec<FileChange>)> {
+    let ActionDefinition(mut body) = definition;
     let runner = match body.get("runner_type").and_then(Value::as_str) {
         Some(name) => ctx.services().catalog.runner_type(checks::runner_names::current(name)?).await?,
         None => None,
@@ -43,8 +50,9 @@ async fn parse(ctx: &RequestContext, default_pack: &str) -> Result<(Action, Vec<
             searched.join(":")
         )));
     }
-    let files: Vec<DataFile> = body.take("data_files").unwrap_or_default();
-    Ok((action, files.into_iter().map(FileChange::from).collect()))
+    let files: Option<Vec<DataFile>> = serde_json::from_value(body.remove("data_files").unwrap_or_default())
+        .map_err(|error| ApiError::bad_request(error).field("data_files"))?;
+    Ok((action, files.into_iter().flatten().map(FileChange::from).collect()))
 }
 
 /// File that a request contains.
@@ -96,60 +104,70 @@ async fn announce_files(ctx: &RequestContext, action: &Action, files: &[FileChan
     Ok(())
 }
 
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    let (action, files) = parse(&ctx, "default").await?;
-    ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
-    refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
-    require_files(&ctx, &action, &files).await?;
-    SavedContent::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
-    let mut batch = Batch::new();
-    batch.insert(&action);
-    changes::commit(&ctx, &action.pack, &files, batch).await?;
-    ctx.publish_change::<Action>(action.id);
-    announce_files(&ctx, &action, &files).await?;
-    tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
-    Reply::created(&action.to_api())
-}
+impl Handler for CreateAction {
+    const SPEC: Spec = Spec::new("Create an action.", RouteAccess::CheckedByHandler(Permission::ActionCreate));
 
-/// `PUT /actions/{ref}`: replaces the whole action.
-pub async fn update(ctx: RequestContext) -> Result<Reply> {
-    let old = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
-    refuse_system_pack(&old.pack)?;
-    let (action, files) = parse(&ctx, &old.pack).await?;
-    // The route's permission covers the stored action; its new name needs the permission as well.
-    ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
-    let action = Action { id: old.id, ..action };
-    refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
-    require_files(&ctx, &action, &files).await?;
-    let work = SavedContent::from_action(&action);
-    // A user who only enables an action or describes it doesn't become its author.
-    if work != SavedContent::from_action(&old) || !files.is_empty() {
-        work.record_author(ctx.services(), &ctx.identity.user).await?;
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
+        let (action, files) = parse(&ctx, Self::body(&ctx)?, "default").await?;
+        ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
+        refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
+        require_files(&ctx, &action, &files).await?;
+        SavedContent::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
+        let mut batch = Batch::new();
+        batch.insert(&action);
+        changes::commit(&ctx, &action.pack, &files, batch).await?;
+        ctx.publish_change::<Action>(action.id);
+        announce_files(&ctx, &action, &files).await?;
+        tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
+        Response::created(&action)
     }
-    let mut action = Versioned { rev: old.rev, doc: action };
-    let mut batch = Batch::new();
-    batch.update(&action);
-    changes::commit(&ctx, &action.pack, &files, batch).await?;
-    action.rev += 1;
-    ctx.publish_change::<Action>(action.id);
-    announce_files(&ctx, &action, &files).await?;
-    tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
-    Reply::versioned(&action.to_api(), &action)
 }
 
-/// `DELETE /actions/{ref}`, with its files if asked.
-pub async fn delete(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let action = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
-    refuse_system_pack(&action.pack)?;
-    let files = match body.take("remove_files") {
-        Some(true) => Ownership::read(&ctx, &action.pack).await?.removals(&action).await,
-        _ => Vec::new(),
-    };
-    let mut batch = Batch::new();
-    batch.delete::<Action>(action.id, ctx.expected(&action));
-    changes::commit(&ctx, &action.pack, &files, batch).await?;
-    ctx.publish_change::<Action>(action.id);
-    tracing::info!(action = action.reference, user = ctx.identity.user, "action deleted");
-    Ok(Reply::no_content())
+impl Handler for UpdateAction {
+    const SPEC: Spec = Spec::requires("Replace an action.", Permission::ActionModify).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
+        let old = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
+        refuse_system_pack(&old.pack)?;
+        let (action, files) = parse(&ctx, Self::body(&ctx)?, &old.pack).await?;
+        // The route's permission covers the stored action; its new name needs the permission as well.
+        ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
+        let action = Action { id: old.id, ..action };
+        refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
+        require_files(&ctx, &action, &files).await?;
+        let work = SavedContent::from_action(&action);
+        // A user who only enables an action or describes it doesn't become its author.
+        if work != SavedContent::from_action(&old) || !files.is_empty() {
+            work.record_author(ctx.services(), &ctx.identity.user).await?;
+        }
+        let mut action = Versioned { rev: old.rev, doc: action };
+        let mut batch = Batch::new();
+        batch.update(&action);
+        changes::commit(&ctx, &action.pack, &files, batch).await?;
+        action.rev += 1;
+        ctx.publish_change::<Action>(action.id);
+        announce_files(&ctx, &action, &files).await?;
+        tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
+        Response::versioned(&action.doc, &action)
+    }
+}
+
+impl Handler for DeleteAction {
+    const SPEC: Spec = Spec::requires("Delete an action.", Permission::ActionDelete).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let body = Self::body(&ctx)?;
+        let action = ctx.check_preconditions(ctx.by_ref::<Action>().await?)?;
+        refuse_system_pack(&action.pack)?;
+        let files = match body.remove_files {
+            Some(true) => Ownership::read(&ctx, &action.pack).await?.removals(&action).await,
+            _ => Vec::new(),
+        };
+        let mut batch = Batch::new();
+        batch.delete::<Action>(action.id, ctx.expected(&action));
+        changes::commit(&ctx, &action.pack, &files, batch).await?;
+        ctx.publish_change::<Action>(action.id);
+        tracing::info!(action = action.reference, user = ctx.identity.user, "action deleted");
+        Ok(Response::no_content())
+    }
 }

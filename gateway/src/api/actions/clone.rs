@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use api::actions::{ActionCloneInput, CloneAction};
 use auth::{Permission, Target};
 use domain::executions::authorship::SavedContent;
 use model::{Action, Id};
@@ -12,50 +13,51 @@ use super::ownership::Ownership;
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::refuse_system_pack;
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
-pub async fn clone(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let source = ctx.by_ref::<Action>().await?.doc;
-    let pack = body.take_text("dest_pack").unwrap_or_default();
-    let name = body.take_text("dest_action").unwrap_or_default();
-    let overwrite = body.take("overwrite").unwrap_or(false);
-    require(&ctx, Permission::ActionView, &source.pack, &source.name)?;
-    require(&ctx, Permission::ActionCreate, &pack, &name)?;
-    refuse_system_pack(&pack)?;
-    if files::directory(&ctx, &pack).await?.is_none() {
-        return Err(ApiError::bad_request(format!("Destination pack '{pack}' doesn't exist")));
+impl Handler for CloneAction {
+    const SPEC: Spec = Spec::new("Clone an action.", RouteAccess::CheckedByHandler(Permission::ActionCreate));
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
+        let ActionCloneInput { dest_pack: pack, dest_action: name, overwrite } = Self::body(&ctx)?;
+        let source = ctx.by_ref::<Action>().await?.doc;
+        require(&ctx, Permission::ActionView, &source.pack, &source.name)?;
+        require(&ctx, Permission::ActionCreate, &pack, &name)?;
+        refuse_system_pack(&pack)?;
+        if files::directory(&ctx, &pack).await?.is_none() {
+            return Err(ApiError::bad_request(format!("Destination pack '{pack}' doesn't exist")));
+        }
+        // The name becomes a file's name.
+        let plain = !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\', '\0']);
+        if !plain {
+            return Err(ApiError::bad_request(format!("Invalid action name \"{name}\".")));
+        }
+        let store = &ctx.services().store;
+        let existing = store.find_first::<Action>(&Find::eq("ref", format!("{pack}.{name}"))).await?;
+        if existing.is_some() && overwrite != Some(true) {
+            return Err(ApiError::bad_request("The requested destination action already exists"));
+        }
+        if existing.is_some() {
+            require(&ctx, Permission::ActionDelete, &pack, &name)?;
+        }
+        let clone = renamed(&source, &pack, &name, Id::fresh(ctx.services().now()));
+        let mut files = copies(&ctx, &source, &clone).await?;
+        let ownership = Ownership::read(&ctx, &pack).await?;
+        ownership.require_changes(&ctx, &clone, &files).await?;
+        SavedContent::from_action(&clone).record_author(ctx.services(), &ctx.identity.user).await?;
+        let mut batch = Batch::new();
+        if let Some(existing) = existing {
+            let mut old = ownership.removals(&existing).await;
+            old.retain(|old| files.iter().all(|new| Path::new(&new.path) != Path::new(&old.path)));
+            files.extend(old);
+            batch.delete::<Action>(existing.id, Some(existing.rev));
+        }
+        batch.insert(&clone);
+        changes::commit(&ctx, &pack, &files, batch).await?;
+        ctx.publish_change::<Action>(clone.id);
+        tracing::info!(action = source.reference, clone = clone.reference, user = ctx.identity.user, "action cloned");
+        Response::created(&clone)
     }
-    // The name becomes a file's name.
-    let plain = !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\', '\0']);
-    if !plain {
-        return Err(ApiError::bad_request(format!("Invalid action name \"{name}\".")));
-    }
-    let store = &ctx.services().store;
-    let existing = store.find_first::<Action>(&Find::eq("ref", format!("{pack}.{name}"))).await?;
-    if existing.is_some() && !overwrite {
-        return Err(ApiError::bad_request("The requested destination action already exists"));
-    }
-    if existing.is_some() {
-        require(&ctx, Permission::ActionDelete, &pack, &name)?;
-    }
-    let clone = renamed(&source, &pack, &name, Id::fresh(ctx.services().now()));
-    let mut files = copies(&ctx, &source, &clone).await?;
-    let ownership = Ownership::read(&ctx, &pack).await?;
-    ownership.require_changes(&ctx, &clone, &files).await?;
-    SavedContent::from_action(&clone).record_author(ctx.services(), &ctx.identity.user).await?;
-    let mut batch = Batch::new();
-    if let Some(existing) = existing {
-        let mut old = ownership.removals(&existing).await;
-        old.retain(|old| files.iter().all(|new| Path::new(&new.path) != Path::new(&old.path)));
-        files.extend(old);
-        batch.delete::<Action>(existing.id, Some(existing.rev));
-    }
-    batch.insert(&clone);
-    changes::commit(&ctx, &pack, &files, batch).await?;
-    ctx.publish_change::<Action>(clone.id);
-    tracing::info!(action = source.reference, clone = clone.reference, user = ctx.identity.user, "action cloned");
-    Reply::created(&clone.to_api())
 }
 
 /// Like [`RequestContext::require`], but answers 401 instead of 403, as StackStorm does for clones.

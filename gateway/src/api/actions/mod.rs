@@ -1,68 +1,125 @@
 //! Actions and their views.
 
-pub mod change;
-pub mod clone;
+mod change;
+mod clone;
 mod ownership;
 
-use domain::Services;
-use model::{Action, Object, Versioned};
-use serde_json::{Value, json};
+use api::Raw;
+use api::actions::{
+    Action, ActionParameters, CloneAction, CreateAction, DeleteAction, GetAction, GetActionEntryPoint,
+    GetActionOverview, GetActionParameters, ListActionOverviews, ListActions, UpdateAction,
+};
+use auth::Permission;
+use model::Versioned;
+use store::Order;
 
 use super::packs::files;
-use crate::http::{ApiError, List, Reply, RequestContext, Result, View, list_all, list_matching};
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, Reply, RequestContext, Response, Result, Route, Spec, View,
+};
+use crate::routes::routes_of;
 
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    match ctx.query.text("tags") {
-        None => list_all::<Action>(ctx, Action::to_api).await,
-        Some(name) => {
-            let is_tagged = |action: &Action| action.tags.iter().any(|tag| tag.name == name);
-            list_matching::<Action>(&ctx, is_tagged, Action::to_api).await
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListActions,
+        ListActionOverviews,
+        GetActionOverview,
+        GetActionParameters,
+        GetActionEntryPoint,
+        GetAction,
+        CreateAction,
+        UpdateAction,
+        DeleteAction,
+        CloneAction,
+    ]
+}
+
+const LIST: ListSpec = ListSpec {
+    page_size: None,
+    order: &[Order::Asc("pack"), Order::Asc("name")],
+    attributes: Attributes { excludable: &["parameters", "notify"], ..Attributes::WITH_REF },
+    ..ListSpec::DEFAULT
+};
+
+impl Handler for ListActions {
+    const SPEC: Spec = Spec::requires("List actions.", Permission::ActionList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Action>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
+        let list = List::new(&ctx, &query.list, &filters)?;
+        match &query.tags {
+            None => list.answer(ctx, View::<Action, _>::plain()).await,
+            Some(name) => {
+                let is_tagged = |action: &Action| action.tags.iter().any(|tag| tag.name == *name);
+                list.answer_matching(&ctx, is_tagged).await
+            }
         }
     }
 }
 
-/// Returns the runner's parameters, updated by the action's.
-async fn merged_parameters(services: &Services, action: &Action) -> Result<Object> {
-    let runner = services.catalog.runner_type(&action.runner_type).await?;
-    let runner = runner.map(|runner| runner.runner_parameters.clone()).unwrap_or_default();
-    Ok(model::schema::effective_parameters(&runner, &action.parameters))
-}
+impl Handler for GetAction {
+    const SPEC: Spec = Spec::requires("Get an action by ref or id.", Permission::ActionView).versioned();
 
-pub async fn parameters(ctx: RequestContext) -> Result<Reply> {
-    let action = ctx.by_ref::<Action>().await?;
-    Reply::json(&json!({"parameters": merged_parameters(ctx.services(), &action).await?}))
-}
-
-async fn overview_of(ctx: &RequestContext, action: &Action) -> Result<Object> {
-    let mut object = action.to_api();
-    object.insert("parameters".to_owned(), Value::Object(merged_parameters(ctx.services(), action).await?));
-    Ok(object)
-}
-
-pub async fn overviews(ctx: RequestContext) -> Result<Reply> {
-    let list = List::parse(&ctx)?;
-    list.answer(ctx, View::each(|ctx, row: Versioned<Action>| async move { overview_of(&ctx, &row).await })).await
-}
-
-pub async fn overview(ctx: RequestContext) -> Result<Reply> {
-    let action = ctx.by_ref::<Action>().await?;
-    Reply::json(&overview_of(&ctx, &action).await?)
-}
-
-/// `GET /actions/views/entry_point/{ref}`: the script as it is on disk.
-pub async fn entry_point(ctx: RequestContext) -> Result<Reply> {
-    let reference = ctx.params.get("ref");
-    let action = ctx.by_ref::<Action>().await?;
-    if action.entry_point.is_empty() {
-        return Err(ApiError::not_found(format!("Action ref_or_id={reference} has no entry_point to output")));
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
+        let action = ctx.by_ref::<Action>().await?;
+        Response::versioned(&action.doc, &action)
     }
-    let path = files::locate(&ctx, &action.pack, &format!("actions/{}", action.entry_point)).await?;
-    let file = files::read(&path, &action.entry_point, files::MAX_SHOWN_BYTES).await?;
-    let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
-    let kind = match extension {
-        "py" => "text/x-python",
-        "yaml" | "yml" => "application/x-yaml",
-        _ => mime_guess::from_path(&path).first_raw().unwrap_or("text/plain"),
-    };
-    Ok(Reply::raw(kind, file.bytes).sandboxed())
+}
+
+impl Handler for ListActionOverviews {
+    const SPEC: Spec =
+        Spec::requires("List actions with their runners' parameters.", Permission::ActionList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Action>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
+        let list = List::new(&ctx, &query.list, &filters)?;
+        list.answer(ctx, View::each(|ctx, row: Versioned<Action>| async move { overview(&ctx, row.doc).await })).await
+    }
+}
+
+impl Handler for GetActionOverview {
+    const SPEC: Spec = Spec::requires("Get an action with its runner's parameters.", Permission::ActionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
+        Response::json(&overview(&ctx, ctx.by_ref::<Action>().await?.doc).await?)
+    }
+}
+
+impl Handler for GetActionParameters {
+    const SPEC: Spec = Spec::requires("Get the parameters of an action and its runner.", Permission::ActionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionParameters>> {
+        let Action { parameters, .. } = overview(&ctx, ctx.by_ref::<Action>().await?.doc).await?;
+        Response::json(&ActionParameters { parameters })
+    }
+}
+
+impl Handler for GetActionEntryPoint {
+    const SPEC: Spec = Spec::requires("Get an action's entry point file.", Permission::ActionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Raw>> {
+        let action = ctx.by_ref::<Action>().await?;
+        if action.entry_point.is_empty() {
+            let fault = format!("Action ref_or_id={} has no entry_point to output", self.reference);
+            return Err(ApiError::not_found(fault));
+        }
+        let path = files::locate(&ctx, &action.pack, &format!("actions/{}", action.entry_point)).await?;
+        let file = files::read(&path, &action.entry_point, files::MAX_SHOWN_BYTES).await?;
+        let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
+        let kind = match extension {
+            "py" => "text/x-python",
+            "yaml" | "yml" => "application/x-yaml",
+            _ => mime_guess::from_path(&path).first_raw().unwrap_or("text/plain"),
+        };
+        Ok(Response::raw(kind, file.bytes).map(Reply::sandboxed))
+    }
+}
+
+/// Returns the action with its runner's parameters, updated by its own.
+async fn overview(ctx: &RequestContext, action: Action) -> Result<Action> {
+    let runner = ctx.services().catalog.runner_type(&action.runner_type).await?;
+    let runner = runner.map(|runner| runner.runner_parameters.clone()).unwrap_or_default();
+    Ok(Action { parameters: model::schema::effective_parameters(&runner, &action.parameters), ..action })
 }

@@ -1,20 +1,54 @@
 //! Action aliases: chat commands that run actions.
 
-pub mod execute;
+mod execute;
+mod matching;
 
 use std::sync::Arc;
 
+use api::Empty;
+use api::aliases::{
+    ActionAlias, CreateAlias, DeleteAlias, ExecuteAlias, GetAlias, GetAliasHelp, ListAliases, MatchAlias,
+    MatchAndExecuteAlias, UpdateAlias,
+};
+use api::definitions::AliasDefinition;
+use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::{Change, Event};
 use content::checks;
 use domain::aliases::{keep_secrets, masked};
-use model::{ActionAlias, Object, Versioned};
+use model::Versioned;
+use store::Order;
 
 use super::rules::require_action;
-use crate::http::{ApiError, List, Reply, RequestContext, Result, View};
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec,
+    View,
+};
+use crate::routes::routes_of;
 
-fn parse(ctx: &RequestContext) -> Result<ActionAlias> {
-    Ok(checks::alias(&ctx.object()?, ctx.services().now())?)
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListAliases,
+        CreateAlias,
+        MatchAlias,
+        GetAliasHelp,
+        GetAlias,
+        UpdateAlias,
+        DeleteAlias,
+        ExecuteAlias,
+        MatchAndExecuteAlias,
+    ]
+}
+
+const LIST: ListSpec = ListSpec {
+    sortable: &[("name", "name"), ("pack", "pack")],
+    order: &[Order::Asc("pack"), Order::Asc("name")],
+    attributes: Attributes::WITH_REF,
+    ..ListSpec::DEFAULT
+};
+
+fn parse(ctx: &RequestContext, definition: &AliasDefinition) -> Result<ActionAlias> {
+    Ok(checks::alias(&definition.0, ctx.services().now())?)
 }
 
 fn target(alias: &ActionAlias) -> Target {
@@ -26,29 +60,47 @@ fn announce(ctx: &RequestContext, change: Change, shown: &ActionAlias) {
     ctx.services().bus.publish(Arc::new(Event::Alias(change, Arc::new(shown.clone()))));
 }
 
-/// Converts an alias for the API. Secrets are masked, unless an administrator asks for them.
-async fn show(ctx: &RequestContext, alias: &ActionAlias) -> Result<Object> {
-    Ok(if ctx.show_secrets()? { alias.to_api() } else { masked(ctx.services(), alias).await?.to_api() })
+/// Masks the alias's secrets, unless an administrator asks for them.
+async fn show(ctx: &RequestContext, alias: ActionAlias, secrets: SecretsQuery) -> Result<ActionAlias> {
+    Ok(if ctx.shows_secrets(secrets) { alias } else { masked(ctx.services(), &alias).await? })
 }
 
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let list = List::parse(&ctx)?;
-    list.answer(ctx, View::each(|ctx, row: Versioned<ActionAlias>| async move { show(&ctx, &row).await })).await
+impl Handler for ListAliases {
+    const SPEC: Spec = Spec::requires("List action aliases.", Permission::ActionAliasList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ActionAlias>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
+        let list = List::new(&ctx, &query.list, &filters)?;
+        let secrets = query.secrets;
+        let view =
+            View::each(move |ctx, row: Versioned<ActionAlias>| async move { show(&ctx, row.doc, secrets).await });
+        list.answer(ctx, view).await
+    }
 }
 
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let alias = ctx.by_ref::<ActionAlias>().await?;
-    Reply::versioned(&show(&ctx, &alias).await?, &alias)
+impl Handler for GetAlias {
+    const SPEC: Spec = Spec::requires("Get an action alias.", Permission::ActionAliasView).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionAlias>> {
+        let alias = ctx.by_ref::<ActionAlias>().await?;
+        Response::versioned(&show(&ctx, alias.doc.clone(), Self::query(&ctx)?).await?, &alias)
+    }
 }
 
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    let alias = parse(&ctx)?;
-    ctx.require(Permission::ActionAliasCreate, target(&alias))?;
-    require_action(&ctx, &alias.action_ref)?;
-    let shown = masked(ctx.services(), &alias).await?;
-    ctx.insert(&alias).await.map_err(nameless)?;
-    announce(&ctx, Change::Create, &shown);
-    Reply::created(&shown.to_api())
+impl Handler for CreateAlias {
+    const SPEC: Spec =
+        Spec::new("Create an action alias.", RouteAccess::CheckedByHandler(Permission::ActionAliasCreate));
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionAlias>> {
+        let alias = parse(&ctx, &Self::body(&ctx)?)?;
+        ctx.require(Permission::ActionAliasCreate, target(&alias))?;
+        require_action(&ctx, &alias.action_ref)?;
+        let shown = masked(ctx.services(), &alias).await?;
+        ctx.insert(&alias).await.map_err(nameless)?;
+        announce(&ctx, Change::Create, &shown);
+        Response::created(&shown)
+    }
 }
 
 /// Sets `conflict-id` to null, as StackStorm does for action aliases.
@@ -58,24 +110,32 @@ fn nameless(error: store::StoreError) -> ApiError {
     error
 }
 
-/// `PUT /actionalias/{id}`: replaces the whole alias with this id or ref.
-pub async fn update(ctx: RequestContext) -> Result<Reply> {
-    let old = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
-    let mut doc = ActionAlias { id: old.id, ..parse(&ctx)? };
-    // The route's permission covers the stored alias; its new name needs the permission as well.
-    ctx.require(Permission::ActionAliasModify, target(&doc))?;
-    require_action(&ctx, &doc.action_ref)?;
-    keep_secrets(ctx.services(), &old, &mut doc).await?;
-    let shown = masked(ctx.services(), &doc).await?;
-    let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;
-    announce(&ctx, Change::Update, &shown);
-    Reply::versioned(&shown.to_api(), &alias)
+impl Handler for UpdateAlias {
+    const SPEC: Spec =
+        Spec::requires("Replace an action alias, by id or ref.", Permission::ActionAliasModify).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ActionAlias>> {
+        let old = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
+        let mut doc = ActionAlias { id: old.id, ..parse(&ctx, &Self::body(&ctx)?)? };
+        // The route's permission covers the stored alias; its new name needs the permission as well.
+        ctx.require(Permission::ActionAliasModify, target(&doc))?;
+        require_action(&ctx, &doc.action_ref)?;
+        keep_secrets(ctx.services(), &old, &mut doc).await?;
+        let shown = masked(ctx.services(), &doc).await?;
+        let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;
+        announce(&ctx, Change::Update, &shown);
+        Response::versioned(&shown, &alias)
+    }
 }
 
-pub async fn delete(ctx: RequestContext) -> Result<Reply> {
-    let alias = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
-    let shown = masked(ctx.services(), &alias).await?;
-    ctx.remove(&alias).await?;
-    announce(&ctx, Change::Delete, &shown);
-    Ok(Reply::no_content())
+impl Handler for DeleteAlias {
+    const SPEC: Spec = Spec::requires("Delete an action alias.", Permission::ActionAliasDelete).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let alias = ctx.check_preconditions(ctx.by_ref::<ActionAlias>().await?)?;
+        let shown = masked(ctx.services(), &alias).await?;
+        ctx.remove(&alias).await?;
+        announce(&ctx, Change::Delete, &shown);
+        Ok(Response::no_content())
+    }
 }

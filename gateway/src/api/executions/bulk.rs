@@ -1,15 +1,23 @@
 //! Changes of many executions that one request asks for: of all that meet some conditions, or of a list.
 
+use api::executions::{
+    BulkCount, BulkMatch, BulkRequest, CountBulkExecutions, CreateBulkOperation, GetBulkOperation, StopBulkOperation,
+};
 use auth::Permission;
 use http::StatusCode;
-use model::{BulkChange, BulkOperation, Execution, Id, Key, Object, Resource, Status, Versioned, WorkflowLanguage};
-use serde_json::{Value, json};
+use model::resource::to_object;
+use model::{
+    AuditEvent, BulkChange, BulkOperation, Execution, Id, Key, Object, Resource, Status, Versioned, WorkflowLanguage,
+};
+use serde::Deserialize;
+use serde_json::Value;
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::change::settle_user;
-use super::visibility;
+use super::{conditions, visibility};
+use crate::http::list::ids_with_prefix;
 use crate::http::pages::MAX_COUNTED;
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, body};
 
 const MAX_EXECUTIONS: u64 = 10_000;
 
@@ -26,12 +34,9 @@ struct Selection {
 
 impl Selection {
     async fn parse(ctx: &RequestContext) -> Result<Self> {
-        let mut body = ctx.object()?;
-        let change = body.take::<BulkChange>("change").ok_or_else(|| {
-            ApiError::bad_request("\"change\" must be cancel, pause, resume or rerun.").field("change")
-        })?;
-        let mut conds = match (body.take::<Object>("match"), body.take::<Vec<String>>("ids")) {
-            (Some(conditions), None) => ctx.list_spec()?.conditions(&conditions)?,
+        let BulkRequest { change, matching, ids, at_most } = read_body(ctx)?;
+        let mut conds = match (matching, ids) {
+            (Some(matching), None) => match_conditions(&matching)?,
             (None, Some(ids)) => vec![Condition::IdIn(parse_ids(&ids)?)],
             _ => return Err(ApiError::bad_request("Specify either \"match\" or \"ids\".")),
         };
@@ -44,8 +49,36 @@ impl Selection {
         }
         let possible = Find { conds, ..Find::default() };
         let permitted = only_permitted(ctx, change, possible.clone()).await?;
-        Ok(Self { change, possible, permitted, at_most: body.take("at_most") })
+        Ok(Self { change, possible, permitted, at_most })
     }
+}
+
+/// Returns the request's body, with errors that say more than those of the schema.
+fn read_body(ctx: &RequestContext) -> Result<BulkRequest> {
+    let body = ctx.parsed_body()?;
+    if body["change"].is_string() && BulkChange::deserialize(&body["change"]).is_err() {
+        return Err(ApiError::bad_request("\"change\" must be cancel, pause, resume or rerun.").field("change"));
+    }
+    if let Value::Object(given) = &body["match"] {
+        check_match(given)?;
+    }
+    body::read_as(ctx.route.body_schema(), body)
+}
+
+/// Returns 400 for a condition that would be ignored, as the change would then concern more than it seems to.
+fn check_match(given: &Object) -> Result<()> {
+    let fault = |name: &str, text: &str| ApiError::bad_request(format!("The condition \"{name}\" {text}.")).field(name);
+    if let Some((name, _)) = given.iter().find(|(_, value)| value.as_str().is_none_or(str::is_empty)) {
+        return Err(fault(name, "is not a string"));
+    }
+    let known = to_object(&BulkMatch::deserialize(given).map_err(ApiError::bad_request)?);
+    given.keys().find(|name| !known.contains_key(*name)).map_or(Ok(()), |name| Err(fault(name, "is unknown")))
+}
+
+fn match_conditions(matching: &BulkMatch) -> Result<Vec<Condition>> {
+    let mut conds = conditions::of(&matching.conditions)?;
+    conds.extend(matching.id.as_deref().map(|id| ids_with_prefix(id.trim_end_matches('*'))).transpose()?);
+    Ok(conds)
 }
 
 fn parse_ids(texts: &[String]) -> Result<Vec<Id>> {
@@ -79,104 +112,105 @@ async fn only_permitted(ctx: &RequestContext, change: BulkChange, mut find: Find
     Ok(find)
 }
 
-/// `POST /executions/bulk/count`: how many executions a request with this body would change.
-pub async fn count(ctx: RequestContext) -> Result<Reply> {
-    let Selection { possible, permitted, .. } = Selection::parse(&ctx).await?;
-    let store = &ctx.services().store;
-    let count = store.count_up_to(Execution::COLLECTION, &permitted, MAX_COUNTED).await?;
-    let all = match possible == permitted {
-        true => count,
-        false => store.count_up_to(Execution::COLLECTION, &possible, MAX_COUNTED).await?,
-    };
-    let not_permitted = all.saturating_sub(count);
-    Reply::json(&json!({"count": count, "not_permitted": not_permitted, "max": MAX_EXECUTIONS}))
+impl Handler for CountBulkExecutions {
+    const SPEC: Spec =
+        Spec::requires("Count the executions that a bulk change would affect.", Permission::ExecutionList)
+            .audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<BulkCount>> {
+        let Selection { possible, permitted, .. } = Selection::parse(&ctx).await?;
+        let store = &ctx.services().store;
+        let count = store.count_up_to(Execution::COLLECTION, &permitted, MAX_COUNTED).await?;
+        let all = match possible == permitted {
+            true => count,
+            false => store.count_up_to(Execution::COLLECTION, &possible, MAX_COUNTED).await?,
+        };
+        let not_permitted = all.saturating_sub(count);
+        Response::json(&BulkCount { count, not_permitted, max: MAX_EXECUTIONS })
+    }
 }
 
-/// `POST /executions/bulk`: the change goes on after the response, which has its id.
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    let Selection { change, permitted, at_most, .. } = Selection::parse(&ctx).await?;
-    let services = ctx.services();
-    // Of canceled executions, the last begin to wait first: otherwise they would start in place of the others.
-    let order = match change {
-        BulkChange::Cancel => Order::Desc("start_timestamp"),
-        BulkChange::Pause | BulkChange::Resume | BulkChange::Rerun => Order::Asc("start_timestamp"),
-    };
-    let ids = services.store.ids(Execution::COLLECTION, &permitted.order(order).limit(MAX_EXECUTIONS + 1)).await?;
-    if ids.len() as u64 > MAX_EXECUTIONS {
-        return Err(too_many());
-    }
-    if at_most.is_some_and(|most| ids.len() as u64 > most) {
-        let fault = format!("The request now matches {} executions. Nothing was changed.", ids.len());
-        return Err(ApiError::new(StatusCode::CONFLICT, fault).field("at_most"));
-    }
-    let (user, now) = (ctx.identity.user.clone(), services.now());
-    let mut context = Object::new();
-    if change == BulkChange::Rerun {
-        context.insert("user".to_owned(), user.as_str().into());
-        settle_user(&ctx, &user, &mut context).await?;
-    }
-    let mut operation = BulkOperation {
-        id: ctx.derived_id.unwrap_or_else(|| Id::fresh(now)),
-        change,
-        user,
-        context,
-        created_at: now,
-        ended_at: None,
-        total: ids.len() as u64,
-        remaining: ids,
-        changed: 0,
-        failed: 0,
-        failures: Vec::new(),
-        check_at: Some(now),
-    };
-    if operation.remaining.is_empty() {
-        operation.end(now);
-    }
-    ctx.audit.set_resource(&operation.id.to_string());
-    if !services.store.insert_or_ignore(&operation).await?
-        && let Some(stored) = services.store.read::<BulkOperation>(operation.id).await?
-    {
-        // An earlier attempt of the same request has begun.
-        operation = stored.doc;
-    }
-    ctx.gateway.bulk_operations.notify_one();
-    tracing::info!(operation = %operation.id, ?change, total = operation.total, "bulk change requested");
-    Reply::json_status(StatusCode::ACCEPTED, &show(&operation))
-}
+impl Handler for CreateBulkOperation {
+    const SPEC: Spec = Spec::requires("Cancel, pause, resume or re-run executions in bulk.", Permission::ExecutionList);
 
-fn show(operation: &BulkOperation) -> Value {
-    json!({
-        "id": operation.id,
-        "change": operation.change,
-        "user": operation.user,
-        "created_at": operation.created_at,
-        "ended_at": operation.ended_at,
-        "total": operation.total,
-        "changed": operation.changed,
-        "failed": operation.failed,
-        "failures": operation.failures,
-    })
+    async fn handle(self, ctx: RequestContext) -> Result<Response<api::executions::BulkOperation>> {
+        let Selection { change, permitted, at_most, .. } = Selection::parse(&ctx).await?;
+        let services = ctx.services();
+        // Of canceled executions, the last begin to wait first: otherwise they would start in place of the others.
+        let order = match change {
+            BulkChange::Cancel => Order::Desc("start_timestamp"),
+            BulkChange::Pause | BulkChange::Resume | BulkChange::Rerun => Order::Asc("start_timestamp"),
+        };
+        let ids = services.store.ids(Execution::COLLECTION, &permitted.order(order).limit(MAX_EXECUTIONS + 1)).await?;
+        if ids.len() as u64 > MAX_EXECUTIONS {
+            return Err(too_many());
+        }
+        if at_most.is_some_and(|most| ids.len() as u64 > most) {
+            let fault = format!("The request now matches {} executions. Nothing was changed.", ids.len());
+            return Err(ApiError::new(StatusCode::CONFLICT, fault).field("at_most"));
+        }
+        let (user, now) = (ctx.identity.user.clone(), services.now());
+        let mut context = Object::new();
+        if change == BulkChange::Rerun {
+            context.insert("user".to_owned(), user.as_str().into());
+            settle_user(&ctx, &user, &mut context).await?;
+        }
+        let mut operation = BulkOperation {
+            id: ctx.derived_id.unwrap_or_else(|| Id::fresh(now)),
+            change,
+            user,
+            context,
+            created_at: now,
+            ended_at: None,
+            total: ids.len() as u64,
+            remaining: ids,
+            changed: 0,
+            failed: 0,
+            failures: Vec::new(),
+            check_at: Some(now),
+        };
+        if operation.remaining.is_empty() {
+            operation.end(now);
+        }
+        ctx.audit.set_resource(&operation.id.to_string());
+        if !services.store.insert_or_ignore(&operation).await?
+            && let Some(stored) = services.store.read::<BulkOperation>(operation.id).await?
+        {
+            // An earlier attempt of the same request has begun.
+            operation = stored.doc;
+        }
+        ctx.gateway.bulk_operations.notify_one();
+        tracing::info!(operation = %operation.id, ?change, total = operation.total, "bulk change requested");
+        Ok(Response::json(&operation.into())?.status(StatusCode::ACCEPTED))
+    }
 }
 
 /// Returns the operation that the path names; 404 for those of others, unless the caller sees all.
-async fn find(ctx: &RequestContext, sees_all: bool) -> Result<Versioned<BulkOperation>> {
+async fn find_operation(ctx: &RequestContext, id: &str, sees_all: bool) -> Result<Versioned<BulkOperation>> {
     let found = ctx.by_id::<BulkOperation>().await?;
     match sees_all || found.user == ctx.identity.user {
         true => Ok(found),
-        false => Err(ApiError::unknown_id(ctx.params.get("id"))),
+        false => Err(ApiError::unknown_id(id)),
     }
 }
 
-/// `GET /executions/bulk/{id}`: how far a change has come. The audit log names it to those who read that.
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let operation = find(&ctx, ctx.identity.grants.can(Permission::AuditView)).await?;
-    Reply::json(&show(&operation))
+impl Handler for GetBulkOperation {
+    const SPEC: Spec = Spec::requires("Get the progress of a bulk change.", Permission::ExecutionList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<api::executions::BulkOperation>> {
+        // The audit log names the operation to those who read it.
+        let operation = find_operation(&ctx, &self.id, ctx.identity.grants.can(Permission::AuditView)).await?;
+        Response::json(&operation.doc.into())
+    }
 }
 
-/// `DELETE /executions/bulk/{id}`: executions that aren't changed yet stay as they are.
-pub async fn stop(ctx: RequestContext) -> Result<Reply> {
-    let mut operation = find(&ctx, ctx.identity.is_admin()).await?;
-    operation.doc.end(ctx.services().now());
-    let ended = ctx.services().store.update(operation).await?;
-    Reply::json(&show(&ended))
+impl Handler for StopBulkOperation {
+    const SPEC: Spec = Spec::requires("Stop a bulk change.", Permission::ExecutionList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<api::executions::BulkOperation>> {
+        let mut operation = find_operation(&ctx, &self.id, ctx.identity.is_admin()).await?;
+        operation.doc.end(ctx.services().now());
+        let ended = ctx.services().store.update(operation).await?;
+        Response::json(&ended.doc.into())
+    }
 }

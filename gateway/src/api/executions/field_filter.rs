@@ -7,6 +7,7 @@ use model::{Execution, Id, Versioned};
 use serde_json::Value;
 use store::Condition;
 
+use super::attributes;
 use crate::http::{ApiError, DocumentPages, List, RequestContext, Result};
 
 /// Paths that have a field in the store.
@@ -44,10 +45,9 @@ pub struct FieldFilter(Vec<Term>);
 impl FieldFilter {
     /// Parses the request's filter. Terms with an index replace the list's conditions on the same field; the others are
     /// returned.
-    pub fn parse(ctx: &RequestContext, list: &mut List) -> Result<Option<Self>> {
-        let known = ctx.list_spec()?.attributes.known;
+    pub fn parse(filter: &[String], list: &mut List) -> Result<Option<Self>> {
         let mut terms = Vec::new();
-        for text in ctx.query.all("filter").flat_map(str::split_whitespace) {
+        for text in filter.iter().flat_map(|terms| terms.split_whitespace()) {
             let (path, value) = text.split_once(':').ok_or_else(|| {
                 ApiError::bad_request(format!("invalid format for filter \"{text}\" (expected FIELD:VALUE)"))
             })?;
@@ -58,9 +58,9 @@ impl FieldFilter {
             }
             let mut names = path.split('.').map(str::to_owned);
             let term = Term { attribute: names.next().unwrap_or_default(), path: names.collect(), value: value.into() };
-            let is_among = |names: &str| names.split(' ').any(|name| name == term.attribute);
-            let unknown = if is_among(known) { term.path.first() } else { Some(&term.attribute) };
-            if let Some(name) = unknown.filter(|_| !is_among(OBJECTS)) {
+            let is_object = OBJECTS.split(' ').any(|name| name == term.attribute);
+            let unknown = if attributes::is_known(&term.attribute) { term.path.first() } else { Some(&term.attribute) };
+            if let Some(name) = unknown.filter(|_| !is_object) {
                 return Err(ApiError::bad_request(format!("Cannot resolve field \"{name}\"")));
             }
             terms.push(term);
@@ -69,11 +69,11 @@ impl FieldFilter {
     }
 
     /// Limits the list to the matches on its page, and returns the number of all matches that were seen.
-    pub async fn apply(&self, ctx: &RequestContext, list: &mut List) -> Result<u64> {
+    pub async fn apply(&self, ctx: &RequestContext, list: &mut List, has_after: bool) -> Result<u64> {
         let (begun, most) = (Instant::now(), ctx.gateway.options.limits.max_rows);
         let mut find = list.find.clone().limit(most);
         // With `after`, the offset skips stored executions. Otherwise it skips matches.
-        let skipped = if ctx.query.text("after").is_some() { 0 } else { std::mem::take(&mut find.offset) };
+        let skipped = if has_after { 0 } else { std::mem::take(&mut find.offset) };
         let end = list.page.limit.map_or(u64::MAX, |limit| skipped.saturating_add(limit));
         let mut pages = DocumentPages::find::<Execution>(ctx, &find).await?;
         let (mut read, mut total, mut page): (u64, u64, Vec<Id>) = (0, 0, Vec::new());
@@ -106,7 +106,7 @@ impl FieldFilter {
         // Secrets are masked here, so nobody can guess them by filtering.
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
         let wants = |name: &str| self.0.iter().any(|term| term.attribute == name);
-        let shown = execution_view::execution_parts(ctx.services(), execution, options, &wants).await?;
+        let shown = execution_view::execution_parts(ctx.services(), execution, options, &wants).await?.into_object();
         let holds = |term: &Term| shown.get(&term.attribute).is_some_and(|value| has(value, &term.path, &term.value));
         Ok(self.0.iter().all(holds))
     }

@@ -1,50 +1,81 @@
 //! Executions.
 
-pub mod bulk;
+mod attributes;
+mod bulk;
 pub mod change;
-pub mod definition;
+mod children;
+mod conditions;
+mod definition;
 mod fault;
 mod field_filter;
-pub mod histogram;
+mod filter_values;
+mod histogram;
+mod list;
 mod outage;
-pub mod output_lines;
+mod output_lines;
 mod output_search;
-pub mod output_text;
-pub mod read;
+mod output_text;
+mod read;
 pub mod row;
 mod search;
+pub mod status;
 pub mod stored_output;
 pub mod task_rows;
 pub mod visibility;
-pub mod wait;
+mod wait;
 
+use api::executions as endpoints;
+use api::list::SecretsQuery;
 use auth::Permission;
 use domain::execution_view::{self, ViewOptions};
-use model::{Execution, Object, Versioned};
+use model::{Execution, Versioned};
 
-use crate::http::{ApiError, RequestContext, Result};
+use crate::http::{ApiError, RequestContext, Result, Route};
 use crate::lookup;
+use crate::routes::routes_of;
 
-/// Returns the execution that the path names by id, or the newest for `last`; 404 if there is none. `permission` is
-/// that of the route: for `last`, a newer execution may have come since it was checked.
-pub async fn find(ctx: &RequestContext, permission: Permission) -> Result<Versioned<Execution>> {
-    find_by_id(ctx, ctx.params.get("id"), permission).await
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        endpoints::ListExecutions,
+        endpoints::CreateExecution,
+        endpoints::GetExecutionFilterValues,
+        endpoints::GetExecutionHistogram,
+        endpoints::ListExecutionWaits,
+        endpoints::CreateBulkOperation,
+        endpoints::CountBulkExecutions,
+        endpoints::GetBulkOperation,
+        endpoints::StopBulkOperation,
+        endpoints::GetExecution,
+        endpoints::UpdateExecution,
+        endpoints::CancelExecution,
+        endpoints::GetExecutionOutput,
+        endpoints::GetExecutionOutputLines,
+        endpoints::GetExecutionResult,
+        endpoints::GetExecutionDefinition,
+        endpoints::GetExecutionAttribute,
+        endpoints::ListExecutionChildren,
+        endpoints::GetExecutionWait,
+        endpoints::RerunExecution,
+    ]
 }
 
-/// Like [`find`], for an execution that the body names.
-pub(crate) async fn find_by_id(
-    ctx: &RequestContext,
-    text: &str,
-    permission: Permission,
-) -> Result<Versioned<Execution>> {
+/// Returns the execution with this id, or the newest for `last`; 404 if there is none. `permission` is that of the
+/// route: for `last`, a newer execution may have come since it was checked.
+pub(crate) async fn find(ctx: &RequestContext, text: &str, permission: Permission) -> Result<Versioned<Execution>> {
     let found = lookup::execution(ctx.services(), text, ctx.isolated_user()).await?;
     let found = found.ok_or_else(|| ApiError::unknown_id(text))?;
     ctx.require_execution(permission, &found)?;
     Ok(found)
 }
 
-/// Converts an execution for the API, with the options of the request.
-pub(crate) async fn show(ctx: &RequestContext, execution: &Execution, fresh: bool) -> Result<Object> {
-    let options = ViewOptions { show_secrets: ctx.show_secrets()?, with_blobs: true, fresh, without_children: false };
+/// Converts an execution for the API, with its whole result.
+pub(crate) async fn show(
+    ctx: &RequestContext,
+    execution: &Execution,
+    secrets: SecretsQuery,
+    fresh: bool,
+) -> Result<api::executions::Execution> {
+    let show_secrets = ctx.shows_secrets(secrets);
+    let options = ViewOptions { show_secrets, with_blobs: true, fresh, without_children: false };
     Ok(execution_view::execution(ctx.services(), execution, options).await?)
 }

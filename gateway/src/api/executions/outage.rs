@@ -1,5 +1,6 @@
 //! Missing parts of the cluster that keep an execution from going on.
 
+use api::executions::WaitReason;
 use domain::{Services, permits, runner_leases};
 use model::{Dependency, Execution, Status};
 
@@ -15,14 +16,13 @@ pub enum Outage {
 }
 
 impl Outage {
-    /// Returns the value of `reason` in responses.
-    pub const fn name(self) -> &'static str {
+    pub const fn reason(self) -> WaitReason {
         match self {
-            Self::NoMajority => "no_majority",
-            Self::Coordinator => "coordinator",
-            Self::WorkflowState => "workflow_state",
-            Self::Bus => "bus",
-            Self::NoRunner => "no_runner",
+            Self::NoMajority => WaitReason::NoMajority,
+            Self::Coordinator => WaitReason::Coordinator,
+            Self::WorkflowState => WaitReason::WorkflowState,
+            Self::Bus => WaitReason::Bus,
+            Self::NoRunner => WaitReason::NoRunner,
         }
     }
 

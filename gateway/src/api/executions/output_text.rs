@@ -4,6 +4,8 @@
 use std::collections::HashMap;
 use std::fmt::Write as _;
 
+use api::executions::{GetExecutionOutput, GetExecutionResult, ResultQuery};
+use api::{Raw, Text};
 use auth::Permission;
 use axum::body::Body;
 use domain::{Services, execution_view};
@@ -15,33 +17,35 @@ use store::StoreError;
 use super::find;
 use super::stored_output::{Cursor, Direction, StoredOutput, TaskNames};
 use crate::http::compression::gzip;
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, Reply, RequestContext, Response, Result, Spec};
 
 /// Number of lines that are merged at a time: with their times and tasks, short ones grow several times over.
 const MERGED_LINES: usize = 5000;
 
-/// `GET /executions/{id}/output`: the stored output, streamed.
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let is_merged = ctx.query.flag("below")?;
-    let root = find(&ctx, Permission::ExecutionView).await?;
-    let output = StoredOutput::select(ctx.services(), root.id, is_merged, ctx.query.text("output_type")).await?;
-    let mut text = OutputText { output, is_merged, tasks: TaskNames::default(), open: HashMap::new() };
-    // The first page is read before the response begins: if the store fails, the answer is 503, not an empty text.
-    let (first, next) = text.page(ctx.services(), None).await?;
-    let others = stream::try_unfold((ctx, text, next), |(ctx, mut text, next)| async move {
-        if next.is_none() {
-            return Ok(None);
-        }
-        let (part, next) = text.page(ctx.services(), next).await?;
-        Ok::<_, ApiError>(Some((part, (ctx, text, next))))
-    });
-    let pages = stream::iter([Ok(first)]).chain(others);
-    Ok(Reply::raw("text/plain; charset=UTF-8", Body::from_stream(pages)))
+impl Handler for GetExecutionOutput {
+    const SPEC: Spec = Spec::requires("Get an execution's output so far.", Permission::ExecutionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Text>> {
+        let query = Self::query(&ctx)?;
+        let root = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let output = StoredOutput::select(ctx.services(), root.id, &query).await?;
+        let mut text = OutputText { output, tasks: TaskNames::default(), open: HashMap::new() };
+        // The first page is read before the response begins: if the store fails, the answer is 503, not an empty text.
+        let (first, next) = text.page(ctx.services(), None).await?;
+        let others = stream::try_unfold((ctx, text, next), |(ctx, mut text, next)| async move {
+            if next.is_none() {
+                return Ok(None);
+            }
+            let (part, next) = text.page(ctx.services(), next).await?;
+            Ok::<_, ApiError>(Some((part, (ctx, text, next))))
+        });
+        let pages = stream::iter([Ok(first)]).chain(others);
+        Ok(Response::rendered(Reply::raw("text/plain; charset=UTF-8", Body::from_stream(pages))))
+    }
 }
 
 struct OutputText {
     output: StoredOutput,
-    is_merged: bool,
     tasks: TaskNames,
     /// Lines without an end, by source, with the time of their last part.
     open: HashMap<(Id, OutputType), (Timestamp, String)>,
@@ -54,9 +58,9 @@ impl OutputText {
         services: &Services,
         from: Option<Cursor>,
     ) -> Result<(String, Option<Cursor>), StoreError> {
-        let lines = if self.is_merged { MERGED_LINES } else { usize::MAX };
+        let lines = if self.output.below { MERGED_LINES } else { usize::MAX };
         let page = self.output.read(services, Direction::Forward, from, lines).await?;
-        if !self.is_merged {
+        if !self.output.below {
             return Ok((page.chunks.iter().map(|chunk| chunk.data.as_str()).collect(), page.next));
         }
         self.tasks.load(services, &page.chunks).await?;
@@ -96,23 +100,25 @@ fn write_line(text: &mut String, at: Timestamp, task: Option<&str>, line: &str) 
     let _ = writeln!(text, "{at} {}  {line}", task.unwrap_or("-"));
 }
 
-/// `GET /executions/{id}/result`: the result as a file.
-pub async fn result(ctx: RequestContext) -> Result<Reply> {
-    let (download, compress) = (ctx.query.flag("download")?, ctx.query.flag("compress")?);
-    let pretty = ctx.query.flag("pretty_format")?;
-    let execution = find(&ctx, Permission::ExecutionView).await?;
-    let value = execution_view::shown_result(ctx.services(), &execution, ctx.show_secrets()?).await?;
-    let text = if pretty { serde_json::to_vec_pretty(&value) } else { serde_json::to_vec(&value) };
-    let text = text.map_err(ApiError::internal)?;
-    let mut name = format!("execution_{}_result.json", execution.id);
-    let mut reply = if compress {
-        name.push_str(".gz");
-        Reply::raw("application/x-gzip", gzip(text).await?).header(CONTENT_ENCODING, "gzip")
-    } else {
-        Reply::raw("text/json", text)
-    };
-    if download {
-        reply = reply.header(CONTENT_DISPOSITION, &format!("attachment; filename={name}"));
+impl Handler for GetExecutionResult {
+    const SPEC: Spec = Spec::requires("Get an execution's result.", Permission::ExecutionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Raw>> {
+        let ResultQuery { download, compress, pretty_format, secrets } = Self::query(&ctx)?;
+        let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let value = execution_view::shown_result(ctx.services(), &execution, ctx.shows_secrets(secrets)).await?;
+        let text = if pretty_format { serde_json::to_vec_pretty(&value) } else { serde_json::to_vec(&value) };
+        let text = text.map_err(ApiError::internal)?;
+        let mut name = format!("execution_{}_result.json", execution.id);
+        let mut reply = if compress {
+            name.push_str(".gz");
+            Response::raw("application/x-gzip", gzip(text).await?).header(CONTENT_ENCODING, "gzip")
+        } else {
+            Response::raw("text/json", text)
+        };
+        if download {
+            reply = reply.header(CONTENT_DISPOSITION, &format!("attachment; filename={name}"));
+        }
+        Ok(reply)
     }
-    Ok(reply)
 }

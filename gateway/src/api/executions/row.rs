@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
 use domain::execution_view::{self, ViewOptions};
 use domain::{DomainError, Services};
 use model::{Execution, Object, Versioned};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::fault;
-use crate::http::{List, Reply, RequestContext, Result, View};
+use crate::http::{List, RequestContext, Response, Result, View};
 
 /// Number of parameters that are shown, and the maximum length of each in characters.
 const MAX_PARAMETERS: usize = 4;
@@ -19,18 +20,19 @@ const MAX_RESULT_BYTES: u64 = 256 * 1024;
 const MAX_LINE_CHARS: usize = 300;
 
 /// Answers a list request with rows.
-pub async fn list(ctx: RequestContext, list: List) -> Result<Reply> {
-    let show =
-        |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move { Ok(read(ctx.services(), &row).await?) };
+pub async fn list(ctx: RequestContext, list: List) -> Result<Response<Vec<ExecutionEntry>>> {
+    let show = |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move {
+        Ok(ExecutionEntry::from(read(ctx.services(), &row).await?))
+    };
     list.answer(ctx, View::each(show).cached("row".to_owned(), |_| true)).await
 }
 
-pub async fn read(services: &Services, execution: &Execution) -> Result<Object, DomainError> {
+pub async fn read(services: &Services, execution: &Execution) -> Result<ExecutionRow, DomainError> {
     Ok(of(execution, &attributes(services, execution).await?))
 }
 
 /// Returns those attributes of an execution that its row is made from, with secrets masked.
-pub(super) async fn attributes(services: &Services, execution: &Execution) -> Result<Object, DomainError> {
+pub(super) async fn attributes(services: &Services, execution: &Execution) -> Result<ShownExecution, DomainError> {
     let is_failed = execution.status.is_failed();
     let with_blobs = is_failed && execution.result_size <= MAX_RESULT_BYTES;
     let options = ViewOptions { show_secrets: false, with_blobs, without_children: true, fresh: false };
@@ -38,41 +40,44 @@ pub(super) async fn attributes(services: &Services, execution: &Execution) -> Re
     execution_view::execution_parts(services, execution, options, &wants).await
 }
 
-pub(super) fn of(execution: &Execution, shown: &Object) -> Object {
-    let error = shown.get("result").and_then(fault::line).map(|line| cut(&line, MAX_LINE_CHARS));
-    let about = shown.get("parameters").and_then(Value::as_object).map(about).unwrap_or_default();
-    let rule = shown.get("rule").and_then(|rule| rule.get("ref"));
-    model::resource::to_object(&json!({
-        "id": execution.id,
-        "status": execution.status,
-        "action": execution.action,
-        "is_workflow": execution.action_is_workflow,
-        "about": about,
-        "error": error,
-        "start_timestamp": execution.start_timestamp,
-        "end_timestamp": execution.end_timestamp,
-        "user": execution.user().unwrap_or_default(),
-        "rule": rule,
-        "parent": execution.parent,
-        "task": task(execution),
-        "log": execution.log,
-    }))
+pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
+    ExecutionRow {
+        id: execution.id,
+        status: execution.status,
+        action: execution.action.clone(),
+        is_workflow: execution.action_is_workflow,
+        about: match &shown.parameters {
+            Some(ExecutionParameters::ByName(parameters)) => about(parameters),
+            Some(ExecutionParameters::Masked(_)) | None => String::new(),
+        },
+        error: shown.result.as_ref().and_then(fault::line).map(|line| cut(&line, MAX_LINE_CHARS)),
+        start_timestamp: execution.start_timestamp,
+        end_timestamp: execution.end_timestamp,
+        user: execution.user().unwrap_or_default().to_owned(),
+        rule: shown.rule.as_deref().and_then(|rule| text(rule, "ref")),
+        parent: execution.parent,
+        task: task(execution),
+        log: execution.log.clone(),
+    }
 }
 
-/// Returns the place of an execution in its parent workflow; null if it has none.
-pub(crate) fn task(execution: &Execution) -> Value {
-    let text = |object: &Value, name: &str| object.get(name).and_then(Value::as_str).map(str::to_owned);
+fn text(object: &Value, name: &str) -> Option<String> {
+    object.get(name).and_then(Value::as_str).map(str::to_owned)
+}
+
+/// Returns the place of an execution in its parent workflow, if it has one.
+pub(crate) fn task(execution: &Execution) -> Option<ExecutionTask> {
     // A Mistral workflow that is no task has its own id there.
     let of_mistral = || execution.context.get("mistral").filter(|link| link.get("task_name").is_some());
     if let Some(task) = execution.context.get("orquesta").or_else(of_mistral) {
-        return json!({
-            "name": text(task, "task_name"),
-            "instance": text(task, "task_execution_id"),
-            "item": task.get("item_id"),
+        return Some(ExecutionTask {
+            name: text(task, "task_name"),
+            instance: text(task, "task_execution_id"),
+            item: task.get("item_id").and_then(Value::as_u64),
         });
     }
-    let name = execution.context.get("chain").and_then(|node| text(node, "name"));
-    name.map_or(Value::Null, |name| json!({"name": name, "instance": execution.id, "item": null}))
+    let name = text(execution.context.get("chain")?, "name")?;
+    Some(ExecutionTask { name: Some(name), instance: Some(execution.id.to_string()), item: None })
 }
 
 /// Returns the first parameters as one line: `host=web1  port=80`, or only the value if there is one parameter.
@@ -116,6 +121,8 @@ fn cut(text: &str, max_chars: usize) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

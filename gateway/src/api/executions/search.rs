@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use model::{Execution, Object, Status, Versioned};
+use api::executions::{ExecutionEntry, ExecutionListQuery};
+use model::{Execution, Status, Versioned};
 use serde_json::Value;
 use store::{Condition, Order};
 
 use super::row;
-use crate::http::{ApiError, List, Query, RequestContext, Result, RowSearch};
+use crate::http::{ApiError, List, RequestContext, Result, RowSearch};
 
 #[derive(Debug)]
 pub struct Search {
@@ -18,9 +19,9 @@ pub struct Search {
 
 impl Search {
     /// Returns `None` if the request has no such conditions.
-    pub fn parse(ctx: &RequestContext) -> Result<Option<Self>> {
-        let contains = ctx.query.text("contains").map(str::to_lowercase);
-        let seconds = ctx.query.integer("min_seconds")?;
+    pub fn parse(query: &ExecutionListQuery) -> Result<Option<Self>> {
+        let contains = query.contains.as_deref().map(str::to_lowercase);
+        let seconds = query.min_seconds;
         if contains.is_none() && seconds.is_none() {
             return Ok(None);
         }
@@ -39,29 +40,31 @@ impl Search {
 }
 
 impl RowSearch<Execution> for Search {
-    async fn row(&self, ctx: &RequestContext, execution: &Versioned<Execution>) -> Result<Option<Object>> {
+    type Row = ExecutionEntry;
+
+    async fn row(&self, ctx: &RequestContext, execution: &Versioned<Execution>) -> Result<Option<ExecutionEntry>> {
         let end = execution.end_timestamp.unwrap_or_else(|| ctx.services().now());
         if end.saturating_duration_since(execution.start_timestamp) < self.min_elapsed {
             return Ok(None);
         }
         let shown = row::attributes(ctx.services(), execution).await?;
         let row = row::of(execution, &shown);
-        let Some(wanted) = &self.contains else { return Ok(Some(row)) };
+        let Some(wanted) = &self.contains else { return Ok(Some(row.into())) };
         // Secrets are masked here, so nobody can guess them by searching.
-        let parameters = shown.get("parameters").map(Value::to_string).unwrap_or_default();
-        let error = row.get("error").and_then(Value::as_str).unwrap_or_default();
+        let parameters = shown.parameters.map(|parameters| Value::from(parameters).to_string()).unwrap_or_default();
+        let error = row.error.as_deref().unwrap_or_default();
         let fits = [&*parameters, error].iter().any(|text| text.to_lowercase().contains(wanted));
-        Ok(fits.then_some(row))
+        Ok(fits.then(|| row.into()))
     }
 }
 
-pub fn apply_order(query: &Query, list: &mut List) {
-    let only_after = query.text("timestamp_gt").is_some() && query.text("timestamp_lt").is_none();
-    if query.text("sort_asc").is_some() {
+pub fn apply_order(query: &ExecutionListQuery, list: &mut List) {
+    let only_after = query.conditions.timestamp_gt.is_some() && query.conditions.timestamp_lt.is_none();
+    if query.sort_asc.is_some() {
         list.find.order = vec![Order::Asc("start_timestamp")];
-    } else if query.text("sort_desc").is_some() {
+    } else if query.sort_desc.is_some() {
         list.find.order = vec![Order::Desc("start_timestamp")];
-    } else if only_after && query.text("sort").is_none() {
+    } else if only_after && query.list.sort.is_empty() {
         list.find.order = vec![Order::Asc("start_timestamp")];
     }
     let is_longest_first = match list.find.order.first() {
@@ -70,7 +73,7 @@ pub fn apply_order(query: &Query, list: &mut List) {
         _ => return,
     };
     // Executions that haven't completed have no duration yet, but that which began first has taken longest.
-    if has_only_uncompleted_statuses(query) {
+    if query.conditions.status.as_deref().is_some_and(are_all_uncompleted) {
         let field = "start_timestamp";
         list.find.order = vec![if is_longest_first { Order::Asc(field) } else { Order::Desc(field) }];
     } else {
@@ -78,8 +81,8 @@ pub fn apply_order(query: &Query, list: &mut List) {
     }
 }
 
-fn has_only_uncompleted_statuses(query: &Query) -> bool {
-    let statuses = query.list("status");
-    let is_uncompleted = |text: &&str| Status::parse(text).is_some_and(|status| !status.is_completed());
-    !statuses.is_empty() && statuses.iter().all(is_uncompleted)
+fn are_all_uncompleted(statuses: &str) -> bool {
+    let mut statuses = statuses.split(',').filter(|text| !text.is_empty()).peekable();
+    let is_uncompleted = |text: &str| Status::parse(text).is_some_and(|status| !status.is_completed());
+    statuses.peek().is_some() && statuses.all(is_uncompleted)
 }

@@ -3,9 +3,9 @@
 use std::collections::{HashMap, HashSet};
 use std::fmt;
 
+use api::executions::OutputQuery;
 use domain::Services;
 use model::{Execution, Id, Key, OutputChunk, Resource};
-use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreError, StoreExt};
 
 use super::row;
@@ -70,8 +70,8 @@ pub struct StoredOutput {
 
 impl StoredOutput {
     /// Selects the output of an execution, and with `below` that of all executions below it.
-    pub async fn select(services: &Services, root: Id, below: bool, kind: Option<&str>) -> Result<Self, StoreError> {
-        let output_type = kind.filter(|kind| *kind != "all").map(str::to_owned);
+    pub async fn select(services: &Services, root: Id, query: &OutputQuery) -> Result<Self, StoreError> {
+        let (below, output_type) = (query.below, query.output_type.clone().filter(|kind| kind != "all"));
         let mut output = Self { root, below, executions: HashSet::new(), output_type, by_time: below };
         output.find_executions(services).await?;
         Ok(output)
@@ -181,7 +181,7 @@ impl StoredOutput {
 
 /// Names of the tasks that have written output. Each execution is read once.
 #[derive(Debug, Default)]
-pub struct TaskNames(HashMap<Id, Value>);
+pub struct TaskNames(HashMap<Id, Option<String>>);
 
 impl TaskNames {
     /// Reads the names that these chunks need.
@@ -194,27 +194,28 @@ impl TaskNames {
         let find = Query::filter(Condition::IdIn(unknown.clone()));
         let executions = services.store.find_all::<Execution>(&find).await?;
         // Executions that were deleted have no names.
-        self.0.extend(unknown.into_iter().map(|id| (id, Value::Null)));
-        self.0.extend(executions.iter().map(|execution| (execution.id, row::task(execution)["name"].clone())));
+        self.0.extend(unknown.into_iter().map(|id| (id, None)));
+        self.0
+            .extend(executions.iter().map(|execution| (execution.id, row::task(execution).and_then(|task| task.name))));
         Ok(())
     }
 
     pub fn get(&self, execution: Id) -> Option<&str> {
-        self.0.get(&execution)?.as_str()
+        self.0.get(&execution)?.as_deref()
     }
 }
 
-/// Returns a chunk as pages and the stream show it. `line` is the number of its first line in the execution's output.
-pub fn show(chunk: &OutputChunk, tasks: &TaskNames) -> Value {
-    json!({
-        "id": chunk.id,
-        "execution": chunk.execution_id,
-        "task": tasks.get(chunk.execution_id),
-        "timestamp": chunk.timestamp,
-        "output_type": chunk.output_type.as_str(),
-        "line": chunk.lines_before.map(|lines| lines.saturating_add(1)),
-        "data": chunk.data,
-    })
+/// Returns a chunk as pages and the stream show it.
+pub fn show(chunk: OutputChunk, tasks: &TaskNames) -> api::executions::OutputChunk {
+    api::executions::OutputChunk {
+        id: chunk.id,
+        execution: chunk.execution_id,
+        task: tasks.get(chunk.execution_id).map(str::to_owned),
+        timestamp: chunk.timestamp,
+        output_type: chunk.output_type,
+        line: chunk.lines_before.map(|lines| lines.saturating_add(1)),
+        data: chunk.data,
+    }
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! Rows of a workflow's tasks: what timelines and graphs show of them. Items are counted, not read.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
+use api::workflows::{WorkflowEngine, WorkflowStatus, WorkflowTask, WorkflowView};
 use domain::workflows::WorkflowService;
 use futures::future::{BoxFuture, try_join_all};
-use model::{Execution, Id, Key, Object, Resource, Status, Timestamp, Versioned};
-use serde_json::{Value, json};
+use model::{Execution, Id, Key, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 
 use super::row;
@@ -36,31 +36,32 @@ impl<'a> TaskRows<'a> {
 
     /// Adds to each task its `executions` (tries, oldest first, or the item that explains the status) and
     /// `item_counts`, and down to `depth` the `workflow` that it runs.
-    pub fn add<'b>(&'b mut self, workflow: &'b mut Value, depth: i64) -> BoxFuture<'b, Result<()>> {
+    pub fn add<'b>(&'b mut self, workflow: &'b mut WorkflowView, depth: i64) -> BoxFuture<'b, Result<()>> {
         Box::pin(async move {
             let with_items = tasks_with_items(workflow);
-            let is_chain = workflow["engine"] == "action-chain";
+            let is_chain = workflow.engine == WorkflowEngine::ActionChain;
             let former_run = former_run(workflow);
-            let Some(tasks) = workflow.get_mut("tasks").and_then(Value::as_array_mut) else { return Ok(()) };
+            let tasks = &mut workflow.tasks;
             if let Some(since) = self.changed_since {
                 tasks.retain(|task| has_changed(task, since));
             }
             let surplus = tasks.len().saturating_sub(self.room);
             tasks.drain(..surplus);
             self.room -= tasks.len();
-            let has_items = |task: &Value| task["task"].as_str().is_some_and(|name| with_items.contains(name));
-            let plain: Vec<Id> = tasks.iter().filter(|task| !has_items(task)).filter_map(id).collect();
+            let has_items = |task: &WorkflowTask| with_items.contains(&task.task);
+            let plain: Vec<Id> = tasks.iter().filter(|task| !has_items(task)).filter_map(|task| task.id).collect();
             let mut tries = self.tries(&plain, is_chain).await?;
             if let Some((owner, end)) = former_run {
                 // Later tries are those of the re-run.
-                let is_shown = |tried: &Versioned<Execution>| tried.parent == owner || tried.start_timestamp <= end;
+                let is_shown =
+                    |tried: &Versioned<Execution>| tried.parent == Some(owner) || tried.start_timestamp <= end;
                 tries.values_mut().for_each(|executions| executions.retain(is_shown));
             }
             for task in tasks.iter_mut() {
-                let Some(id) = id(task) else { continue };
+                let Some(id) = task.id else { continue };
                 let executions: Vec<Versioned<Execution>> = if has_items(task) {
-                    if task["item_counts"].is_null() {
-                        task["item_counts"] = self.count_items(id).await?;
+                    if !matches!(task.item_counts, Some(Some(_))) {
+                        task.item_counts = Some(Some(self.count_items(id).await?));
                     }
                     self.decisive_item(id, task).await?.into_iter().collect()
                 } else {
@@ -72,15 +73,12 @@ impl<'a> TaskRows<'a> {
                     && let Some(mut below) = self.engine.view(latest.id).await?
                 {
                     self.add(&mut below, depth - 1).await?;
-                    task["workflow"] = below;
+                    task.workflow = Some(Box::new(below));
                 }
                 let rows = executions.iter().map(|execution| row::read(self.ctx.services(), execution));
-                let rows: Vec<Object> = try_join_all(rows).await?;
-                task["executions"] = json!(rows);
+                task.executions = Some(try_join_all(rows).await?);
             }
-            if surplus > 0 {
-                workflow["truncated"] = true.into();
-            }
+            workflow.truncated |= surplus > 0;
             Ok(())
         })
     }
@@ -109,24 +107,24 @@ impl<'a> TaskRows<'a> {
     }
 
     /// Returns how many items have which status. Items that were tried again count with every try.
-    async fn count_items(&self, task: Id) -> Result<Value> {
+    async fn count_items(&self, task: Id) -> Result<BTreeMap<String, u64>> {
         let (store, collection) = (&self.ctx.services().store, Execution::COLLECTION);
         let of_task = Query::eq("task_execution", task);
-        let mut counts = Object::new();
+        let mut counts = BTreeMap::new();
         for status in store.distinct(collection, "status", &of_task, MAX_STATUSES).await? {
             let Key::Text(name) = &status else { continue };
             let name = name.clone();
             let count = store.count(collection, &of_task.clone().and(Condition::Eq("status", status))).await?;
-            counts.insert(name, count.into());
+            counts.insert(name, count);
         }
-        Ok(Value::Object(counts))
+        Ok(counts)
     }
 
     /// Returns a failed item, unless the task has succeeded; otherwise the one that began last.
-    async fn decisive_item(&self, id: Id, task: &Value) -> Result<Option<Versioned<Execution>>> {
+    async fn decisive_item(&self, id: Id, task: &WorkflowTask) -> Result<Option<Versioned<Execution>>> {
         let store = &self.ctx.services().store;
         let of_task = Query::eq("task_execution", id);
-        if task["status"] != "succeeded" {
+        if task.status != WorkflowStatus::Execution(Status::Succeeded) {
             let failed = [Status::Failed, Status::Timeout, Status::Abandoned].map(Key::from);
             let find =
                 of_task.clone().and(Condition::In("status", failed.to_vec())).order(Order::Asc("start_timestamp"));
@@ -138,26 +136,17 @@ impl<'a> TaskRows<'a> {
     }
 }
 
-fn tasks_with_items(workflow: &Value) -> HashSet<String> {
-    let nodes = workflow["graph"]["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let with_items = nodes.iter().filter(|node| node["with_items"] == true);
-    with_items.filter_map(|node| node["name"].as_str().map(str::to_owned)).collect()
+fn tasks_with_items(workflow: &WorkflowView) -> HashSet<String> {
+    let nodes = workflow.graph.iter().flat_map(|graph| &graph.nodes);
+    nodes.filter(|node| node.with_items == Some(true)).map(|node| node.name.clone()).collect()
 }
 
 /// Returns the execution that a view is of and the end of its workflow, if a re-run has continued the workflow since.
-fn former_run(workflow: &Value) -> Option<(Option<Id>, Timestamp)> {
-    workflow.get("continued_by")?;
-    let owner = workflow["execution"].as_str().and_then(|id| id.parse().ok());
-    Some((owner, Timestamp::parse_lenient(workflow["finished"].as_str()?)?))
-}
-
-fn id(task: &Value) -> Option<Id> {
-    task["id"].as_str()?.parse().ok()
+fn former_run(workflow: &WorkflowView) -> Option<(Id, Timestamp)> {
+    workflow.continued_by.and(workflow.finished).map(|end| (workflow.execution, end))
 }
 
 /// Returns `true` for tasks that are under way: their executions change without them.
-fn has_changed(task: &Value, since: Timestamp) -> bool {
-    let is_completed = task["status"].as_str().and_then(Status::parse).is_some_and(Status::is_completed);
-    let updated = task["updated"].as_str().and_then(Timestamp::parse_lenient);
-    !is_completed || updated.is_none_or(|updated| updated >= since)
+fn has_changed(task: &WorkflowTask, since: Timestamp) -> bool {
+    !task.status.is_completed() || task.updated.is_none_or(|updated| updated >= since)
 }

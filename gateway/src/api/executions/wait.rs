@@ -4,14 +4,15 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::slice;
 
+use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
-use model::{Execution, Id, Object, Permit, Policy, Resource, Status, Timestamp, Versioned};
-use serde_json::{Value, json};
+use model::{Execution, Id, Permit, Policy, Resource, Status, Timestamp, Versioned};
+use serde_json::Value;
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::find;
 use super::outage::Outage;
-use crate::http::{Reply, RequestContext, Result};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, query};
 
 /// Maximum number of waiting executions that are searched for those ahead.
 const MAX_WAITERS: u64 = 1000;
@@ -19,23 +20,31 @@ const MAX_HOLDERS: u64 = 20;
 /// Maximum number of executions ahead in the queue that are counted.
 const MAX_AHEAD: u64 = 10_000;
 
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let execution = find(&ctx, Permission::ExecutionView).await?;
-    Reply::json(&reasons(&ctx, slice::from_ref(&execution)).await?.pop())
+impl Handler for GetExecutionWait {
+    const SPEC: Spec = Spec::requires("Explain why an execution is waiting.", Permission::ExecutionView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Wait>> {
+        let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let wait = reasons(&ctx, slice::from_ref(&execution)).await?.pop();
+        Response::json(&wait.ok_or_else(|| ApiError::unknown_id(&self.id))?)
+    }
 }
 
-/// `GET /executions/views/waits?id=…`: the same for several executions, by id.
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let ids = ctx.query.ids("id")?.unwrap_or_default();
-    let mut found = ctx.services().store.find_all::<Execution>(&Find::filter(Condition::IdIn(ids))).await?;
-    found.retain(|execution| ctx.require_execution(Permission::ExecutionView, execution).is_ok());
-    let reasons = reasons(&ctx, &found).await?;
-    let by_id: Object = found.iter().map(|execution| execution.id.to_string()).zip(reasons).collect();
-    Reply::json(&by_id)
+impl Handler for ListExecutionWaits {
+    const SPEC: Spec = Spec::requires("Explain why several executions are waiting.", Permission::ExecutionList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Waits>> {
+        let ids = query::ids("id", &Self::query(&ctx)?.id.unwrap_or_default())?.unwrap_or_default();
+        let mut found = ctx.services().store.find_all::<Execution>(&Find::filter(Condition::IdIn(ids))).await?;
+        found.retain(|execution| ctx.require_execution(Permission::ExecutionView, execution).is_ok());
+        let reasons = reasons(&ctx, &found).await?;
+        let by_id: Waits = found.iter().map(|execution| execution.id.to_string()).zip(reasons).collect();
+        Response::json(&by_id)
+    }
 }
 
 /// Returns for each execution why it doesn't go on.
-async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> Result<Vec<Value>> {
+async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> Result<Vec<Wait>> {
     let now = ctx.services().now();
     let limited = executions.iter().filter(|execution| !execution.waits_for.is_empty());
     let waiters = match limited.map(|execution| execution.start_timestamp).max() {
@@ -45,7 +54,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
     let is_active = |execution: &Versioned<Execution>| !execution.status.is_completed();
     let dependencies =
         if executions.iter().any(is_active) { ctx.gateway.options.readiness.check().await } else { Vec::new() };
-    let mut known: HashMap<&str, Value> = HashMap::new();
+    let mut known: HashMap<&str, PolicyWait> = HashMap::new();
     let mut found = Vec::with_capacity(executions.len());
     for execution in executions {
         let mut policies = Vec::new();
@@ -57,7 +66,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
             let is_ahead = |waiter: &&Versioned<Execution>| {
                 waiter.start_timestamp < execution.start_timestamp && waiter.waits_for.contains(key)
             };
-            policy["ahead"] = waiters.iter().filter(is_ahead).count().into();
+            policy.ahead = waiters.iter().filter(is_ahead).count() as u64;
             policies.push(policy);
         }
         let mut reason = reason(execution, now);
@@ -66,23 +75,24 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
             _ => None,
         };
         if inquiry.is_some() {
-            reason = Some("response");
+            reason = Some(WaitReason::Response);
         }
         let outage = match reason {
-            Some("response" | "pause" | "start_time") => None,
+            Some(WaitReason::Response | WaitReason::Pause | WaitReason::StartTime) => None,
             _ if !is_active(execution) => None,
             _ => Outage::find(ctx.services(), &dependencies, execution).await?,
         };
-        let ahead = if reason == Some("runner") { Some(count_ahead(ctx, execution).await?) } else { None };
-        found.push(json!({
-            "reason": outage.map(Outage::name).or(reason),
-            "message": outage.map(Outage::message),
-            "ahead": ahead,
-            "inquiry": inquiry,
-            "until": (reason == Some("start_time")).then(|| execution.earliest_start()),
-            "paused_by": execution.context.get("paused_by").filter(|_| reason == Some("pause")),
-            "policies": policies,
-        }));
+        let ahead = if reason == Some(WaitReason::Runner) { Some(count_ahead(ctx, execution).await?) } else { None };
+        let paused_by = execution.context.get("paused_by").filter(|_| reason == Some(WaitReason::Pause));
+        found.push(Wait {
+            reason: outage.map(Outage::reason).or(reason),
+            message: outage.map(|outage| outage.message().to_owned()),
+            ahead,
+            inquiry,
+            until: (reason == Some(WaitReason::StartTime)).then(|| execution.earliest_start()),
+            paused_by: paused_by.and_then(Value::as_str).map(str::to_owned),
+            policies,
+        });
     }
     Ok(found)
 }
@@ -93,16 +103,16 @@ async fn pending_child(ctx: &RequestContext, execution: &Execution) -> Result<Op
     Ok(ctx.services().store.find_first::<Execution>(&find).await?.map(|inquiry| inquiry.id))
 }
 
-fn reason(execution: &Execution, now: Timestamp) -> Option<&'static str> {
+fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
     match execution.status {
-        Status::Pending => Some("response"),
-        Status::Paused => Some("pause"),
-        Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some("policy"),
-        Status::Delayed | Status::Requested if execution.earliest_start() > now => Some("start_time"),
-        Status::Delayed | Status::Requested | Status::Scheduled => Some("runner"),
+        Status::Pending => Some(WaitReason::Response),
+        Status::Paused => Some(WaitReason::Pause),
+        Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some(WaitReason::Policy),
+        Status::Delayed | Status::Requested if execution.earliest_start() > now => Some(WaitReason::StartTime),
+        Status::Delayed | Status::Requested | Status::Scheduled => Some(WaitReason::Runner),
         status if status.is_completed() => None,
-        _ if execution.external.is_some() => Some("outside_system"),
-        _ => execution.action_is_workflow.then_some("tasks"),
+        _ if execution.external.is_some() => Some(WaitReason::OutsideSystem),
+        _ => execution.action_is_workflow.then_some(WaitReason::Tasks),
     }
 }
 
@@ -122,8 +132,8 @@ async fn waiters_before(ctx: &RequestContext, time: Timestamp) -> Result<Vec<Ver
     Ok(ctx.services().store.find_all::<Execution>(&find).await?)
 }
 
-/// Returns a policy that executions wait for, with the holders of its permits.
-async fn policy(ctx: &RequestContext, key: &str) -> Result<Value> {
+/// Returns a policy that executions wait for, with the holders of its permits. The caller sets `ahead`.
+async fn policy(ctx: &RequestContext, key: &str) -> Result<PolicyWait> {
     let store = &ctx.services().store;
     // Keys begin with the policy's id.
     let policy = match key.split(':').next().and_then(|id| id.parse().ok()) {
@@ -133,14 +143,15 @@ async fn policy(ctx: &RequestContext, key: &str) -> Result<Value> {
     let permits = store.find_all::<Permit>(&Find::eq("key", key).limit(MAX_HOLDERS)).await?;
     let ids = permits.iter().map(|permit| permit.execution).collect();
     let holders = store.find_all::<Execution>(&Find::filter(Condition::IdIn(ids))).await?;
-    let holders: Vec<Value> = holders
-        .iter()
+    let holders = holders
+        .into_iter()
         .filter(|holder| ctx.require_execution(Permission::ExecutionView, holder).is_ok())
-        .map(|holder| json!({"id": holder.id, "action": holder.action, "start_timestamp": holder.start_timestamp}))
+        .map(|Versioned { doc, .. }| BlockingExecution {
+            id: doc.id,
+            action: doc.action,
+            start_timestamp: doc.start_timestamp,
+        })
         .collect();
-    Ok(json!({
-        "ref": policy.as_ref().map(|policy| &policy.reference),
-        "threshold": policy.as_ref().and_then(|policy| policy.parameters.get("threshold")),
-        "holders": holders,
-    }))
+    let threshold = policy.as_ref().and_then(|policy| policy.parameters.get("threshold")?.as_i64());
+    Ok(PolicyWait { reference: policy.map(|policy| policy.doc.reference), threshold, holders, ahead: 0 })
 }

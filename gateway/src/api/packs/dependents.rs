@@ -1,42 +1,44 @@
-//! `GET /packs/{ref}/dependents`: what other packs have that uses this one, and would fail without it.
+//! Resources of other packs that use a pack, and would fail without it.
 
 use std::collections::HashSet;
 
+use api::packs::{GetPackDependents, PackDependents};
+use auth::Permission;
 use model::{Action, Pack, Rule, WorkflowLanguage};
-use serde_json::json;
 use store::{Condition, Query, StoreExt};
 
 use super::files;
-use crate::http::{Reply, RequestContext, Result};
+use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
-/// Returns the refs of `packs` that depend on it, `rules` with its actions or triggers, and `workflows` with its
-/// actions.
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
-    let store = &ctx.services().store;
-    let prefix = format!("{pack}.");
-    let of_others = Query::filter(Condition::Ne("pack", pack.as_str().into()));
+impl Handler for GetPackDependents {
+    const SPEC: Spec = Spec::requires("List the resources that depend on a pack.", Permission::PackUninstall);
 
-    let rules = store.find_all::<Rule>(&of_others).await?;
-    let uses_pack = |rule: &Rule| rule.action.reference.starts_with(&prefix) || rule.trigger.starts_with(&prefix);
-    let rules: Vec<&str> =
-        rules.iter().filter(|rule| uses_pack(rule)).map(|rule| rule.doc.reference.as_str()).collect();
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackDependents>> {
+        let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
+        let store = &ctx.services().store;
+        let prefix = format!("{pack}.");
+        let of_others = Query::filter(Condition::Ne("pack", pack.as_str().into()));
 
-    let own = store.find_all::<Action>(&Query::eq("pack", pack.as_str())).await?;
-    let own: HashSet<&str> = own.iter().map(|action| action.reference.as_str()).collect();
-    let mut workflows = Vec::new();
-    for action in store.find_all::<Action>(&of_others).await? {
-        let is_workflow = WorkflowLanguage::from_current_runner_type(&action.runner_type).is_some();
-        if is_workflow && names_any(&ctx, &action, &own).await {
-            workflows.push(action.doc.reference);
+        let rules = store.find_all::<Rule>(&of_others).await?;
+        let uses_pack = |rule: &Rule| rule.action.reference.starts_with(&prefix) || rule.trigger.starts_with(&prefix);
+        let rules = rules.into_iter().filter(|rule| uses_pack(rule)).map(|rule| rule.doc.reference).collect();
+
+        let own = store.find_all::<Action>(&Query::eq("pack", pack.as_str())).await?;
+        let own: HashSet<&str> = own.iter().map(|action| action.reference.as_str()).collect();
+        let mut workflows = Vec::new();
+        for action in store.find_all::<Action>(&of_others).await? {
+            let is_workflow = WorkflowLanguage::from_current_runner_type(&action.runner_type).is_some();
+            if is_workflow && names_any(&ctx, &action, &own).await {
+                workflows.push(action.doc.reference);
+            }
         }
-    }
 
-    let packs = store.find_all::<Pack>(&Query::all()).await?;
-    let depends = |other: &Pack| other.dependencies.iter().any(|name| name.split('=').next() == Some(pack.as_str()));
-    let packs: Vec<&str> =
-        packs.iter().filter(|other| depends(other)).map(|other| other.doc.reference.as_str()).collect();
-    Reply::json(&json!({"packs": packs, "rules": rules, "workflows": workflows}))
+        let packs = store.find_all::<Pack>(&Query::all()).await?;
+        let depends =
+            |other: &Pack| other.dependencies.iter().any(|name| name.split('=').next() == Some(pack.as_str()));
+        let packs = packs.into_iter().filter(|other| depends(other)).map(|other| other.doc.reference).collect();
+        Response::json(&PackDependents { packs, rules, workflows })
+    }
 }
 
 /// Returns `true` if the file of a workflow names one of these actions. A file that can't be read names none.

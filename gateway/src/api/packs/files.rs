@@ -6,11 +6,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use bytes::Bytes;
 use content::install::edit;
 use content::install::listing::{self, Listing};
-use http::header::{ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED};
-use model::{Pack, Timestamp};
-use serde_json::{Value, json};
 
-use crate::http::{ApiError, Reply, RequestContext, Result};
+use crate::http::{ApiError, RequestContext, Result};
 
 pub const MAX_SHOWN_BYTES: u64 = 500_000;
 
@@ -109,68 +106,6 @@ pub async fn read(path: &Path, shown: &str, max: u64) -> Result<File> {
     let bytes = tokio::fs::read(path).await;
     let bytes = bytes.map_err(|error| ApiError::forbidden(format!("File \"{shown}\" can't be read")).detail(error))?;
     Ok(File { bytes: bytes.into(), modified: meta.modified().unwrap_or(UNIX_EPOCH) })
-}
-
-pub async fn one(ctx: RequestContext) -> Result<Reply> {
-    let (pack, file) = (ctx.params.get("ref"), ctx.params.get("path"));
-    let unknown = || ApiError::not_found(format!("Pack with ref_or_id \"{pack}\" does not exist"));
-    let pack = super::find(&ctx, pack).await?.ok_or_else(unknown)?;
-    let path = locate(&ctx, &pack.reference, file).await?;
-    let found = read(&path, file, MAX_SHOWN_BYTES).await?;
-    let since_epoch = found.modified.duration_since(UNIX_EPOCH).unwrap_or_default();
-    let etag = format!("{}.{:06}", since_epoch.as_secs(), since_epoch.subsec_micros());
-    let seconds = i64::try_from(since_epoch.as_secs()).unwrap_or(i64::MAX / 1_000_000);
-    let modified = Timestamp::from_micros(seconds.saturating_mul(1_000_000));
-    let modified = modified.to_datetime().format("%a, %d %b %Y %H:%M:%S GMT").to_string();
-    let unchanged = match ctx.header(IF_NONE_MATCH.as_str()) {
-        Some(given) => given.trim_matches('"') == etag,
-        None => ctx.header(IF_MODIFIED_SINCE.as_str()) == Some(&modified),
-    };
-    let reply = Reply::raw(mime(&path), found.bytes).header(ETAG, &etag).header(LAST_MODIFIED, &modified);
-    Ok(if unchanged { reply.not_modified() } else { reply.sandboxed() })
-}
-
-/// Returns the MIME type that Python's `mimetypes` guesses, which doesn't know YAML and Markdown.
-fn mime(path: &Path) -> &'static str {
-    let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
-    match extension {
-        "yaml" | "yml" | "md" => "application/octet-stream",
-        "py" => "text/x-python",
-        "sh" => "application/x-sh",
-        _ => mime_guess::from_path(path).first_raw().unwrap_or("application/octet-stream"),
-    }
-}
-
-/// `GET /packs/views/files/{ref}`: the registered files that are text of a reasonable size.
-pub async fn all(ctx: RequestContext) -> Result<Reply> {
-    let pack = ctx.by_field::<Pack>("ref").await?;
-    let mut files = Vec::new();
-    let mut total = 0;
-    for name in &pack.files {
-        let Ok(path) = locate(&ctx, &pack.reference, name).await else { continue };
-        let Ok(file) = read(&path, name, MAX_SHOWN_BYTES).await else { continue };
-        let Ok(text) = std::str::from_utf8(&file.bytes) else { continue };
-        if text.contains('\0') {
-            continue;
-        }
-        total += text.len();
-        if total > MAX_ALL_FILES {
-            break;
-        }
-        files.push(json!({"file_path": name, "content": text}));
-    }
-    Reply::json(&files)
-}
-
-/// Maximum size in bytes of all files of a pack that are returned together.
-const MAX_ALL_FILES: usize = 32 * 1024 * 1024;
-
-/// The `ETag` is the version that a change of the files can name in `If-Match`.
-pub async fn tree(ctx: RequestContext) -> Result<Reply> {
-    let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
-    let listing = listing(&ctx, &pack).await?;
-    let files: Vec<Value> = listing.files.iter().map(|file| json!({"path": file.path, "size": file.size})).collect();
-    Ok(Reply::json(&json!({"pack": pack, "files": files}))?.header(ETAG, &version(&listing)))
 }
 
 pub(super) async fn listing(ctx: &RequestContext, pack: &str) -> Result<Listing> {

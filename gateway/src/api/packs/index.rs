@@ -1,10 +1,14 @@
 //! Search in the configured pack indexes.
 
+use api::packs::{
+    GetPackIndex, GetPackIndexHealth, IndexedPack, PackIndex, PackIndexHealth, PackSearchResult, SearchPackIndex,
+};
+use auth::Permission;
 use content::install::index::{self, Indexes};
 use content::install::proxies;
-use serde_json::{Value, json};
+use model::AuditEvent;
 
-use crate::http::{ApiError, Reply, RequestContext, Result, TakeField};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 async fn read(ctx: &RequestContext) -> Result<Indexes> {
     let environment = proxies::variables(ctx.services(), &ctx.identity.user).await?;
@@ -20,25 +24,39 @@ async fn answered(ctx: &RequestContext) -> Result<Indexes> {
     }
 }
 
-pub async fn all(ctx: RequestContext) -> Result<Reply> {
-    let indexes = answered(&ctx).await?;
-    Reply::json(&json!({"status": indexes.status, "index": indexes.packs}))
-}
+impl Handler for GetPackIndex {
+    const SPEC: Spec = Spec::requires("Get the contents of the pack indexes.", Permission::PackSearch);
 
-/// `POST /packs/index/search`: `{query}` returns all packs that mention it, `{pack}` the one of that name or `[]`.
-pub async fn search(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    match (body.take_text("query"), body.take_text("pack")) {
-        (Some(query), None) => Reply::json(&answered(&ctx).await?.search(&query)),
-        (None, Some(pack)) => {
-            let found = answered(&ctx).await?.packs.remove(&pack);
-            Reply::json(&found.unwrap_or_else(|| Value::Array(Vec::new())))
-        }
-        _ => Err(ApiError::bad_request("Either \"query\" or \"pack\" must be given, not both.")),
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackIndex>> {
+        let Indexes { packs, status } = answered(&ctx).await?;
+        let index = packs.into_iter().map(|(name, entry)| (name, IndexedPack(entry))).collect();
+        Response::json(&PackIndex { status, index })
     }
 }
 
-/// `GET /packs/index/health`: succeeds even if all indexes failed.
-pub async fn health(ctx: RequestContext) -> Result<Reply> {
-    Reply::json(&read(&ctx).await?.health())
+impl Handler for SearchPackIndex {
+    const SPEC: Spec = Spec::requires("Search the pack indexes.", Permission::PackSearch).audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackSearchResult>> {
+        let body = Self::body(&ctx)?;
+        let found = match (body.query, body.pack) {
+            (Some(query), None) => {
+                PackSearchResult::Many(answered(&ctx).await?.search(&query).into_iter().map(IndexedPack).collect())
+            }
+            (None, Some(pack)) => match answered(&ctx).await?.packs.remove(&pack) {
+                Some(entry) => PackSearchResult::One(IndexedPack(entry)),
+                None => PackSearchResult::Many(Vec::new()),
+            },
+            _ => return Err(ApiError::bad_request("Either \"query\" or \"pack\" must be given, not both.")),
+        };
+        Response::json(&found)
+    }
+}
+
+impl Handler for GetPackIndexHealth {
+    const SPEC: Spec = Spec::requires("Check the health of the pack indexes.", Permission::PackViewsIndexHealth);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackIndexHealth>> {
+        Response::json(&read(&ctx).await?.health())
+    }
 }

@@ -1,15 +1,18 @@
 //! Registering, installing and removing packs.
 
+use api::packs::{InstallPacks, PackExecution, RegisterPacks, RegisteredCounts, UninstallPacks};
+use auth::Permission;
 use content::{Kind, RegisterRequest};
 use domain::executions::{self, ExecutionRequest};
 use http::StatusCode;
 use model::Object;
-use serde_json::{Value, json};
+use model::resource::to_object;
+use serde_json::Value;
 
 use crate::api::executions::change::settle_user;
-use crate::http::{Reply, RequestContext, Result, TakeField};
+use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
-async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<Reply> {
+async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<Response<PackExecution>> {
     let user = ctx.identity.user.as_str();
     let mut context = Object::from_iter([("user".to_owned(), Value::from(user))]);
     settle_user(ctx, user, &mut context).await?;
@@ -21,20 +24,27 @@ async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<R
         ..ExecutionRequest::default()
     };
     let execution = executions::request(ctx.services(), request).await?;
-    Reply::json_status(StatusCode::ACCEPTED, &json!({"execution_id": execution.id}))
+    Ok(Response::json(&PackExecution { execution_id: execution.id })?.status(StatusCode::ACCEPTED))
 }
 
-pub async fn install(ctx: RequestContext) -> Result<Reply> {
-    let mut parameters = ctx.object()?;
-    let is_set = |name: &str, value: &Value| matches!(name, "force" | "skip_dependencies") && *value == true;
-    parameters.retain(|name, value| name == "packs" || is_set(name, value));
-    run(&ctx, "packs.install", parameters).await
+impl Handler for InstallPacks {
+    const SPEC: Spec = Spec::requires("Install packs.", Permission::PackInstall);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
+        let mut parameters = to_object(&Self::body(&ctx)?);
+        // Only the flags that are set become parameters.
+        parameters.retain(|_, value| *value != false);
+        run(&ctx, "packs.install", parameters).await
+    }
 }
 
-pub async fn uninstall(ctx: RequestContext) -> Result<Reply> {
-    let mut parameters = ctx.object()?;
-    parameters.retain(|name, _| name == "packs");
-    run(&ctx, "packs.uninstall", parameters).await
+impl Handler for UninstallPacks {
+    const SPEC: Spec = Spec::requires("Uninstall packs.", Permission::PackUninstall);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
+        let parameters = to_object(&Self::body(&ctx)?);
+        run(&ctx, "packs.uninstall", parameters).await
+    }
 }
 
 /// Returns the requested kinds of resources; `None` means all.
@@ -43,14 +53,18 @@ fn kinds(types: &[String]) -> Option<Vec<Kind>> {
     (!is_all).then(|| types.iter().filter_map(|name| Kind::parse(name)).collect())
 }
 
-pub async fn register(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let request = RegisterRequest {
-        packs: body.take::<Vec<String>>("packs").filter(|packs| !packs.is_empty()),
-        kinds: kinds(&body.take::<Vec<String>>("types").unwrap_or_default()),
-        fail_on_failure: body.take("fail_on_failure").unwrap_or(true),
-    };
-    let counts = content::register(ctx.services(), &request).await?;
-    tracing::info!(user = ctx.identity.user, packs = ?request.packs, "packs registered");
-    Reply::json(&counts.processed)
+impl Handler for RegisterPacks {
+    const SPEC: Spec = Spec::requires("Register pack content.", Permission::PackRegister);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredCounts>> {
+        let body = Self::body(&ctx)?;
+        let request = RegisterRequest {
+            packs: body.packs.filter(|packs| !packs.is_empty()),
+            kinds: kinds(&body.types.unwrap_or_default()),
+            fail_on_failure: body.fail_on_failure.unwrap_or(true),
+        };
+        let counts = content::register(ctx.services(), &request).await?;
+        tracing::info!(user = ctx.identity.user, packs = ?request.packs, "packs registered");
+        Response::json(&counts.processed)
+    }
 }

@@ -2,16 +2,36 @@
 
 mod row;
 
+use std::sync::Arc;
+
+use api::trigger_instances::{
+    self as shown, CreateTriggerInstance, GetTriggerInstance, ListTriggerInstances, ReEmitTriggerInstance,
+    ReEmittedTriggerInstance, TriggerInstanceEntry,
+};
 use auth::Permission;
-use domain::execution_view;
+use domain::Services;
 use domain::executions::post_run::{ACTION_TRIGGER, NOTIFY_TRIGGER};
-use domain::triggers::{NewTriggerInstance, dispatch};
+use domain::triggers::{NewTriggerInstance, dispatch, mask_credentials};
 use model::{Id, Key, Object, Trigger, TriggerInstance, Versioned};
-use serde_json::{Value, json};
-use store::{Condition, Query as Find, StoreExt};
+use serde_json::Value;
+use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::executions::visibility;
-use crate::http::{ApiError, List, Reply, RequestContext, Result, TakeField, View, continue_after};
+use crate::http::{
+    ApiError, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec, View,
+    continue_after,
+};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListTriggerInstances, CreateTriggerInstance, GetTriggerInstance, ReEmitTriggerInstance]
+}
+
+const LIST: ListSpec = ListSpec {
+    sortable: &[("trigger", "trigger"), ("timestamp_gt", "occurrence_time"), ("timestamp_lt", "occurrence_time")],
+    order: &[Order::Desc("occurrence_time"), Order::Asc("trigger")],
+    ..ListSpec::DEFAULT
+};
 
 /// Triggers whose payloads contain data of a user: parameters and results of executions, values of keys. Trigger
 /// instances don't name that user, so under isolation only administrators see these.
@@ -40,62 +60,87 @@ pub(crate) fn is_seen(ctx: &RequestContext, instance: &TriggerInstance) -> bool 
     ctx.identity.grants.can(Permission::TriggerList) && !hidden_triggers(ctx).contains(&instance.trigger.as_str())
 }
 
-pub async fn list(ctx: RequestContext) -> Result<Reply> {
-    let mut list = List::parse(&ctx)?;
-    list.find.conds.extend(hidden_triggers(&ctx).iter().map(|trigger| Condition::Ne("trigger", (*trigger).into())));
-    if let Some(trigger_type) = ctx.query.text("trigger_type") {
-        let triggers = ctx.services().store.find_all::<Trigger>(&Find::eq("type", trigger_type)).await?;
-        let refs = triggers.iter().map(|trigger| Key::from(trigger.reference.as_str())).collect();
-        list.find.conds.push(Condition::In("trigger", refs));
-    }
-    continue_after(&ctx, &mut list, "trigger instance", |last: &TriggerInstance| is_seen(&ctx, last)).await?;
-    if ctx.query.text("view") == Some("row") {
-        return row::list(ctx, list).await;
-    }
-    list.answer(ctx, View::each(|ctx, row: Versioned<TriggerInstance>| async move { shown(&ctx, &row) })).await
-}
-
 /// Converts a trigger instance for the API, without credentials that a webhook received.
-pub(crate) fn shown(ctx: &RequestContext, instance: &TriggerInstance) -> Result<Object> {
-    let object = instance.to_api();
-    if !ctx.services().settings.mask_secrets || ctx.show_secrets()? {
-        return Ok(object);
-    }
-    Ok(match execution_view::masked_instance(Value::Object(object)) {
-        Value::Object(masked) => masked,
-        _ => Object::new(),
-    })
+pub(crate) fn show(services: &Services, mut instance: TriggerInstance, shows_secrets: bool) -> shown::TriggerInstance {
+    let payload = masked(services, instance.payload.take(), shows_secrets);
+    shown::TriggerInstance::new(&instance, payload)
 }
 
-pub async fn get(ctx: RequestContext) -> Result<Reply> {
-    let instance = ctx.by_id::<TriggerInstance>().await?;
-    if !is_seen(&ctx, &instance) {
-        return Err(ApiError::unknown_id(ctx.params.get("id")));
+fn masked(services: &Services, mut payload: Value, shows_secrets: bool) -> Value {
+    if services.settings.mask_secrets && !shows_secrets {
+        mask_credentials(&mut payload);
     }
-    Reply::json(&shown(&ctx, &instance)?)
+    payload
 }
 
-/// `POST /triggerinstances`: an event with any payload that fits the schema of the trigger's type. Rules treat it like
-/// every other.
-pub async fn create(ctx: RequestContext) -> Result<Reply> {
-    let mut body = ctx.object()?;
-    let event = NewTriggerInstance {
-        trigger: body.take_text("trigger").unwrap_or_default(),
-        payload: Value::Object(body.take::<Object>("payload").unwrap_or_default()),
-        occurrence_time: ctx.services().now(),
-        id: ctx.derived_id,
-        validate: true,
-        ..NewTriggerInstance::default()
-    };
-    let sent = dispatch(ctx.services(), event).await?;
-    let sent = match (sent, ctx.derived_id) {
-        (Some(sent), _) => sent.doc.clone(),
-        // The same request has sent it before.
-        (None, Some(id)) => stored(&ctx, id).await?,
-        (None, None) => return Err(ApiError::internal("the trigger instance was not stored")),
-    };
-    tracing::info!(trigger_instance = %sent.id, trigger = sent.trigger, user = ctx.identity.user, "test event sent");
-    Reply::created(&shown(&ctx, &sent)?)
+impl Handler for ListTriggerInstances {
+    const SPEC: Spec = Spec::requires("List trigger instances.", Permission::TriggerList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<TriggerInstanceEntry>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [
+            (Filter::Texts("status"), &query.status),
+            (Filter::After("occurrence_time"), &query.timestamp_gt),
+            (Filter::Before("occurrence_time"), &query.timestamp_lt),
+            (Filter::Text("trigger"), &query.trigger),
+        ];
+        let mut list = List::new(&ctx, &query.list, &filters)?;
+        list.find.conds.extend(hidden_triggers(&ctx).iter().map(|trigger| Condition::Ne("trigger", (*trigger).into())));
+        if let Some(trigger_type) = query.trigger_type.as_deref() {
+            let triggers = ctx.services().store.find_all::<Trigger>(&Find::eq("type", trigger_type)).await?;
+            let refs = triggers.iter().map(|trigger| Key::from(trigger.reference.as_str())).collect();
+            list.find.conds.push(Condition::In("trigger", refs));
+        }
+        let is_visible = |last: &TriggerInstance| is_seen(&ctx, last);
+        continue_after(&ctx, &mut list, query.after.as_deref(), "trigger instance", is_visible).await?;
+        let shows_secrets = ctx.shows_secrets(query.secrets);
+        if query.view.as_deref() == Some("row") {
+            return row::list(ctx, list, query.contains.as_deref(), shows_secrets).await;
+        }
+        let whole = move |ctx: Arc<RequestContext>, row: Versioned<TriggerInstance>| async move {
+            Ok(TriggerInstanceEntry::Whole(show(ctx.services(), row.doc, shows_secrets)))
+        };
+        list.answer(ctx, View::each(whole)).await
+    }
+}
+
+impl Handler for GetTriggerInstance {
+    const SPEC: Spec = Spec::requires("Get a trigger instance.", Permission::TriggerList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<shown::TriggerInstance>> {
+        let instance = ctx.by_id::<TriggerInstance>().await?;
+        if !is_seen(&ctx, &instance) {
+            return Err(ApiError::unknown_id(&self.id));
+        }
+        Response::json(&show(ctx.services(), instance.doc, ctx.shows_secrets(Self::query(&ctx)?)))
+    }
+}
+
+impl Handler for CreateTriggerInstance {
+    const SPEC: Spec = Spec::new("Send a test event.", RouteAccess::Admin);
+
+    /// Rules treat the event like every other.
+    async fn handle(self, ctx: RequestContext) -> Result<Response<shown::TriggerInstance>> {
+        let body = Self::body(&ctx)?;
+        let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
+        let event = NewTriggerInstance {
+            trigger: body.trigger,
+            payload: Value::Object(body.payload.unwrap_or_default()),
+            occurrence_time: ctx.services().now(),
+            id: ctx.derived_id,
+            validate: true,
+            ..NewTriggerInstance::default()
+        };
+        let sent = dispatch(ctx.services(), event).await?;
+        let sent = match (sent, ctx.derived_id) {
+            (Some(sent), _) => sent.doc.clone(),
+            // The same request has sent it before.
+            (None, Some(id)) => stored(&ctx, id).await?,
+            (None, None) => return Err(ApiError::internal("the trigger instance was not stored")),
+        };
+        tracing::info!(trigger_instance = %sent.id, trigger = sent.trigger, user = ctx.identity.user, "test event sent");
+        Response::created(&show(ctx.services(), sent, shows_secrets))
+    }
 }
 
 async fn stored(ctx: &RequestContext, id: Id) -> Result<TriggerInstance> {
@@ -103,23 +148,25 @@ async fn stored(ctx: &RequestContext, id: Id) -> Result<TriggerInstance> {
     found.map(|found| found.doc).ok_or_else(|| ApiError::unknown_id(&id.to_string()))
 }
 
-/// `POST /triggerinstances/{id}/re_emit`: a new instance with the same payload.
-pub async fn re_emit(ctx: RequestContext) -> Result<Reply> {
-    let original = ctx.by_id::<TriggerInstance>().await?;
-    let mut payload = original.payload.clone();
-    if !payload.is_object() {
-        payload = json!({});
+impl Handler for ReEmitTriggerInstance {
+    const SPEC: Spec = Spec::new("Re-emit a trigger instance.", RouteAccess::Admin);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<ReEmittedTriggerInstance>> {
+        let TriggerInstance { id, trigger, payload, .. } = ctx.by_id::<TriggerInstance>().await?.doc;
+        let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
+        let mut payload = if payload.is_object() { payload } else { Object::new().into() };
+        payload["__context"] = Value::from_iter([("original_id", id.to_string())]);
+        let event = NewTriggerInstance {
+            trigger,
+            payload: payload.clone(),
+            occurrence_time: ctx.services().now(),
+            id: ctx.derived_id,
+            ..NewTriggerInstance::default()
+        };
+        dispatch(ctx.services(), event).await?;
+        Response::json(&ReEmittedTriggerInstance {
+            message: format!("Trigger instance {id} succesfully re-sent."),
+            payload: masked(ctx.services(), payload, shows_secrets),
+        })
     }
-    payload["__context"] = json!({"original_id": original.id});
-    let event = NewTriggerInstance {
-        trigger: original.trigger.clone(),
-        payload: payload.clone(),
-        occurrence_time: ctx.services().now(),
-        id: ctx.derived_id,
-        ..NewTriggerInstance::default()
-    };
-    dispatch(ctx.services(), event).await?;
-    let message = format!("Trigger instance {} succesfully re-sent.", original.id);
-    let payload = shown(&ctx, &TriggerInstance { payload, ..original.doc })?.remove("payload");
-    Reply::json(&json!({"message": message, "payload": payload}))
 }

@@ -1,55 +1,67 @@
 //! Short form of trigger instances for lists (`view=row`): one line of the payload, and what rules made of it.
 
 use std::collections::HashMap;
-use std::slice;
+use std::sync::Arc;
 use std::time::Duration;
 
+use api::trigger_instances::{TriggerInstance as ShownInstance, TriggerInstanceEntry, TriggerInstanceRow};
 use model::{EnforcementStatus, Key, Object, Resource, RuleEnforcement, TriggerInstance, Versioned};
-use serde_json::{Value, json};
+use serde_json::Value;
 use store::{Condition, Histogram, Query as Find};
 
-use super::shown;
+use super::show;
 use crate::api::executions::row::about;
-use crate::http::{List, Reply, RequestContext, Result, RowSearch, View, list_found};
+use crate::http::{List, RequestContext, Response, Result, RowSearch, View, list_found};
 
 /// Largest difference between the clocks of nodes that is allowed for.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
 
 /// Answers a list request with rows; with `contains`, only those with this text in their payload.
-pub async fn list(ctx: RequestContext, list: List) -> Result<Reply> {
-    if let Some(text) = ctx.query.text("contains").map(str::to_lowercase) {
-        return list_found(ctx, list, &PayloadSearch(text)).await;
+pub async fn list(
+    ctx: RequestContext,
+    list: List,
+    contains: Option<&str>,
+    shows_secrets: bool,
+) -> Result<Response<Vec<TriggerInstanceEntry>>> {
+    if let Some(text) = contains {
+        return list_found(ctx, list, &PayloadSearch { text: text.to_lowercase(), shows_secrets }).await;
     }
-    list.answer(ctx, View::new(|ctx, found: Vec<Versioned<_>>| async move { rows(&ctx, &found).await })).await
+    let show_rows = move |ctx: Arc<RequestContext>, found: Vec<Versioned<TriggerInstance>>| async move {
+        let instances = found.into_iter().map(|row| show(ctx.services(), row.doc, shows_secrets)).collect();
+        rows(&ctx, instances).await
+    };
+    list.answer(ctx, View::new(show_rows)).await
 }
 
-/// A text in lower case, searched in payloads.
-struct PayloadSearch(String);
+/// Search for a text in payloads.
+struct PayloadSearch {
+    /// In lower case.
+    text: String,
+    shows_secrets: bool,
+}
 
 impl RowSearch<TriggerInstance> for PayloadSearch {
-    async fn row(&self, ctx: &RequestContext, instance: &Versioned<TriggerInstance>) -> Result<Option<Object>> {
+    type Row = TriggerInstanceEntry;
+
+    async fn row(&self, ctx: &RequestContext, instance: &Versioned<TriggerInstance>) -> Result<Option<Self::Row>> {
         // Credentials are masked here, so nobody can guess them by searching.
-        let payload = shown(ctx, instance)?.remove("payload").unwrap_or_default();
-        if !payload.to_string().to_lowercase().contains(&self.0) {
+        let instance = show(ctx.services(), instance.doc.clone(), self.shows_secrets);
+        if !instance.payload.to_string().to_lowercase().contains(&self.text) {
             return Ok(None);
         }
-        Ok(rows(ctx, slice::from_ref(instance)).await?.pop())
+        Ok(rows(ctx, vec![instance]).await?.pop())
     }
 }
 
-async fn rows(ctx: &RequestContext, instances: &[Versioned<TriggerInstance>]) -> Result<Vec<Object>> {
-    let fired = enforcements(ctx, instances, EnforcementStatus::Succeeded).await?;
-    let failed = enforcements(ctx, instances, EnforcementStatus::Failed).await?;
-    let row = |instance: &Versioned<TriggerInstance>| -> Result<Object> {
-        let id = instance.id.to_string();
-        let mut row = shown(ctx, instance)?;
-        let payload = row.remove("payload").unwrap_or_default();
-        row.insert("about".to_owned(), line(&payload).into());
-        row.insert("fired".to_owned(), json!(fired.get(&id).unwrap_or(&0)));
-        row.insert("failed".to_owned(), json!(failed.get(&id).unwrap_or(&0)));
-        Ok(row)
+async fn rows(ctx: &RequestContext, instances: Vec<ShownInstance>) -> Result<Vec<TriggerInstanceEntry>> {
+    let fired = enforcements(ctx, &instances, EnforcementStatus::Succeeded).await?;
+    let failed = enforcements(ctx, &instances, EnforcementStatus::Failed).await?;
+    let row = |ShownInstance { id, trigger, payload, occurrence_time, status, failure_reason }| {
+        let count = |counts: &HashMap<String, u64>| counts.get(&id.to_string()).copied().unwrap_or(0);
+        let (about, fired, failed) = (line(&payload), count(&fired), count(&failed));
+        TriggerInstanceRow { id, trigger, status, occurrence_time, failure_reason, about, fired, failed }
     };
-    instances.iter().map(row).collect()
+    Ok(instances.into_iter().map(row).map(TriggerInstanceEntry::Row).collect())
 }
 
 /// Returns a payload as one line; of a webhook's, the body.
@@ -65,7 +77,7 @@ fn line(payload: &Value) -> String {
 /// Counts the rule enforcements of trigger instances with this status, by the instances' ids.
 async fn enforcements(
     ctx: &RequestContext,
-    rows: &[Versioned<TriggerInstance>],
+    rows: &[ShownInstance],
     status: EnforcementStatus,
 ) -> Result<HashMap<String, u64>> {
     let Some(first) = rows.iter().map(|row| row.occurrence_time).min() else {
@@ -84,6 +96,8 @@ async fn enforcements(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use anyhow::{Context, Result};
-use auth::rbac::definitions::{AssignmentFile, MappingFile, RoleFile};
+use auth::rbac::definitions::{AssignmentFile, MappingFile, RoleFile, check};
 use auth::rbac::{Definitions, SYSTEM_ROLES, apply};
 use model::{Id, Object, PermissionGrant, RoleAssignment, texts};
 use serde_json::Value;
@@ -38,7 +38,7 @@ impl Importer {
         if count == 0 && remote.is_empty() {
             return Ok(());
         }
-        definitions.check().context("can't import the roles")?;
+        check(&definitions).context("can't import the roles")?;
         let mut changed = count;
         if !self.target.dry_run {
             let applied = apply(self.store(), &definitions).await?;
@@ -100,7 +100,7 @@ impl Importer {
             let alone =
                 RoleFile { name: role.to_owned(), description: None, enabled: true, permission_grants: vec![grant] };
             let definitions = Definitions { roles: vec![alone], ..Definitions::default() };
-            if definitions.check().is_err() {
+            if check(&definitions).is_err() {
                 let reason = "unknown, or invalid for the resource";
                 self.report.leave_out("permissions", format!("{role}: {permission}"), reason);
             } else if !permission_types.contains(&permission) {

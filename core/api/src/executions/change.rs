@@ -1,0 +1,62 @@
+//! Requests that start or change one execution.
+
+use model::{Object, Status};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_with::skip_serializing_none;
+
+use super::Execution;
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct NewExecution {
+    /// Ref of the action.
+    pub action: String,
+    pub parameters: Option<Object>,
+    /// Keys to add to the execution's context, such as `trace_context`.
+    pub context: Option<Object>,
+    /// Notifications, as in the definition of an action.
+    pub notify: Option<Object>,
+    pub callback: Option<Object>,
+    /// Milliseconds before the earliest start.
+    pub delay: Option<u64>,
+    /// The caller by default. Only administrators may name another user.
+    pub user: Option<String>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExecutionUpdate {
+    /// The new status; a request without it is rejected.
+    pub status: Option<Status>,
+    pub result: Option<Object>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RerunOptions {
+    /// Values that replace those of the original's parameters. Can't be combined with `tasks`.
+    pub parameters: Option<Object>,
+    /// Tasks from which a workflow continues.
+    pub tasks: Option<Vec<String>>,
+    /// Those of `tasks` whose succeeded items run again too.
+    pub reset: Option<Vec<String>>,
+    /// Values that replace those of the tasks' inputs, by task.
+    pub input: Option<Object>,
+    /// The caller by default. Only administrators may name another user.
+    pub user: Option<String>,
+    /// Milliseconds before the earliest start.
+    pub delay: Option<u64>,
+}
+
+/// Outcome of a request to change an execution's status. Both have status 200, as StackStorm's clients expect.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+pub enum UpdateOutcome {
+    Accepted(Box<Execution>),
+    /// The request is a cancellation, which the execution's status doesn't allow.
+    Rejected {
+        faultstring: String,
+    },
+}

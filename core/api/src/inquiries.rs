@@ -1,0 +1,80 @@
+//! Inquiries: executions that wait for a person's response.
+
+use model::{Id, Object, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Number;
+
+use crate::endpoint::endpoints;
+use crate::list::ListQuery;
+
+endpoints! {
+    ListInquiries: Api GET "/inquiries", query: InquiryListQuery => Vec<InquiryEntry>;
+    GetInquiry { id }: Api GET "/inquiries/{id}" => Inquiry;
+    RespondToInquiry { id }: Api PUT "/inquiries/{id}", body: InquiryResponse => InquiryResponse;
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InquiryListQuery {
+    #[serde(flatten)]
+    pub list: ListQuery,
+    /// `row` adds who asks, for which workflow, and whether the caller may respond.
+    pub view: Option<String>,
+}
+
+/// An execution that waits for a person's response.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Inquiry {
+    /// Id of the execution.
+    pub id: Id,
+    /// Any text by which rules can tell inquiries apart.
+    pub route: String,
+    /// Minutes until the inquiry expires. It doesn't expire unless the number is positive.
+    pub ttl: Option<Number>,
+    /// The users who may respond; if empty, all.
+    pub users: Vec<String>,
+    /// The roles of which a user needs one to respond; if empty, none is needed.
+    pub roles: Vec<String>,
+    /// JSON Schema of the response.
+    pub schema: Object,
+}
+
+/// An inquiry with what people need to know before they respond.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct InquiryRow {
+    #[serde(flatten)]
+    pub inquiry: Inquiry,
+    pub asked_at: Timestamp,
+    pub expires_at: Option<Timestamp>,
+    pub asked_by: Option<String>,
+    pub workflow: Option<InquiringWorkflow>,
+    /// `true` if the caller may respond.
+    pub may_answer: bool,
+}
+
+/// The workflow that waits for an inquiry.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct InquiringWorkflow {
+    /// Id of the workflow's execution.
+    pub id: Id,
+    /// Ref of the workflow's action.
+    pub action: String,
+    /// Name of the task that asks.
+    pub task: Option<String>,
+}
+
+/// An entry of a list: a row with `view=row`, otherwise only the inquiry.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+pub enum InquiryEntry {
+    Row(InquiryRow),
+    Plain(Inquiry),
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InquiryResponse {
+    /// Id of the inquiry. In a request, the id in the path takes precedence.
+    pub id: String,
+    /// Has to fit the inquiry's schema.
+    pub response: Object,
+}

@@ -1,0 +1,46 @@
+//! The contract of the REST API. The gateway serves it, the Rust client calls it, and the OpenAPI document and the web
+//! UI's types are generated from it.
+//!
+//! Each resource has a module with its [`Endpoint`]s and the types of their queries, bodies and responses. Doc comments
+//! on those types and their fields become the descriptions in the OpenAPI document.
+
+pub mod definitions;
+mod endpoint;
+pub mod list;
+mod payload;
+pub mod schema;
+
+pub mod actions;
+pub mod aliases;
+pub mod apikeys;
+pub mod audit;
+pub mod chat;
+pub mod cluster;
+pub mod configs;
+pub mod executions;
+pub mod fault;
+pub mod inquiries;
+pub mod keys;
+pub mod openapi;
+pub mod packs;
+pub mod policies;
+pub mod purge;
+pub mod rbac;
+pub mod root;
+pub mod rule_enforcements;
+pub mod rules;
+pub mod runner_types;
+pub mod sensors;
+pub mod service_registry;
+pub mod sessions;
+pub mod stream;
+pub mod tokens;
+pub mod traces;
+pub mod trigger_instances;
+pub mod triggers;
+pub mod users;
+pub mod webhooks;
+pub mod workflows;
+
+pub use endpoint::{Endpoint, NoQuery, Service};
+pub use payload::{Empty, EventStream, Media, Payload, Raw, Text};

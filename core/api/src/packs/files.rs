@@ -1,0 +1,94 @@
+//! Files of packs, and their revisions.
+
+use model::{Id, Object, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_with::skip_serializing_none;
+
+use super::RegisteredCounts;
+use crate::Raw;
+use crate::endpoint::endpoints;
+
+endpoints! {
+    /// Lists the registered files that are text of a reasonable size.
+    ListPackFiles { reference }: Api GET "/packs/views/files/{ref}" => Vec<PackFile>;
+    GetPackFile { reference, path }: Api GET "/packs/views/file/{ref}/{path...}" => Raw;
+    /// The `ETag` is the version that [`UpdatePackFiles`] can name in `If-Match`.
+    GetPackTree { reference }: Api GET "/packs/{ref}/tree" => PackTree;
+    UpdatePackFiles { reference }: Api PUT "/packs/{ref}/files", body: PackFilesInput => UpdatedPack;
+    /// Lists the latest first. A pack in a directory of the node has none.
+    ListPackRevisions { reference }: Api GET "/packs/{ref}/revisions" => Vec<PackRevision>;
+    DiffPackRevision { reference, id }: Api GET "/packs/{ref}/revisions/{id}/diff" => Vec<FileDifference>;
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PackFile {
+    /// Relative to the pack.
+    pub file_path: String,
+    pub content: String,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PackTree {
+    pub pack: String,
+    /// Sorted by path, without compiled Python and the files of git.
+    pub files: Vec<ListedFile>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ListedFile {
+    /// Relative to the pack.
+    pub path: String,
+    /// In bytes.
+    pub size: u64,
+}
+
+/// Changes to a pack's files. None is made if one would make a file invalid.
+#[skip_serializing_none]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PackFilesInput {
+    /// The new text of each changed file by path, or null for one to delete.
+    #[schemars(extend("additionalProperties" = {"type": ["string", "null"]}, "x-validated-by-handler" = true))]
+    pub files: Option<Object>,
+    /// Id of a former revision, whose files first replace all others.
+    pub revision: Option<String>,
+}
+
+/// Outcome of the registration that follows a change of files.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct UpdatedPack {
+    pub pack: String,
+    pub registered: RegisteredCounts,
+    /// Reasons why files weren't registered.
+    pub skipped: Vec<String>,
+}
+
+/// The current revision of a pack, or a former one that is still stored.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PackRevision {
+    /// Hash of the content.
+    pub id: Id,
+    /// In bytes.
+    pub size: u64,
+    /// Where the pack was installed from, without passwords.
+    pub source: String,
+    pub installed_at: Timestamp,
+    /// Files were changed after the installation.
+    pub changed: bool,
+    pub active_since: Timestamp,
+    /// Null for the current revision.
+    pub replaced_at: Option<Timestamp>,
+}
+
+/// A file that differs between a revision and the current one.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct FileDifference {
+    pub path: String,
+    /// `false` if the file is binary or too long to show; both texts are null then.
+    pub text: bool,
+    /// Null if the revision doesn't have the file.
+    pub before: Option<String>,
+    /// Null if the current revision doesn't have the file.
+    pub after: Option<String>,
+}

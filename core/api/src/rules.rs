@@ -1,0 +1,203 @@
+//! Rules, their types, and dry runs.
+
+use model::{Id, Invocation, Object, Tag, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use serde_with::skip_serializing_none;
+
+use crate::Empty;
+use crate::definitions::RuleDefinition;
+use crate::endpoint::endpoints;
+use crate::executions::ExecutionParameters;
+use crate::list::{AttributeQuery, ListQuery, SecretsQuery};
+
+endpoints! {
+    ListRules: Api GET "/rules", query: RuleListQuery => Vec<Rule>;
+    CreateRule: Api POST "/rules", body: RuleDefinition => Rule, status: CREATED;
+    ListRuleViews: Api GET "/rules/views", query: RuleListQuery => Vec<Rule>;
+    GetRuleView { reference }: Api GET "/rules/views/{ref}", query: SecretsQuery => Rule;
+    TryRules: Api POST "/rules/try", body: RuleTrialInput => RuleTrials;
+    GetRule { reference }: Api GET "/rules/{ref}", query: RuleQuery => Rule;
+    UpdateRule { id }: Api PUT "/rules/{id}", body: RuleDefinition => Rule;
+    DeleteRule { reference }: Api DELETE "/rules/{ref}" => Empty, status: NO_CONTENT;
+    ListRuleTypes: Api GET "/ruletypes" => Vec<RuleType>;
+    GetRuleType { id }: Api GET "/ruletypes/{id}" => RuleType;
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RuleListQuery {
+    #[serde(flatten)]
+    pub list: ListQuery,
+    #[serde(flatten)]
+    pub secrets: SecretsQuery,
+    pub name: Option<String>,
+    pub pack: Option<String>,
+    /// Ref of the rule's action.
+    pub action: Option<String>,
+    /// Ref of the rule's trigger.
+    pub trigger: Option<String>,
+    /// `true` or `false`.
+    pub enabled: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RuleQuery {
+    #[serde(flatten)]
+    pub attributes: AttributeQuery,
+    #[serde(flatten)]
+    pub secrets: SecretsQuery,
+}
+
+/// A rule, which runs an action for each matching trigger instance.
+#[skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Rule {
+    pub id: Id,
+    pub uid: String,
+    #[serde(rename = "ref")]
+    pub reference: String,
+    pub pack: String,
+    pub name: String,
+    pub description: Option<String>,
+    /// Its `ref` is `standard` or `backstop`.
+    #[serde(rename = "type")]
+    pub rule_type: Invocation,
+    /// Absent if the trigger has been deleted.
+    pub trigger: Option<RuleTrigger>,
+    /// Maps a field such as `trigger.name` to `{type, pattern}`.
+    pub criteria: Object,
+    pub action: RuleAction,
+    pub enabled: bool,
+    /// Its `user` is the one who last wrote the rule through the API.
+    pub context: Object,
+    pub tags: Vec<Tag>,
+    /// Path of the rule's file in its pack; empty if it has none.
+    pub metadata_file: String,
+}
+
+impl Rule {
+    /// Converts a stored rule, without masking its secrets.
+    pub fn new(rule: model::Rule, trigger: Option<&model::Trigger>) -> Self {
+        let Invocation { reference, parameters } = rule.action;
+        Self {
+            id: rule.id,
+            uid: rule.uid,
+            reference: rule.reference,
+            pack: rule.pack,
+            name: rule.name,
+            description: rule.description,
+            rule_type: rule.rule_type,
+            trigger: trigger.map(|trigger| RuleTrigger {
+                type_ref: trigger.type_ref.clone(),
+                parameters: trigger.parameters.clone(),
+                reference: trigger.reference.clone(),
+                description: None,
+            }),
+            criteria: rule.criteria,
+            action: RuleAction { reference, parameters: ExecutionParameters::ByName(parameters), description: None },
+            enabled: rule.enabled,
+            context: rule.context,
+            tags: rule.tags,
+            metadata_file: rule.metadata_file,
+        }
+    }
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RuleTrigger {
+    /// Ref of the trigger type.
+    #[serde(rename = "type")]
+    pub type_ref: String,
+    pub parameters: Object,
+    #[serde(rename = "ref")]
+    pub reference: String,
+    /// Description of the trigger type; only in views.
+    pub description: Option<String>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RuleAction {
+    #[serde(rename = "ref")]
+    pub reference: String,
+    /// Secrets are masked unless an administrator asks for them.
+    pub parameters: ExecutionParameters,
+    /// Description of the action; only in views.
+    pub description: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RuleType {
+    pub id: Id,
+    pub name: String,
+    pub description: String,
+    pub enabled: bool,
+    pub parameters: Object,
+}
+
+/// Request for a dry run. Without `rule` and `ref`, all enabled rules are tried on `trigger_instance`.
+#[skip_serializing_none]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RuleTrialInput {
+    /// A rule that doesn't have to be saved.
+    pub rule: Option<RuleDefinition>,
+    /// Ref or id of a saved rule.
+    #[serde(rename = "ref")]
+    pub reference: Option<String>,
+    /// Id of the trigger instance to try. By default, the latest ones of the rule's trigger are tried.
+    pub trigger_instance: Option<String>,
+    /// Number of trigger instances to try: 50 by default, and at most 1000.
+    #[schemars(range(min = 1))]
+    pub limit: Option<u64>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RuleTrials {
+    pub trials: Vec<RuleTrial>,
+    /// The next times at which the rule's timer fires; only if one rule was tried.
+    pub next_times: Option<Vec<Timestamp>>,
+    /// Number of rules that the caller may not view; only if all rules were tried.
+    pub hidden: Option<u64>,
+}
+
+/// Dry run of a rule on one trigger instance.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RuleTrial {
+    pub result: TrialResult,
+    /// Why the rule fails.
+    pub reason: Option<String>,
+    /// Null if the response would be too large.
+    pub criteria: Option<Vec<TriedCriterion>>,
+    /// The action's parameters, with secrets masked. Null if there would be no execution, if the caller may not view it,
+    /// or if the response would be too large.
+    pub parameters: Option<Object>,
+    /// Ref of the rule.
+    pub rule: String,
+    pub trigger_instance: Id,
+    pub occurrence_time: Timestamp,
+}
+
+/// Outcome of a rule for one trigger instance: it `fires`; it `fails`, because it can't be matched or its action can't be
+/// run; it `refuses`, because its criteria don't match; or, as a backstop rule, it `yields` to a standard rule.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TrialResult {
+    Fires,
+    Fails,
+    Refuses,
+    Yields,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct TriedCriterion {
+    /// The field, as the rule names it.
+    pub field: String,
+    pub matched: bool,
+    /// The value that the criterion saw, with credentials masked.
+    pub value: Value,
+    pub error: Option<String>,
+}

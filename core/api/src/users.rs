@@ -1,0 +1,69 @@
+//! Users, and checks of their permissions.
+
+use model::{PermissionGrant, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_with::skip_serializing_none;
+
+use crate::endpoint::endpoints;
+use crate::list::PageQuery;
+
+endpoints! {
+    ListUsers: Api GET "/users", query: PageQuery => Vec<User>;
+    CheckOwnPermissions: Api POST "/user/may", body: PermissionChecks => OwnPermissions;
+    CheckUserPermissions { name }: Api POST "/users/{name}/may", body: PermissionChecks => Vec<PermissionDecision>;
+}
+
+/// A user who has logged in at least once, or has a role.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct User {
+    pub name: String,
+    /// The user is a program that may request tokens for other users.
+    pub is_service: bool,
+    /// The user was removed where passwords are checked, so no credential is valid.
+    pub is_locked_out: bool,
+    pub roles: Vec<String>,
+    pub has_sessions: bool,
+    pub has_api_keys: bool,
+    /// Null if it isn't among the latest sign-ins.
+    pub last_sign_in: Option<Timestamp>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PermissionChecks {
+    /// At most 500.
+    pub checks: Vec<PermissionCheck>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[schemars(extend("x-validated-by-handler" = true))]
+pub struct PermissionCheck {
+    /// Name of the permission, such as `action_execute`.
+    pub permission: String,
+    /// Uid of the resource, such as `action:core:local`; for executions and inquiries that of the action. Absent for
+    /// global permissions.
+    pub uid: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct OwnPermissions {
+    /// The result of each check, in their order.
+    pub allowed: Vec<bool>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PermissionDecision {
+    pub allowed: bool,
+    /// Null if no role gives the permission.
+    pub reason: Option<PermissionReason>,
+}
+
+/// A role that gives a permission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PermissionReason {
+    pub role: String,
+    /// The grant that suffices; null if the role gives the permission because it is a system role.
+    pub grant: Option<PermissionGrant>,
+}

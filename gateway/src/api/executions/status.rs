@@ -1,0 +1,141 @@
+//! Canceling, pausing and resuming executions, and other changes of their status.
+
+use std::sync::Arc;
+
+use api::executions::{CancelExecution, ExecutionUpdate, UpdateExecution, UpdateOutcome};
+use api::list::SecretsQuery;
+use auth::Permission;
+use bus::Event;
+use domain::DomainError;
+use domain::executions::pause::{mark_pausing, mark_resuming, mark_status};
+use domain::executions::{self, CancelOutcome};
+use domain::results::{StoredResult, store_result};
+use http::StatusCode;
+use model::{Execution, Status, Timestamp, Versioned};
+use serde_json::Value;
+use store::{Query as Find, StoreExt};
+
+use super::{find, show};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
+
+impl Handler for CancelExecution {
+    const SPEC: Spec = Spec::requires("Cancel an execution.", Permission::ExecutionStop).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<UpdateOutcome>> {
+        let execution = ctx.check_preconditions(find(&ctx, &self.id, Permission::ExecutionStop).await?)?;
+        stop(&ctx, &execution, Self::query(&ctx)?).await
+    }
+}
+
+async fn accepted(
+    ctx: &RequestContext,
+    execution: &Execution,
+    secrets: SecretsQuery,
+) -> Result<Response<UpdateOutcome>> {
+    Response::json(&UpdateOutcome::Accepted(Box::new(show(ctx, execution, secrets, false).await?)))
+}
+
+async fn stop(
+    ctx: &RequestContext,
+    execution: &Versioned<Execution>,
+    secrets: SecretsQuery,
+) -> Result<Response<UpdateOutcome>> {
+    match executions::cancel(ctx.services(), execution.id, ctx.expected(execution), &ctx.identity.user).await? {
+        CancelOutcome::Accepted(execution) | CancelOutcome::AlreadyCanceled(execution) => {
+            tracing::info!(execution = %execution.id, status = %execution.status, "cancellation requested");
+            accepted(ctx, &execution, secrets).await
+        }
+        CancelOutcome::Refused(execution) => {
+            Response::json(&UpdateOutcome::Rejected { faultstring: cancel_fault(&execution) })
+        }
+    }
+}
+
+/// Returns the text for an execution whose status allows no cancellation.
+pub(crate) fn cancel_fault(execution: &Execution) -> String {
+    format!("Action cannot be canceled. State = {}.", execution.status)
+}
+
+impl Handler for UpdateExecution {
+    const SPEC: Spec = Spec::requires("Pause, resume or cancel an execution.", Permission::ExecutionStop).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<UpdateOutcome>> {
+        let ExecutionUpdate { status, result } = Self::body(&ctx)?;
+        let execution = ctx.check_preconditions(find(&ctx, &self.id, Permission::ExecutionStop).await?)?;
+        if execution.status.is_completed() {
+            return Err(ApiError::bad_request("Execution is already in completed state."));
+        }
+        let status = status.ok_or_else(|| ApiError::bad_request("'status' is a required property"))?;
+        let (user, secrets) = (ctx.identity.user.clone(), Self::query(&ctx)?);
+        let finishes_cancel = execution.status == Status::Canceling && status == Status::Canceled;
+        if matches!(status, Status::Canceling | Status::Canceled) && !finishes_cancel {
+            return stop(&ctx, &execution, secrets).await;
+        }
+        let finishes_pause = execution.status == Status::Pausing && status == Status::Paused;
+        if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
+            return accepted(&ctx, &execution, secrets).await;
+        }
+        let expected = ctx.expected(&execution);
+        let result = match result {
+            Some(result) => {
+                let stored = store_result(ctx.services(), &execution, Value::Object(result)).await?;
+                Some(stored.map_err(|error| ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, error).field("result"))?)
+            }
+            None => None,
+        };
+        let changed = executions::change_stored(ctx.services(), execution.id, None, expected, |execution, now| {
+            change(execution, status, result.as_ref(), &user, now)
+        })
+        .await;
+        if let Some(result) = &result {
+            result.delete_if_rejected(ctx.services(), execution.id, &changed).await;
+        }
+        let changed = changed?;
+        if changed.status.is_completed() {
+            // Tells the runner to stop, as the outcome is decided.
+            ctx.services().bus.publish(Arc::new(Event::Cancel { execution: changed.id }));
+        }
+        executions::request_workflow_cancel(ctx.services(), &changed).await;
+        tracing::info!(execution = %changed.id, status = %changed.status, "status changed by request");
+        accepted(&ctx, &changed, secrets).await
+    }
+}
+
+/// Returns `true` if a runner, the workflow engine or a child execution has yet to report that the cancellation or
+/// pause is complete.
+async fn is_under_way(ctx: &RequestContext, execution: &Execution) -> Result<bool> {
+    let services = ctx.services();
+    if execution.claim.is_some() {
+        return Ok(true);
+    }
+    if execution.action_is_workflow
+        && let Some(workflows) = services.workflows.get()
+        && workflows.has_begun(execution.id).await?
+    {
+        return Ok(true);
+    }
+    let below = services.store.find_all::<Execution>(&Find::eq("parent", execution.id)).await?;
+    Ok(below.iter().any(|child| !child.status.is_completed() && child.status != Status::Paused))
+}
+
+/// Applies a requested status; returns `false` if there is nothing to do.
+fn change(
+    execution: &mut Execution,
+    to: Status,
+    result: Option<&StoredResult>,
+    user: &str,
+    now: Timestamp,
+) -> Result<bool, DomainError> {
+    let from = execution.status;
+    let is_changed = match to {
+        Status::Paused if from == Status::Pausing => mark_status(execution, to, now)?,
+        Status::Pausing | Status::Paused => return mark_pausing(execution, user, now),
+        Status::Resuming => mark_resuming(execution, user, now)?,
+        _ if from == to => result.is_some(),
+        _ => mark_status(execution, to, now)?,
+    };
+    if is_changed && let Some(result) = result {
+        result.assign_to(execution);
+    }
+    Ok(is_changed)
+}

@@ -1,0 +1,105 @@
+//! Policies.
+
+mod permits;
+mod types;
+
+use api::Empty;
+use api::definitions::PolicyDefinition;
+use api::policies::{
+    CreatePolicy, DeletePolicy, GetPolicy, GetPolicyPermits, GetPolicyType, ListPolicies, ListPolicyTypes, Policy,
+    UpdatePolicy,
+};
+use auth::{Permission, Target};
+use content::checks;
+use model::Versioned;
+use store::Order;
+
+use super::refuse_system_pack;
+use crate::auth::authorization;
+use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListPolicyTypes,
+        GetPolicyType,
+        ListPolicies,
+        GetPolicy,
+        CreatePolicy,
+        UpdatePolicy,
+        DeletePolicy,
+        GetPolicyPermits,
+    ]
+}
+
+const LIST: ListSpec = ListSpec {
+    order: &[Order::Asc("pack"), Order::Asc("name")],
+    attributes: Attributes::WITH_REF,
+    ..ListSpec::DEFAULT
+};
+
+impl Handler for ListPolicies {
+    const SPEC: Spec = Spec::requires("List policies.", Permission::PolicyList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Policy>>> {
+        let query = Self::query(&ctx)?;
+        let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
+        let list = List::new(&ctx, &query.list, &filters)?;
+        list.answer(ctx, View::<Policy, _>::plain()).await
+    }
+}
+
+impl Handler for GetPolicy {
+    const SPEC: Spec = Spec::requires("Get a policy.", Permission::PolicyView).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Policy>> {
+        let policy = ctx.by_ref::<Policy>().await?;
+        Response::versioned(&policy.doc, &policy)
+    }
+}
+
+impl Handler for CreatePolicy {
+    const SPEC: Spec = Spec::requires("Create a policy.", Permission::PolicyCreate);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Policy>> {
+        let policy = parse(&ctx, &Self::body(&ctx)?, "default")?;
+        ctx.insert(&policy).await?;
+        Response::created(&policy)
+    }
+}
+
+impl Handler for UpdatePolicy {
+    const SPEC: Spec = Spec::requires("Replace a policy.", Permission::PolicyModify).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Policy>> {
+        let old = ctx.check_preconditions(ctx.by_ref::<Policy>().await?)?;
+        refuse_system_pack(&old.pack)?;
+        let doc = Policy { id: old.id, ..parse(&ctx, &Self::body(&ctx)?, &old.pack)? };
+        // The route's permission covers the stored policy. Its new name needs the permission as well, and a policy for
+        // another action counts as a new one.
+        ctx.require(Permission::PolicyModify, Target::in_pack("policy", &doc.pack, &doc.name))?;
+        if doc.resource_ref != old.resource_ref {
+            authorization::require_global(&ctx.identity, Permission::PolicyCreate)?;
+        }
+        let policy = ctx.update(Versioned { rev: old.rev, doc }).await?;
+        Response::versioned(&policy.doc, &policy)
+    }
+}
+
+impl Handler for DeletePolicy {
+    const SPEC: Spec = Spec::requires("Delete a policy.", Permission::PolicyDelete).versioned();
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+        let policy = ctx.check_preconditions(ctx.by_ref::<Policy>().await?)?;
+        refuse_system_pack(&policy.pack)?;
+        ctx.remove(&policy).await?;
+        Ok(Response::no_content())
+    }
+}
+
+/// Returns the policy of a request body, checked against its type.
+fn parse(ctx: &RequestContext, definition: &PolicyDefinition, default_pack: &str) -> Result<Policy> {
+    let policy = checks::policy(&definition.0, default_pack, ctx.services().now())?;
+    refuse_system_pack(&policy.pack)?;
+    Ok(policy)
+}

@@ -1,0 +1,67 @@
+//! The executions that hold or wait for the permits of a concurrency policy.
+
+use api::policies::{GetPolicyPermits, PermitExecution, PolicyPermits};
+use auth::Permission;
+use model::{Execution, Permit, Policy, Status, Timestamp};
+use serde_json::Value;
+use store::{Condition, Order, Query, StoreExt};
+
+use crate::http::{Handler, RequestContext, Response, Result, Spec};
+
+const MAX_HOLDERS: u64 = 100;
+/// Maximum number of waiting executions that are counted.
+const MAX_WAITERS: u64 = 1000;
+const MAX_SHOWN_WAITERS: usize = 100;
+
+impl Handler for GetPolicyPermits {
+    const SPEC: Spec =
+        Spec::requires("List the executions that hold or wait for a policy's permits.", Permission::PolicyView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<PolicyPermits>> {
+        let policy = ctx.by_ref::<Policy>().await?;
+        let store = &ctx.services().store;
+        // Keys begin with the policy's id.
+        let prefix = policy.id.to_string();
+        let permits = Query::filter(Condition::Prefix("key", prefix.clone())).limit(MAX_HOLDERS);
+        let permits = store.find_all::<Permit>(&permits).await?;
+        let ids = permits.iter().map(|permit| permit.execution).collect();
+        let executions = store.find_all::<Execution>(&Query::filter(Condition::IdIn(ids))).await?;
+        let is_visible = |execution: &Execution| ctx.require_execution(Permission::ExecutionView, execution).is_ok();
+        let mut holders: Vec<PermitExecution> = permits
+            .iter()
+            .filter_map(|permit| {
+                let holder = executions.iter().find(|execution| execution.id == permit.execution)?;
+                is_visible(holder).then(|| show(holder, &permit.key, permit.since))
+            })
+            .collect();
+        holders.sort_by_key(|holder| holder.since);
+
+        let delayed = Query::eq("action", policy.resource_ref.as_str())
+            .and(Condition::Eq("status", Status::Delayed.into()))
+            .order(Order::Asc("start_timestamp"))
+            .limit(MAX_WAITERS);
+        let delayed = store.find_all::<Execution>(&delayed).await?;
+        let waiters: Vec<(&Execution, &String)> = delayed
+            .iter()
+            .filter_map(|waiter| Some((&waiter.doc, waiter.waits_for.iter().find(|key| key.starts_with(&prefix))?)))
+            .collect();
+        let shown = waiters.iter().filter(|(waiter, _)| is_visible(waiter)).take(MAX_SHOWN_WAITERS);
+        Response::json(&PolicyPermits {
+            threshold: policy.parameters.get("threshold").and_then(Value::as_i64),
+            held: permits.len(),
+            holders,
+            waiting: waiters.len(),
+            waiters: shown.map(|(waiter, key)| show(waiter, key, waiter.start_timestamp)).collect(),
+        })
+    }
+}
+
+fn show(execution: &Execution, key: &str, since: Timestamp) -> PermitExecution {
+    PermitExecution {
+        id: execution.id,
+        action: execution.action.clone(),
+        user: execution.user().map(str::to_owned),
+        key: key.to_owned(),
+        since,
+    }
+}

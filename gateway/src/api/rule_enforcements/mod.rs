@@ -1,0 +1,163 @@
+//! Rule enforcements and their views.
+
+mod activity;
+
+use std::sync::Arc;
+
+use api::executions::Verbatim;
+use api::rule_enforcements::{
+    EnforcedAction, EnforcedExecution, EnforcedInstance, EnforcedRunner, GetRuleEnforcement, GetRuleEnforcementView,
+    GetRulesActivity, ListRuleEnforcementViews, ListRuleEnforcements, RuleEnforcement, RuleEnforcementListQuery,
+    RuleEnforcementView,
+};
+use auth::Permission;
+use domain::Services;
+use domain::execution_view::{self, ViewOptions};
+use model::{Execution, Object, TriggerInstance, Versioned};
+use store::{Condition, Order, Query as Find, StoreExt};
+
+use super::executions::visibility;
+use super::trigger_instances;
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View,
+};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![
+        ListRuleEnforcements,
+        ListRuleEnforcementViews,
+        GetRuleEnforcementView,
+        GetRuleEnforcement,
+        GetRulesActivity
+    ]
+}
+
+const LIST: ListSpec = ListSpec {
+    page_size: Some(50),
+    sortable: &[
+        ("rule_ref", "rule_ref"),
+        ("rule_id", "rule_id"),
+        ("execution", "execution"),
+        ("trigger_instance", "trigger_instance"),
+        ("enforced_at", "enforced_at"),
+        ("enforced_at_gt", "enforced_at"),
+        ("enforced_at_lt", "enforced_at"),
+    ],
+    order: &[Order::Desc("enforced_at"), Order::Asc("rule_ref")],
+    attributes: Attributes { also_accepted: &["trigger_instance", "execution"], ..Attributes::DEFAULT },
+    ..ListSpec::DEFAULT
+};
+
+impl Handler for ListRuleEnforcements {
+    const SPEC: Spec = Spec::requires("List rule enforcements.", Permission::RuleEnforcementList).list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RuleEnforcement>>> {
+        list(&ctx, &Self::query(&ctx)?)?.answer(ctx, View::<model::RuleEnforcement, _>::plain()).await
+    }
+}
+
+impl Handler for GetRuleEnforcement {
+    const SPEC: Spec = Spec::requires("Get a rule enforcement.", Permission::RuleEnforcementView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RuleEnforcement>> {
+        Response::json(&ctx.by_id::<model::RuleEnforcement>().await?.doc.into())
+    }
+}
+
+impl Handler for ListRuleEnforcementViews {
+    const SPEC: Spec = Spec::requires(
+        "List rule enforcements with their executions and trigger instances.",
+        Permission::RuleEnforcementList,
+    )
+    .list(&LIST);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RuleEnforcementView>>> {
+        let query = Self::query(&ctx)?;
+        let shows_secrets = ctx.shows_secrets(query.secrets);
+        let show = move |ctx: Arc<RequestContext>, rows| async move { views(&ctx, rows, shows_secrets).await };
+        list(&ctx, &query.enforcements)?.answer(ctx, View::new(show)).await
+    }
+}
+
+impl Handler for GetRuleEnforcementView {
+    const SPEC: Spec = Spec::requires(
+        "Get a rule enforcement with its execution and trigger instance.",
+        Permission::RuleEnforcementView,
+    );
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RuleEnforcementView>> {
+        let row = ctx.by_id::<model::RuleEnforcement>().await?;
+        let views = views(&ctx, vec![row], ctx.shows_secrets(Self::query(&ctx)?)).await?;
+        Response::json(views.first().ok_or_else(ApiError::no_route)?)
+    }
+}
+
+fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> {
+    let filters = [
+        (Filter::After("enforced_at"), &query.enforced_at_gt),
+        (Filter::Before("enforced_at"), &query.enforced_at_lt),
+        (Filter::Text("execution"), &query.execution),
+        (Filter::Text("rule_id"), &query.rule_id),
+        (Filter::Text("rule_ref"), &query.rule_ref),
+        (Filter::Text("trigger_instance"), &query.trigger_instance),
+    ];
+    List::new(ctx, &query.list, &filters)
+}
+
+/// Adds the trigger instances and executions that the caller may see. `shows_secrets` only applies to the instances.
+async fn views(
+    ctx: &RequestContext,
+    rows: Vec<Versioned<model::RuleEnforcement>>,
+    shows_secrets: bool,
+) -> Result<Vec<RuleEnforcementView>> {
+    let services = ctx.services();
+    let executions = rows.iter().filter_map(|row| row.execution_id).collect();
+    let executions = services.store.find_all::<Execution>(&Find::filter(Condition::IdIn(executions))).await?;
+    let instances = rows.iter().map(|row| row.trigger_instance_id).collect();
+    let instances = services.store.find_all::<TriggerInstance>(&Find::filter(Condition::IdIn(instances))).await?;
+    let mut views = Vec::with_capacity(rows.len());
+    for row in rows {
+        let instance = instances.iter().find(|instance| instance.id == row.trigger_instance_id);
+        let trigger_instance = match instance.filter(|instance| trigger_instances::is_seen(ctx, instance)) {
+            Some(instance) => {
+                EnforcedInstance::Shown(trigger_instances::show(services, instance.doc.clone(), shows_secrets))
+            }
+            None => EnforcedInstance::Absent {},
+        };
+        let execution = executions.iter().find(|execution| Some(execution.id) == row.execution_id);
+        let execution = match execution.filter(|execution| visibility::shows(ctx, execution)) {
+            Some(execution) => show_execution(services, execution).await?,
+            None => EnforcedExecution::default(),
+        };
+        views.push(RuleEnforcementView { enforcement: row.doc.into(), trigger_instance, execution });
+    }
+    Ok(views)
+}
+
+async fn show_execution(services: &Services, execution: &Execution) -> Result<EnforcedExecution> {
+    let wants = |name: &str| matches!(name, "action" | "runner" | "parameters");
+    let shown = execution_view::execution_parts(services, execution, ViewOptions::default(), &wants).await?;
+    Ok(EnforcedExecution {
+        id: Some(shown.id),
+        status: Some(shown.status),
+        start_timestamp: Some(shown.start_timestamp),
+        action: shown.action.map(|action| EnforcedAction {
+            reference: text(&action, "ref"),
+            parameters: object(&action, "parameters"),
+        }),
+        runner: shown.runner.map(|runner| EnforcedRunner {
+            name: text(&runner, "name"),
+            runner_parameters: object(&runner, "runner_parameters"),
+        }),
+        parameters: shown.parameters,
+    })
+}
+
+fn text<T>(snapshot: &Verbatim<T>, name: &str) -> Option<String> {
+    snapshot.get(name)?.as_str().map(str::to_owned)
+}
+
+fn object<T>(snapshot: &Verbatim<T>, name: &str) -> Option<Object> {
+    snapshot.get(name)?.as_object().cloned()
+}

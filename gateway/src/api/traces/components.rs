@@ -1,0 +1,99 @@
+//! The executions, trigger instances and rules of traces, with their causes.
+
+use std::collections::HashMap;
+
+use api::traces::{Trace, TraceCause, TraceCauseKind, TraceComponent};
+use domain::executions::post_run::{ACTION_TRIGGER, NOTIFY_TRIGGER};
+use model::trace::uid_of;
+use model::{Execution, Id, Key, Resource, RuleEnforcement, TriggerInstance, Versioned};
+use serde_json::Value;
+use store::{Condition, Query as Find, StoreExt};
+
+use super::roots::Root;
+use crate::http::{RequestContext, Result};
+
+/// Returns the traces that start with these roots, with everything that belongs to them.
+pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>) -> Result<Vec<Trace>> {
+    let mut executions = parts_of::<Execution>(ctx, &roots).await?;
+    let mut instances = parts_of::<TriggerInstance>(ctx, &roots).await?;
+    if let Some(user) = ctx.isolated_user() {
+        executions.retain(|row| row.user() == Some(user));
+    }
+    executions.sort_by_key(|row| (row.start_timestamp, row.id));
+    instances.sort_by_key(|row| (row.occurrence_time, row.id));
+    let trace_of: HashMap<Id, Id> = instances.iter().map(|row| (row.id, row.trace_id())).collect();
+    let enforcements = matches(ctx, trace_of.keys()).await?;
+    let mut executions = by_trace(executions.iter().map(|row| (row.trace_id(), of_execution(row))));
+    let mut instances = by_trace(instances.iter().map(|row| (row.trace_id(), of_instance(row))));
+    let mut rules =
+        by_trace(enforcements.iter().filter_map(|row| Some((*trace_of.get(&row.trigger_instance_id)?, of_rule(row)))));
+    let trace = |Root { id, start, tag }| Trace {
+        id,
+        uid: uid_of(id),
+        trace_tag: tag,
+        start_timestamp: start,
+        trigger_instances: instances.remove(&id).unwrap_or_default(),
+        rules: rules.remove(&id).unwrap_or_default(),
+        action_executions: executions.remove(&id).unwrap_or_default(),
+    };
+    Ok(roots.into_iter().map(trace).collect())
+}
+
+/// Groups components by the id of their trace, and keeps their order.
+fn by_trace(components: impl Iterator<Item = (Id, TraceComponent)>) -> HashMap<Id, Vec<TraceComponent>> {
+    let mut groups: HashMap<Id, Vec<TraceComponent>> = HashMap::new();
+    for (trace, component) in components {
+        groups.entry(trace).or_default().push(component);
+    }
+    groups
+}
+
+fn of_execution(row: &Execution) -> TraceComponent {
+    let caused_by = match (row.parent, &row.cause) {
+        (Some(parent), _) => TraceCause::new(TraceCauseKind::ActionExecution, parent.to_string()),
+        (None, Some(cause)) => {
+            let rule = row.context.get("rule").and_then(|rule| rule.get("id")).and_then(Value::as_str).unwrap_or("");
+            TraceCause::new(TraceCauseKind::Rule, format!("{rule}:{}", cause.trigger_instance_id))
+        }
+        (None, None) => TraceCause::default(),
+    };
+    TraceComponent { object_id: row.id, reference: row.action.clone(), updated_at: row.start_timestamp, caused_by }
+}
+
+fn of_instance(row: &TriggerInstance) -> TraceComponent {
+    let caused_by = match row.payload.get("execution_id") {
+        Some(Value::String(id)) if row.trigger == ACTION_TRIGGER || row.trigger == NOTIFY_TRIGGER => {
+            TraceCause::new(TraceCauseKind::ActionExecution, id.clone())
+        }
+        _ => TraceCause::default(),
+    };
+    TraceComponent { object_id: row.id, reference: row.trigger.clone(), updated_at: row.occurrence_time, caused_by }
+}
+
+fn of_rule(row: &RuleEnforcement) -> TraceComponent {
+    TraceComponent {
+        object_id: row.rule.id,
+        reference: row.rule.reference.clone(),
+        updated_at: row.enforced_at,
+        caused_by: TraceCause::new(TraceCauseKind::TriggerInstance, row.trigger_instance_id.to_string()),
+    }
+}
+
+/// Returns the documents that start one of the traces or belong to it.
+async fn parts_of<T: Resource>(ctx: &RequestContext, roots: &[Root]) -> Result<Vec<Versioned<T>>> {
+    let store = &ctx.services().store;
+    let traces = Condition::In("trace", roots.iter().map(|root| root.id.into()).collect());
+    let mut found = store.find_all::<T>(&Find::filter(traces).limit(ctx.gateway.options.limits.max_rows)).await?;
+    let starts = Condition::IdIn(roots.iter().map(|root| root.id).collect());
+    found.extend(store.find_all::<T>(&Find::filter(starts)).await?);
+    Ok(found)
+}
+
+/// Returns the rule enforcements of these trigger instances, in the order of their time.
+async fn matches(ctx: &RequestContext, ids: impl Iterator<Item = &Id>) -> Result<Vec<Versioned<RuleEnforcement>>> {
+    let ids: Vec<Key> = ids.map(|id| Key::from(*id)).collect();
+    let find = Find::filter(Condition::In("trigger_instance", ids)).limit(ctx.gateway.options.limits.max_rows);
+    let mut rows = ctx.services().store.find_all::<RuleEnforcement>(&find).await?;
+    rows.sort_by_key(|row| (row.enforced_at, row.id));
+    Ok(rows)
+}

@@ -1,0 +1,63 @@
+//! Timers: the triggers of the timer types.
+
+use api::triggers::{GetTimer, ListTimers, Timer};
+use auth::Permission;
+use model::timer::{self, Schedule};
+use model::{Timestamp, Trigger};
+
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListTimers, GetTimer]
+}
+
+impl Handler for ListTimers {
+    const SPEC: Spec = Spec::requires("List timers.", Permission::TimerList);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Timer>>> {
+        let query = Self::query(&ctx)?;
+        let wanted = query.timer_type.as_deref();
+        if let Some(timer_type) = wanted
+            && !timer::TYPES.contains(&timer_type)
+        {
+            let fault = format!("Timer type must be one of {}, not \"{timer_type}\".", timer::TYPES.join(", "));
+            return Err(ApiError::bad_request(fault));
+        }
+        let mut found = Vec::new();
+        for timer_type in
+            timer::TYPES.into_iter().filter(|timer_type| wanted.is_none_or(|wanted| wanted == *timer_type))
+        {
+            found.push(ctx.services().catalog.triggers_of_type(timer_type).await?);
+        }
+        let now = ctx.services().now();
+        // There may be thousands of schedules to parse, which would hold up other requests.
+        let show_all = move || -> Vec<Timer> {
+            found.iter().flat_map(|triggers| triggers.iter()).map(|trigger| show(trigger, now)).collect()
+        };
+        Response::json(&tokio::task::spawn_blocking(show_all).await.map_err(ApiError::internal)?)
+    }
+}
+
+impl Handler for GetTimer {
+    const SPEC: Spec = Spec::requires("Get a timer.", Permission::TimerView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Timer>> {
+        let trigger = ctx.by_ref::<Trigger>().await?;
+        if !timer::TYPES.contains(&trigger.type_ref.as_str()) {
+            return Err(ApiError::unknown_ref(&self.reference));
+        }
+        Response::json(&show(&trigger, ctx.services().now()))
+    }
+}
+
+/// Returns the times at which a timer will fire, the next one first; none for other triggers.
+pub fn next_times(trigger: &Trigger, now: Timestamp) -> impl Iterator<Item = Timestamp> + use<> {
+    let schedule = Schedule::parse(&trigger.type_ref, &trigger.parameters, trigger.created_at).ok();
+    let next = move |after: &Timestamp| schedule.as_ref()?.next_after(*after);
+    std::iter::successors(next(&now), next)
+}
+
+fn show(trigger: &Trigger, now: Timestamp) -> Timer {
+    Timer { trigger: trigger.into(), next_time: next_times(trigger, now).next() }
+}

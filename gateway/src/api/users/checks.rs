@@ -1,0 +1,72 @@
+//! Checks of a user's permissions, which clients make before they offer an operation.
+
+use api::users::{
+    CheckOwnPermissions, CheckUserPermissions, OwnPermissions, PermissionCheck, PermissionChecks, PermissionDecision,
+};
+use auth::rbac::{find_reason, roles_of};
+use auth::{Permission, Target};
+use model::AuditEvent;
+
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
+
+const MAX_CHECKS: usize = 500;
+
+/// A [`PermissionCheck`] of a permission that exists.
+struct Check {
+    permission: Permission,
+    uid: Option<String>,
+}
+
+/// Returns the resource with this uid. Uids of pack content have the pack in the middle.
+fn target(uid: &str) -> Target {
+    let mut parts = uid.splitn(3, ':');
+    match (parts.next(), parts.next(), parts.next()) {
+        (Some(kind), Some(pack), Some(name)) => Target::in_pack(kind, pack, name),
+        _ => Target::plain(uid),
+    }
+}
+
+/// Returns the checks in the body; 400 for unknown permissions.
+fn parse_checks(PermissionChecks { checks }: PermissionChecks) -> Result<Vec<Check>> {
+    if checks.len() > MAX_CHECKS {
+        return Err(ApiError::bad_request(format!("There are more than {MAX_CHECKS} checks.")));
+    }
+    let parse = |PermissionCheck { permission: name, uid }| match Permission::parse(&name) {
+        Some(permission) => Ok(Check { permission, uid }),
+        None => Err(ApiError::bad_request(format!("There is no permission \"{name}\"."))),
+    };
+    checks.into_iter().map(parse).collect()
+}
+
+impl Handler for CheckOwnPermissions {
+    const SPEC: Spec =
+        Spec::new("Check the current user's permissions.", RouteAccess::Login).audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<OwnPermissions>> {
+        let grants = &ctx.identity.grants;
+        let is_allowed = |Check { permission, uid }: &Check| match uid {
+            Some(uid) => grants.can_on(*permission, &target(uid)),
+            None => grants.can(*permission),
+        };
+        let allowed = parse_checks(Self::body(&ctx)?)?.iter().map(is_allowed).collect();
+        Response::json(&OwnPermissions { allowed })
+    }
+}
+
+impl Handler for CheckUserPermissions {
+    const SPEC: Spec = Spec::new("Check a user's permissions and the roles that grant them.", RouteAccess::Admin)
+        .audited_as(AuditEvent::Read);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<PermissionDecision>>> {
+        let checks = parse_checks(Self::body(&ctx)?)?;
+        let roles = roles_of(ctx.services().store.as_ref(), &self.name).await?;
+        let is_enabled = ctx.gateway.options.auth.access.enabled();
+        let answer = |Check { permission, uid }: &Check| {
+            // Global permissions aren't granted on resources.
+            let target = uid.as_deref().filter(|_| !permission.is_global()).map(target);
+            let reason = find_reason(&roles, *permission, target.as_ref());
+            PermissionDecision { allowed: !is_enabled || reason.is_some(), reason }
+        };
+        Response::json(&checks.iter().map(answer).collect())
+    }
+}

@@ -1,0 +1,66 @@
+//! Users: who they are, which roles they have, and what these roles give them.
+
+mod checks;
+
+use std::collections::{BTreeMap, HashSet};
+
+use api::users::{CheckOwnPermissions, CheckUserPermissions, ListUsers, User};
+use model::{ApiKey, AuditEntry, AuditEvent, AuditOutcome, Resource, RoleAssignment, Token};
+use store::{Condition, Order, Query as Find, StoreExt};
+
+use super::texts;
+use crate::http::{Handler, Page, RequestContext, Response, Result, Route, RouteAccess, Spec, count_headers, find_all};
+use crate::routes::routes_of;
+
+pub fn routes() -> Vec<Route> {
+    routes_of![ListUsers, CheckOwnPermissions, CheckUserPermissions]
+}
+
+/// Maximum number of users with tokens or API keys that are found.
+const MAX_USERS: u64 = 100_000;
+/// Number of entries in the audit log that are searched for the users' last sign-ins.
+const MAX_SIGN_INS: u64 = 5_000;
+
+impl Handler for ListUsers {
+    const SPEC: Spec = Spec::new("List users with their roles.", RouteAccess::Admin);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<User>>> {
+        let page = Page::new(&ctx, Self::query(&ctx)?, None)?;
+        let mut users: BTreeMap<String, User> = BTreeMap::new();
+        for user in find_all::<model::User>(&ctx, Find::all()).await? {
+            let (is_service, is_locked_out) = (user.is_service, user.is_locked_out());
+            users.insert(user.doc.name, User { is_service, is_locked_out, ..User::default() });
+        }
+        for assignment in find_all::<RoleAssignment>(&ctx, Find::all().order(Order::Asc("role"))).await? {
+            let RoleAssignment { user, role, .. } = assignment.doc;
+            let roles = &mut users.entry(user).or_default().roles;
+            if !roles.contains(&role) {
+                roles.push(role);
+            }
+        }
+        let store = &ctx.services().store;
+        let valid = Find::filter(Condition::Gt("expiry", ctx.services().now().into()));
+        let with_session = store.distinct(Token::COLLECTION, "user", &valid, MAX_USERS).await?;
+        let with_key = store.distinct(ApiKey::COLLECTION, "user", &Find::all(), MAX_USERS).await?;
+        let (with_session, with_key): (HashSet<_>, HashSet<_>) =
+            (texts(with_session).collect(), texts(with_key).collect());
+        let sign_ins = Find::eq("event", AuditEvent::SignIn.as_str())
+            .and(Condition::Eq("outcome", AuditOutcome::Succeeded.as_str().into()))
+            .order(Order::Desc("timestamp"))
+            .limit(MAX_SIGN_INS);
+        for entry in store.find_all::<AuditEntry>(&sign_ins).await? {
+            if let Some(user) = entry.request.user.as_ref().and_then(|name| users.get_mut(name)) {
+                user.last_sign_in.get_or_insert(entry.timestamp);
+            }
+        }
+        let complete = |(name, user): (String, User)| User {
+            has_sessions: with_session.contains(&name),
+            has_api_keys: with_key.contains(&name),
+            name,
+            ..user
+        };
+        let users: Vec<User> = users.into_iter().map(complete).collect();
+        let total = users.len() as u64;
+        Ok(count_headers(Response::json(&page.cut(users))?, total, page.limit))
+    }
+}
