@@ -1,14 +1,14 @@
 //! `st2 action execute` and `st2 action clone`.
 
-use serde_json::json;
+use api::actions::{ActionCloneInput, CloneAction, GetAction};
+use api_client::IntoRequest;
 
 use crate::args::{argument, flag, resource_name};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::segment;
 use crate::resource_commands::{CHANGED, report_not_found};
-use crate::resources::known;
+use crate::resources::ACTION;
 use crate::run_action;
 use crate::terminal::{self, print_line, print_now};
 
@@ -32,10 +32,9 @@ async fn clone(context: &Context) -> Result<()> {
     let source = context.argument("source-ref-or-id")?;
     let pack = context.argument("dest-pack-name")?;
     let name = context.argument("dest-action-name")?;
-    let find =
-        |reference: String| async move { context.client.find(&format!("/actions/{}", segment(&reference))).await };
+    let find = |reference| context.client.find(GetAction { reference });
     if find(source.to_owned()).await?.is_none() {
-        report_not_found(known("action"), source);
+        report_not_found(&ACTION, source);
         return Err(Error::failed(format!("Resource {source} not found.")));
     }
     let mut overwrite = context.matches.has("force");
@@ -49,8 +48,9 @@ async fn clone(context: &Context) -> Result<()> {
             return Ok(());
         }
     }
-    let body = json!({"dest_pack": pack, "dest_action": name, "overwrite": overwrite});
-    let answer = context.client.post(&format!("/actions/{}/clone", segment(source)), &body).await;
-    context.show(&answer.map_err(Error::into_operation)?.body, CHANGED, false);
+    let input =
+        ActionCloneInput { dest_pack: pack.to_owned(), dest_action: name.to_owned(), overwrite: Some(overwrite) };
+    let answer = context.client.document(CloneAction { reference: source.to_owned() }.body(&input)).await;
+    context.show(&answer.map_err(Error::into_operation)?, CHANGED, false);
     Ok(())
 }

@@ -1,6 +1,10 @@
 //! `st2 action-alias`: matches, runs and tests chat commands.
 
-use serde_json::{Value, json};
+use api::aliases::{AliasCommandInput, AliasMatchInput, MatchAlias, MatchAndExecuteAlias};
+use api::executions::{CreateExecution, NewExecution};
+use api_client::IntoRequest;
+use model::Object;
+use serde_json::Value;
 
 use crate::args::{argument, flag, option};
 use crate::command::{Command, columns, width};
@@ -25,9 +29,9 @@ pub fn commands() -> Vec<Command> {
 }
 
 async fn find_matching(context: &Context) -> Result<()> {
-    let found = context.client.post("/actionalias/match", &json!({"command": context.argument("command")?})).await?;
-    let found: Vec<Value> =
-        found.list().into_iter().map(|item| item.get("actionalias").cloned().unwrap_or(item)).collect();
+    let input = AliasMatchInput { command: context.argument("command")?.to_owned() };
+    let found = context.client.send(MatchAlias.body(&input)).await?.documents();
+    let found: Vec<Value> = found.into_iter().map(|item| item.get("actionalias").cloned().unwrap_or(item)).collect();
     context.show_list(&found, &context.columns(&found, &["name", "description"]));
     Ok(())
 }
@@ -45,12 +49,13 @@ async fn execute(context: &Context) -> Result<()> {
 
 /// Runs the alias that matches the command. One command may start several executions.
 async fn start(context: &Context) -> Result<Vec<Value>> {
-    let body = json!({
-        "command": context.argument("command")?,
-        "user": context.matches.one("user").unwrap_or_default(),
-        "source_channel": "cli",
-    });
-    let answer = context.client.post("/aliasexecution/match_and_execute", &body).await?.body;
+    let input = AliasCommandInput {
+        command: context.argument("command")?.to_owned(),
+        user: context.matches.text("user").unwrap_or_default(),
+        source_channel: "cli".to_owned(),
+        ..AliasCommandInput::default()
+    };
+    let answer = context.client.document(MatchAndExecuteAlias.body(&input)).await?;
     Ok(answer.get("results").and_then(Value::as_array).cloned().unwrap_or_default())
 }
 
@@ -64,12 +69,13 @@ async fn test(context: &Context) -> Result<()> {
     let completed = finished(context, execution).await?;
     let id = value::text(&completed, "id");
     print_line(&format!("\nExecution ({id}) has finished, rendering result...\n"));
-    let body = json!({
-        "action": "chatops.format_execution_result",
-        "parameters": {"execution_id": id},
-        "user": context.matches.one("user").unwrap_or_default(),
-    });
-    let rendered = finished(context, context.client.post("/executions", &body).await?.body).await?;
+    let formatting = NewExecution {
+        action: "chatops.format_execution_result".to_owned(),
+        parameters: Some(Object::from_iter([("execution_id".to_owned(), id.into())])),
+        user: Some(context.matches.text("user").unwrap_or_default()),
+        ..NewExecution::default()
+    };
+    let rendered = finished(context, context.client.document(CreateExecution.body(&formatting)).await?).await?;
     let message = value::at(&rendered, "result.result.message").and_then(Value::as_str).map(str::to_owned);
     let Some(message) = message else {
         show_execution::show(context, &rendered, execution::RUN, "").await?;

@@ -1,12 +1,13 @@
 //! `st2 apikey create` and `st2 apikey load`.
 
+use api::apikeys::{ApiKeyInput, CreateApiKey, UpdateApiKey};
+use api_client::IntoRequest;
 use serde_json::{Value, json};
 
 use crate::args::{argument, flag, option};
 use crate::command::{Command, width};
-use crate::context::{Context, load_file};
-use crate::error::{Error, Result, if_found};
-use crate::http::segment;
+use crate::context::{Context, json_object, load_file};
+use crate::error::{Error, Result};
 use crate::output::value;
 use crate::resource_commands::CHANGED;
 use crate::terminal::print_line;
@@ -26,17 +27,15 @@ pub fn commands() -> Vec<Command> {
 }
 
 async fn create_key(context: &Context) -> Result<()> {
-    let metadata = context.matches.one("metadata").map_or(Ok(json!({})), serde_json::from_str);
-    let metadata = metadata.map_err(|error| Error::Operation(format!("--metadata isn't JSON: {error}")))?;
-    let mut body = json!({ "metadata": metadata });
-    if let Some(user) = context.matches.one("user") {
-        body["user"] = json!(user);
-    }
+    let metadata = json_object("--metadata", context.matches.one("metadata").unwrap_or("{}"));
     let webhooks = context.matches.all("webhook");
-    if !webhooks.is_empty() {
-        body["webhooks"] = json!(webhooks);
-    }
-    let answer = context.client.post("/apikeys", &body).await.map_err(Error::into_operation)?.body;
+    let input = ApiKeyInput {
+        metadata: Some(metadata.map_err(Error::into_operation)?),
+        user: context.matches.text("user"),
+        webhooks: (!webhooks.is_empty()).then(|| webhooks.to_vec()),
+        ..ApiKeyInput::default()
+    };
+    let answer = context.client.document(CreateApiKey.body(&input)).await.map_err(Error::into_operation)?;
     if context.matches.has("only-key") {
         print_line(value::text(&answer, "key"));
     } else {
@@ -57,15 +56,15 @@ async fn load_keys(context: &Context) -> Result<()> {
             map.entry("enabled").or_insert(json!(false));
         }
         let id = item.get("id").and_then(Value::as_str).map(str::to_owned);
-        let updated = match &id {
-            Some(id) => if_found(context.client.put(&format!("/apikeys/{}", segment(id)), &item).await)?,
+        let updated = match id {
+            Some(id) => context.client.find(UpdateApiKey { id }.into_any().with_document(&item)).await?,
             None => None,
         };
         let answer = match updated {
             Some(answer) => answer,
-            None => context.client.post("/apikeys", &item).await?,
+            None => context.client.document(CreateApiKey.into_any().with_document(&item)).await?,
         };
-        loaded.push(answer.body);
+        loaded.push(answer);
     }
     context.show_list(&loaded, &["id", "user", "metadata"]);
     Ok(())

@@ -5,11 +5,11 @@ use std::path::Path;
 use clap::Arg;
 
 use crate::args::{self, Matches, ParseError};
+use crate::client::Client;
 use crate::command::{Run, Task};
 use crate::config::Settings;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::Client;
 use crate::output::{Format, Style, Zone};
 use crate::terminal::{print_advice, print_line, print_line_to_stderr, print_now, print_to_stderr};
 use crate::{auth, commands, completion, man, run_action};

@@ -43,7 +43,7 @@ pub fn argument(name: &'static str, help: &'static str) -> Arg {
 }
 
 /// Returns the first long name, without its dashes.
-pub fn key(names: &'static str) -> &'static str {
+fn key(names: &'static str) -> &'static str {
     names.split(' ').find_map(|name| name.strip_prefix("--")).unwrap_or(names)
 }
 
@@ -75,6 +75,11 @@ impl Matches {
     /// Returns the last value.
     pub fn one(&self, key: &str) -> Option<&str> {
         self.all(key).last().map(String::as_str)
+    }
+
+    /// Like [`Matches::one`], but returns a copy.
+    pub fn text(&self, key: &str) -> Option<String> {
+        self.one(key).map(str::to_owned)
     }
 
     /// Returns the last value of an option whose values are parsed by [`integer`].

@@ -4,13 +4,15 @@ use std::io::ErrorKind::{NotFound, PermissionDenied, ReadOnlyFilesystem, Resourc
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use chrono::{DateTime, Utc};
+use api::tokens::{CreateToken, RevokeToken, Token, TokenInput};
+use api_client::{Credential, IntoRequest, Login, Response};
+use chrono::Utc;
 use serde_json::{Value, json};
 
 use crate::args::Matches;
+use crate::client::Client;
 use crate::config;
 use crate::error::{Error, Result};
-use crate::http::{Client, Credential};
 use crate::terminal::print_line_to_stderr;
 
 /// Time before its expiry from which a cached token is no longer used.
@@ -21,11 +23,10 @@ const AUTH_URL: &str = "auth_url";
 /// Finds the credential for a command, requesting a token with the configured password if necessary. Returns the advice
 /// to print if the server rejects the credential.
 pub async fn prepare(client: &Client, matches: &Matches) -> Result<String> {
-    let option = |name: &str| matches.one(name).map(str::to_owned);
     let token = |text: Option<String>, origin| text.map(|text| (Credential::Token(text), origin));
     let key = |text: Option<String>, origin| text.map(|text| (Credential::ApiKey(text), origin));
-    let given = token(option("token"), "--token")
-        .or_else(|| key(option("api-key"), "--api-key"))
+    let given = token(matches.text("token"), "--token")
+        .or_else(|| key(matches.text("api-key"), "--api-key"))
         .or_else(|| token(config::variable("ST2_AUTH_TOKEN"), "ST2_AUTH_TOKEN"))
         .or_else(|| key(config::variable("ST2_API_KEY"), "ST2_API_KEY"))
         .or_else(|| key(client.settings.api_key.clone(), "api_key in the configuration file"));
@@ -54,15 +55,16 @@ async fn from_account(client: &Client) -> Result<Option<Credential>> {
         return Ok(Some(Credential::Token(token)));
     }
     let Some(password) = &settings.password else { return Ok(None) };
-    match client.token(user, password, None).await {
-        Ok(answer) => {
+    match request_token(client, user, password, None).await {
+        Ok(response) => {
+            let token: Token = response.decode()?;
             if settings.cache_token
-                && let Err(error) = cache(user, &settings.auth_url, &answer)
+                && let Err(error) = cache(user, &settings.auth_url, &token)
             {
                 // the token is valid anyway; the next command requests another one
                 print_line_to_stderr(&format!("warning: {error}"));
             }
-            Ok(answer.get("token").and_then(Value::as_str).map(|token| Credential::Token(token.to_owned())))
+            Ok(Some(Credential::Token(token.token)))
         }
         Err(Error::Unreachable(text)) => {
             print_line_to_stderr(&format!("warning: {text}"));
@@ -72,6 +74,29 @@ async fn from_account(client: &Client) -> Result<Option<Credential>> {
             let text = "Failed to authenticate with credentials provided in the config.";
             Err(Error::failed(format!("{text}\n{error}")))
         }
+    }
+}
+
+/// Requests a token. The password is sent in the `Authorization` header.
+pub async fn request_token(client: &Client, user: &str, password: &str, ttl: Option<u64>) -> Result<Response> {
+    let login = Login { user: user.to_owned(), password: password.to_owned() };
+    let request = CreateToken.body(&TokenInput { ttl, ..TokenInput::default() });
+    client.send_as(request.into_any(), Some(Credential::Password(login))).await
+}
+
+/// Revokes the token of the client's requests. Returns `false` if they have none.
+pub async fn revoke_token(client: &Client) -> Result<bool> {
+    let Some(Credential::Token(token)) = client.credential() else { return Ok(false) };
+    match client.send(RevokeToken { token }).await {
+        // with 401, it has ended before
+        Ok(_) | Err(Error::Http { status: 401, .. }) => Ok(true),
+        Err(Error::Http { status: 404, .. }) => {
+            print_line_to_stderr("warning: this server can't revoke tokens, so the token stays valid until it expires");
+            Ok(true)
+        }
+        // the text of the error contains the token
+        Err(Error::Http { status, .. }) => Err(Error::failed(format!("Failed to log out: status {status}"))),
+        Err(error) => Err(error),
     }
 }
 
@@ -104,10 +129,9 @@ fn cached(user: &str, auth_url: &str) -> Option<String> {
 }
 
 /// Caches a token for later commands, readable only by its owner.
-pub fn cache(user: &str, auth_url: &str, answer: &Value) -> Result<()> {
-    let expiry = answer.get("expiry").and_then(Value::as_str).unwrap_or_default();
-    let expiry = DateTime::parse_from_rfc3339(expiry).map(|instant| instant.timestamp()).unwrap_or_default();
-    let entry = json!({ "token": answer.get("token"), "expire_timestamp": expiry, AUTH_URL: auth_url });
+pub fn cache(user: &str, auth_url: &str, token: &Token) -> Result<()> {
+    let expiry = token.expiry.as_micros() / 1_000_000;
+    let entry = json!({ "token": token.token, "expire_timestamp": expiry, AUTH_URL: auth_url });
     write_private(&cache_path(user), &entry.to_string())
 }
 

@@ -4,20 +4,12 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use api_client::{Login, Verify};
 use pycompat::ini::Ini;
 
 use crate::args::Matches;
 use crate::error::{Error, Result};
 use crate::output::Zone;
-
-/// Verification of server certificates.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verify {
-    /// No verification, which is StackStorm's default.
-    Off,
-    System,
-    Bundle(PathBuf),
-}
 
 /// Settings that are known before a server is contacted.
 #[derive(Debug, Clone)]
@@ -29,9 +21,10 @@ pub struct Settings {
     pub api_origin: Option<String>,
     pub auth_origin: Option<String>,
     pub stream_origin: Option<String>,
+    /// By default off, as in StackStorm.
     pub verify: Verify,
     /// User and password for a proxy in front of the API.
-    pub basic_auth: Option<(String, String)>,
+    pub basic_auth: Option<Login>,
     pub username: Option<String>,
     pub password: Option<String>,
     pub api_key: Option<String>,
@@ -195,8 +188,8 @@ fn verify(cacert: Option<String>) -> Result<Verify> {
     }
 }
 
-fn split_basic(pair: &str) -> Result<(String, String)> {
-    let parts = pair.split_once(':').map(|(user, password)| (user.to_owned(), password.to_owned()));
+fn split_basic(pair: &str) -> Result<Login> {
+    let parts = pair.split_once(':').map(|(user, password)| Login { user: user.into(), password: password.into() });
     parts.ok_or_else(|| Error::failed("basic_auth config options needs to be in the username:password notation"))
 }
 

@@ -1,10 +1,11 @@
 //! Context of a command: the client, the arguments and the output.
 
+use model::Object;
 use serde_json::Value;
 
 use crate::args::Matches;
+use crate::client::Client;
 use crate::error::{Error, Result};
-use crate::http::Client;
 use crate::output::{Format, Style, execution, table, value};
 use crate::terminal::print_line;
 
@@ -42,6 +43,12 @@ impl Context {
     /// Returns a required argument.
     pub fn argument(&self, key: &str) -> Result<&str> {
         self.matches.one(key).ok_or_else(|| Error::failed(format!("argument {key} is missing")))
+    }
+
+    /// Returns the value of an integer option, which must not be negative.
+    pub fn unsigned(&self, key: &str) -> Result<Option<u64>> {
+        let number = self.matches.number(key).map(u64::try_from).transpose();
+        number.map_err(|_| Error::failed(format!("--{key} must not be negative")))
     }
 
     /// Prints an object: the requested attributes, or first those of `order` and then the others. With `exact` the
@@ -117,6 +124,15 @@ pub fn load_file(path: &str) -> Result<Value> {
         other => Err(Error::failed(format!(
             "Unsupported meta type .{other}, file {path}. Allowed: ['.json', '.yaml', '.yml']"
         ))),
+    }
+}
+
+/// Parses the value of an option that takes a JSON object.
+pub fn json_object(option: &str, text: &str) -> Result<Object> {
+    match serde_json::from_str(text) {
+        Ok(Value::Object(object)) => Ok(object),
+        Ok(_) => Err(Error::failed(format!("{option} isn't a JSON object"))),
+        Err(error) => Err(Error::failed(format!("{option} isn't JSON: {error}"))),
     }
 }
 

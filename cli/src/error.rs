@@ -19,6 +19,12 @@ pub enum Error {
     Exit(u8),
 }
 
+impl From<api_client::ClientError> for Error {
+    fn from(error: api_client::ClientError) -> Error {
+        Error::Failed(error.to_string())
+    }
+}
+
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// Returns `None` if a request failed because the resource doesn't exist.

@@ -1,16 +1,18 @@
 //! `st2 execution`: shows, cancels, pauses and resumes executions.
 
+use api::executions::{CancelExecution, ExecutionQuery, ExecutionUpdate, GetExecution, UpdateExecution};
+use api_client::IntoRequest;
 use chrono::Utc;
-use serde_json::{Value, json};
+use model::Status;
+use serde_json::Value;
 
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::{Query, segment};
 use crate::output::{execution, value};
 use crate::resource_commands::named;
-use crate::resources::known;
+use crate::resources::EXECUTION;
 use crate::show_execution::{self, show};
 use crate::terminal::print_line;
 use crate::{run_action, tail};
@@ -31,10 +33,10 @@ pub fn commands() -> Vec<Command> {
         run_action::re_run_command(),
         Command::new("cancel", "Cancel executions", [many()], cancel),
         Command::new("pause", "Pause executions", show_many(), async |context: &Context| {
-            put_status(context, "pausing").await
+            put_status(context, Status::Pausing).await
         }),
         Command::new("resume", "Resume executions", show_many(), async |context: &Context| {
-            put_status(context, "resuming").await
+            put_status(context, Status::Resuming).await
         }),
         Command::new("tail", "Print the output of an execution while it is written", tail_args, tail::run),
     ]
@@ -42,17 +44,16 @@ pub fn commands() -> Vec<Command> {
 
 async fn get(context: &Context) -> Result<()> {
     let attributes = context.attributes().unwrap_or_else(|| execution::GET.to_vec());
-    let query = if context.matches.has("exclude-result") {
-        vec![("exclude_attributes", "result".to_owned())]
-    } else if context.everything() {
-        Query::new()
-    } else {
+    let mut query = ExecutionQuery::default();
+    if context.matches.has("exclude-result") {
+        query.attributes.exclude_attributes = vec!["result".to_owned()];
+    } else if !context.everything() {
         let needed = ["action.ref", "action.runner_type", "start_timestamp", "end_timestamp", "log"];
         let schema = context.matches.has("with-schema").then_some("action.output_schema");
         let names = needed.into_iter().chain(schema).chain(attributes);
-        value::needed(names).map(|names| ("include_attributes", names)).into_iter().collect()
-    };
-    for document in named(context, known("execution"), "id", &query).await? {
+        query.attributes.include_attributes = value::needed(names).into_iter().collect();
+    }
+    for document in named(context, &EXECUTION, |id| GetExecution { id }.query(&query).into()).await? {
         let elapsed = execution::elapsed(&document, Utc::now());
         show(context, &document, execution::GET, &elapsed).await?;
     }
@@ -61,9 +62,9 @@ async fn get(context: &Context) -> Result<()> {
 
 async fn cancel(context: &Context) -> Result<()> {
     for id in context.matches.all("ids") {
-        let text = match context.client.delete(&format!("/executions/{}", segment(id)), &Query::new(), None).await {
-            Ok(answer) if answer.body.is_null() => format!("Cannot cancel action execution with id {id}."),
-            Ok(answer) => match answer.body.get("faultstring").and_then(Value::as_str) {
+        let text = match context.client.document(CancelExecution { id: id.clone() }).await {
+            Ok(answer) if answer.is_null() => format!("Cannot cancel action execution with id {id}."),
+            Ok(answer) => match answer.get("faultstring").and_then(Value::as_str) {
                 Some(fault) => fault.to_owned(),
                 None => format!("action execution with id {id} canceled."),
             },
@@ -77,10 +78,11 @@ async fn cancel(context: &Context) -> Result<()> {
 }
 
 /// Requests a status, and prints the execution that the server returns.
-async fn put_status(context: &Context, status: &str) -> Result<()> {
+async fn put_status(context: &Context, status: Status) -> Result<()> {
+    let update = ExecutionUpdate { status: Some(status), result: None };
     for id in context.matches.all("ids") {
-        let answer = context.client.put(&format!("/executions/{}", segment(id)), &json!({ "status": status })).await?;
-        show(context, &answer.body, execution::RUN, "").await?;
+        let answer = context.client.document(UpdateExecution { id: id.clone() }.body(&update)).await?;
+        show(context, &answer, execution::RUN, "").await?;
     }
     Ok(())
 }

@@ -1,12 +1,14 @@
 //! `st2 inquiry respond`.
 
-use serde_json::{Map, Value, json};
+use api::inquiries::{GetInquiry, InquiryResponse, RespondToInquiry};
+use api_client::IntoRequest;
+use model::Object;
+use serde_json::Value;
 
 use crate::args::{argument, option, resource_name};
 use crate::command::Command;
-use crate::context::Context;
-use crate::error::{Error, Result};
-use crate::http::segment;
+use crate::context::{Context, json_object};
+use crate::error::{Error, Result, if_found};
 use crate::prompt;
 use crate::terminal::print_line;
 
@@ -20,20 +22,17 @@ pub fn commands() -> Vec<Command> {
 
 async fn respond(context: &Context) -> Result<()> {
     let id = context.argument("id")?;
-    let path = format!("/inquiries/{}", segment(id));
     let unknown = || Error::failed(format!("Resource with id \"{id}\" doesn't exist."));
-    let inquiry = context.client.find(&path).await?.ok_or_else(unknown)?;
+    let inquiry = if_found(context.client.call(GetInquiry { id: id.to_owned() }).await)?.ok_or_else(unknown)?;
     let response = match context.matches.one("response") {
-        Some(text) => {
-            serde_json::from_str(text).map_err(|error| Error::failed(format!("--response isn't JSON: {error}")))?
-        }
+        Some(text) => json_object("--response", text)?,
         None => {
-            let properties = inquiry.pointer("/schema/properties").and_then(Value::as_object);
-            Value::Object(prompt::terminal().ask(properties.unwrap_or(&Map::new()))?)
+            let properties = inquiry.schema.get("properties").and_then(Value::as_object);
+            prompt::terminal().ask(properties.unwrap_or(&Object::new()))?
         }
     };
-    let body = json!({"id": id, "response": response});
-    context.client.put(&path, &body).await?;
+    let body = InquiryResponse { id: id.to_owned(), response };
+    context.client.send(RespondToInquiry { id: id.to_owned() }.body(&body)).await?;
     print_line(&format!("\nResponse accepted for inquiry {id}."));
     Ok(())
 }

@@ -2,16 +2,17 @@
 
 use std::collections::HashSet;
 
+use api::keys::{DeleteKey, GetKey, KeyListQuery, KeyQuery, KeyScopeQuery, KeyValuePairInput, ListKeys, SetKey};
+use api_client::IntoRequest;
 use serde_json::{Value, json};
 
 use crate::args::{argument, flag, integer, option, resource_name};
 use crate::command::{Command, attributes};
 use crate::context::{Context, load_file};
 use crate::error::{Error, Result, if_found};
-use crate::http::{Query, segment};
 use crate::output::value;
 use crate::resource_commands::{named, report_not_found};
-use crate::resources::known;
+use crate::resources::KEY;
 use crate::terminal::{self, print_line, print_now};
 
 pub fn commands() -> Vec<Command> {
@@ -42,12 +43,16 @@ pub fn commands() -> Vec<Command> {
     ]
 }
 
-async fn get(context: &Context) -> Result<()> {
+/// Returns the scope and the user that the options name.
+fn scope(context: &Context) -> KeyScopeQuery {
     let scope = context.matches.one("scope").unwrap_or("system");
-    let query = vec![("decrypt", context.matches.has("decrypt").to_string()), ("scope", scope.to_owned())];
-    let resource = known("key");
-    for document in named(context, resource, "name", &query).await? {
-        context.show(&document, &resource.order, true);
+    KeyScopeQuery { scope: Some(scope.to_owned()), user: context.matches.text("user") }
+}
+
+async fn get(context: &Context) -> Result<()> {
+    let query = KeyQuery { scope: scope(context), decrypt: context.matches.has("decrypt") };
+    for document in named(context, &KEY, |name| GetKey { name }.query(&query).into()).await? {
+        context.show(&document, KEY.order, true);
     }
     Ok(())
 }
@@ -62,34 +67,26 @@ async fn set(context: &Context) -> Result<()> {
             terminal::read_line()?
         }
     };
-    let mut body = json!({
-        "name": name,
-        "scope": matches.one("scope").unwrap_or("system"),
-        "user": matches.one("user"),
-        "value": value,
-    });
-    if matches.has("encrypt") {
-        body["secret"] = json!(true);
-    }
-    if matches.has("encrypted") {
-        body["encrypted"] = json!(true);
-    }
-    if let Some(ttl) = matches.number("ttl") {
-        body["ttl"] = json!(ttl);
-    }
-    let answer = context.client.put(&format!("/keys/{}", segment(name)), &body).await?;
-    context.show(&answer.body, &["name", "value", "scope", "expire_timestamp"], true);
+    let KeyScopeQuery { scope, user } = scope(context);
+    let input = KeyValuePairInput {
+        name: name.to_owned(),
+        value,
+        scope,
+        user,
+        secret: matches.has("encrypt").then_some(true),
+        encrypted: matches.has("encrypted").then_some(true),
+        ttl: context.unsigned("ttl")?,
+        ..KeyValuePairInput::default()
+    };
+    let answer = context.client.document(SetKey { name: name.to_owned() }.body(&input)).await?;
+    context.show(&answer, &["name", "value", "scope", "expire_timestamp"], true);
     Ok(())
 }
 
 async fn delete(context: &Context) -> Result<()> {
     let name = context.argument("name")?;
-    let mut query: Query = vec![("scope", context.matches.one("scope").unwrap_or("system").to_owned())];
-    if let Some(user) = context.matches.one("user") {
-        query.push(("user", user.to_owned()));
-    }
-    if if_found(context.client.delete(&format!("/keys/{}", segment(name)), &query, None).await)?.is_none() {
-        report_not_found(known("key"), name);
+    if if_found(context.client.send(DeleteKey { name: name.to_owned() }.query(&scope(context))).await)?.is_none() {
+        report_not_found(&KEY, name);
         return Err(Error::Exit(2));
     }
     print_line(&format!("Resource with id \"{name}\" has been successfully deleted."));
@@ -110,8 +107,9 @@ async fn delete_by_prefix(context: &Context) -> Result<()> {
 /// Deletes keys until none is left, because the server only lists a hundred at a time.
 async fn delete_all(context: &Context, prefix: &str, deleted: &mut Vec<String>) -> Result<()> {
     let mut gone: HashSet<String> = HashSet::new();
+    let query = KeyListQuery { prefix: Some(prefix.to_owned()), ..KeyListQuery::default() };
     loop {
-        let found = context.client.get("/keys", &vec![("prefix", prefix.to_owned())]).await?.list();
+        let found = context.client.send(ListKeys.query(&query)).await?.documents();
         let mut names: Vec<&str> = found.iter().filter_map(|key| key.get("name")?.as_str()).collect();
         if names.is_empty() {
             return Ok(());
@@ -123,7 +121,7 @@ async fn delete_all(context: &Context, prefix: &str, deleted: &mut Vec<String>) 
         }
         for name in names {
             // it is fine if the key was deleted in the meantime
-            if_found(context.client.delete(&format!("/keys/{}", segment(name)), &Query::new(), None).await)?;
+            if_found(context.client.send(DeleteKey { name: name.to_owned() }).await)?;
             deleted.push(name.to_owned());
         }
     }
@@ -144,7 +142,8 @@ async fn load(context: &Context) -> Result<()> {
         bodies.push(body(item, context.matches.has("convert")).map_err(place)?);
     }
     for (index, body) in bodies.iter().enumerate() {
-        let stored = context.client.put(&format!("/keys/{}", segment(value::text(body, "name"))), body).await;
+        let request = SetKey { name: value::text(body, "name").to_owned() }.into_any().with_document(body);
+        let stored = context.client.send(request).await;
         stored.map_err(|error| match error {
             Error::Http { status, text } if index > 0 => {
                 let place = format!("{file}, entry {}; those before it were stored", index + 1);

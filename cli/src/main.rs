@@ -1,9 +1,9 @@
 //! `st2`: StackStorm's command line as a native program. It talks to the server only by HTTP. Of the server's crates it
-//! uses `model`, and `expr` for JSONPath.
+//! uses `api`, `model`, and `expr` for JSONPath.
 //!
 //! `app` runs a command line: `commands` has the tree of commands, and `args` parses their options. A command sends
-//! requests with `http` and prints with `output`. The commands that many resources have, such as `list`, come from the
-//! table in `resources`. The others are in a file for their resource, each with its options and its function.
+//! requests with `client` and prints with `output`. The commands that many resources have, such as `list`, come from
+//! the table in `resources`. The others are in a file for their resource, each with its options and its function.
 
 // `eprintln!` panics if nobody reads standard error any more
 #![cfg_attr(not(test), warn(clippy::print_stderr))]
@@ -14,6 +14,7 @@ mod api_keys;
 mod app;
 mod args;
 mod auth;
+mod client;
 mod command;
 mod commands;
 mod completion;
@@ -21,7 +22,6 @@ mod config;
 mod context;
 mod error;
 mod executions;
-mod http;
 mod inquiries;
 mod keys;
 mod man;

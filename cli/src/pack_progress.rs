@@ -2,6 +2,9 @@
 
 use std::collections::HashMap;
 
+use api::Endpoint;
+use api::packs::PackExecution;
+use api_client::Request;
 use serde_json::Value;
 
 use crate::context::Context;
@@ -9,21 +12,16 @@ use crate::error::{Error, Result};
 use crate::output::{Format, execution, value};
 use crate::show_execution::show;
 use crate::terminal::{print_line, print_now};
-use crate::waiting::{UPDATED, wait_until};
+use crate::waiting::{until_completed, wait_until};
 
 const CREATED: &str = "st2.execution__create";
 const STATUS_WIDTH: usize = 20;
 
 /// Starts an operation on packs, and prints the progress of its tasks until it has completed. If it fails, the
 /// execution is printed and the exit code is 1.
-pub async fn follow(context: &Context, path: &str, body: &Value) -> Result<Value> {
-    let started = context.client.post(path, body).await?.body;
-    let id = value::text(&started, "execution_id").to_owned();
-    let query = vec![
-        ("end_event", UPDATED.to_owned()),
-        ("end_execution_id", id.clone()),
-        ("events", format!("{CREATED},{UPDATED}")),
-    ];
+pub async fn follow(context: &Context, request: Request<impl Endpoint<Response = PackExecution>>) -> Result<Value> {
+    let id = context.client.call(request).await?.execution_id.to_string();
+    let query = until_completed(&id, CREATED);
     let mut line_is_open = false;
     let mut seen: HashMap<String, String> = HashMap::new();
     let observe = |event: Option<&Value>| match event {

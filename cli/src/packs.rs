@@ -1,19 +1,22 @@
 //! `st2 pack`: searches the index; installs, removes, registers and configures packs.
 
+use api::configs::{GetConfigSchema, UpdateConfig};
+use api::packs::{
+    GetPack, InstallPacks, ListPacks, PackInstallInput, PackListQuery, PackRegistrationInput, PackSearchInput,
+    PackUninstallInput, RegisterPacks, SearchPackIndex, UninstallPacks,
+};
+use api_client::IntoRequest;
 use serde_json::{Value, json};
 
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::segment;
 use crate::output::{Format, layout, value};
 use crate::pack_progress::follow;
-use crate::resources::known;
+use crate::resources::PACK;
 use crate::terminal::{print_line, print_line_to_stderr};
 use crate::{pack_test, prompt};
-
-const REGISTER: &str = "/packs/register";
 
 pub fn commands() -> Vec<Command> {
     let name = |help| argument("pack", help).value_parser(resource_name);
@@ -45,60 +48,67 @@ pub fn commands() -> Vec<Command> {
     ]
 }
 
+/// Returns what the index has about a pack: an object, or an empty list.
+async fn look_up(context: &Context, pack: &str) -> Result<Value> {
+    let input = PackSearchInput { pack: Some(pack.to_owned()), query: None };
+    context.client.document(SearchPackIndex.body(&input)).await
+}
+
 async fn show_index(context: &Context) -> Result<()> {
-    let name = context.argument("pack")?;
-    let answer =
-        context.client.post("/packs/index/search", &json!({ "pack": name })).await.map_err(Error::into_operation)?;
-    if answer.body.is_null() || answer.body == json!([]) {
+    let answer = look_up(context, context.argument("pack")?).await.map_err(Error::into_operation)?;
+    if answer.is_null() || answer == json!([]) {
         print_line("No matching items found");
     } else {
-        context.show(&answer.body, &["id", "name", "pack", "description"], false);
+        context.show(&answer, &["id", "name", "pack", "description"], false);
     }
     Ok(())
 }
 
 async fn search(context: &Context) -> Result<()> {
-    let query = context.argument("query")?;
-    let found = context.client.post("/packs/index/search", &json!({ "query": query })).await?.list();
+    let input = PackSearchInput { query: Some(context.argument("query")?.to_owned()), pack: None };
+    let found = context.client.send(SearchPackIndex.body(&input)).await?.documents();
     context.show_list(&found, &context.columns(&found, &["name", "description", "version", "author"]));
     Ok(())
 }
 
 async fn register(context: &Context) -> Result<()> {
-    let mut body = json!({ "types": context.matches.all("types") });
     let packs = context.matches.all("pack");
-    if !packs.is_empty() {
-        body["packs"] = json!(packs);
-    }
-    let answer = match context.client.post(REGISTER, &body).await {
+    let mut input = PackRegistrationInput {
+        types: Some(context.matches.all("types").to_vec()),
+        packs: (!packs.is_empty()).then(|| packs.to_vec()),
+        fail_on_failure: None,
+    };
+    let answer = match context.client.document(RegisterPacks.body(&input)).await {
         Err(error @ Error::Http { status: 400, .. }) if context.matches.has("keep-going") => {
-            body["fail_on_failure"] = json!(false);
-            let answer = context.client.post(REGISTER, &body).await;
+            input.fail_on_failure = Some(false);
+            let answer = context.client.document(RegisterPacks.body(&input)).await;
             if answer.is_ok() {
-                name_skipped(context, body, error.fault()).await?;
+                name_skipped(context, input, error.fault()).await?;
             }
             answer
         }
         answer => answer,
     };
-    context.show(&answer.map_err(Error::into_operation)?.body, &[], false);
+    context.show(&answer.map_err(Error::into_operation)?, &[], false);
     Ok(())
 }
 
 /// Prints what was skipped. The server stops at the `first` bad file, so each pack is registered separately to find the
 /// others.
-async fn name_skipped(context: &Context, mut body: Value, first: String) -> Result<()> {
+async fn name_skipped(context: &Context, mut input: PackRegistrationInput, first: String) -> Result<()> {
     let mut packs = context.matches.all("pack").to_vec();
     if packs.is_empty() {
-        let query = vec![("limit", "-1".to_owned()), ("include_attributes", "ref".to_owned())];
-        let known = context.client.get("/packs", &query).await?.list();
+        let mut query = PackListQuery::default();
+        query.list.page.limit = Some(-1);
+        query.list.attributes.include_attributes = vec!["ref".to_owned()];
+        let known = context.client.send(ListPacks.query(&query)).await?.documents();
         packs = known.iter().filter_map(|pack| Some(pack.get("ref")?.as_str()?.to_owned())).collect();
     }
     let mut skipped = vec![first];
-    body["fail_on_failure"] = json!(true);
+    input.fail_on_failure = Some(true);
     for pack in packs {
-        body["packs"] = json!([pack]);
-        match context.client.post(REGISTER, &body).await {
+        input.packs = Some(vec![pack]);
+        match context.client.send(RegisterPacks.body(&input)).await {
             Err(error @ Error::Http { status: 400, .. }) => skipped.push(error.fault()),
             answer => drop(answer?),
         }
@@ -115,19 +125,19 @@ async fn name_skipped(context: &Context, mut body: Value, first: String) -> Resu
 async fn configure(context: &Context) -> Result<()> {
     let name = context.argument("name")?;
     let unknown = || Error::failed(format!("Pack \"{name}\" doesn't exist or doesn't have a config schema defined."));
-    let schema = context.client.find(&format!("/config_schemas/{}", segment(name))).await;
+    let schema = context.client.find(GetConfigSchema { pack: name.to_owned() }).await;
     let schema = schema.and_then(|schema| schema.ok_or_else(unknown)).map_err(Error::into_operation)?;
     let attributes = schema.get("attributes").and_then(Value::as_object).cloned().unwrap_or_default();
     let mut form = prompt::terminal();
-    let values = Value::Object(form.ask(&attributes)?);
+    let values = form.ask(&attributes)?;
     if form.confirm("---\nDo you want to preview the config before saving? Secrets are shown in plain text.")? {
-        print_line(&layout::DOCUMENT.write(&values));
+        print_line(&layout::DOCUMENT.write(&Value::Object(values.clone())));
     }
     if !form.confirm("---\nDo you want me to save it?")? {
         return Err(Error::Operation("Interrupted".to_owned()));
     }
-    let saved = context.client.put(&format!("/configs/{}", segment(name)), &values).await;
-    context.show(&saved.map_err(Error::into_operation)?.body, &[], false);
+    let saved = context.client.document(UpdateConfig { pack: name.to_owned() }.body(&values)).await;
+    context.show(&saved.map_err(Error::into_operation)?, &[], false);
     Ok(())
 }
 
@@ -138,19 +148,19 @@ async fn install(context: &Context) -> Result<()> {
             announce(context, pack).await;
         }
     }
-    let body = json!({
-        "packs": packs,
-        "force": context.matches.has("force"),
-        "skip_dependencies": context.matches.has("skip-dependencies"),
-    });
-    let done = follow(context, "/packs/install", &body).await?;
+    let input = PackInstallInput {
+        packs: packs.to_vec(),
+        force: Some(context.matches.has("force")),
+        skip_dependencies: Some(context.matches.has("skip-dependencies")),
+    };
+    let done = follow(context, InstallPacks.body(&input)).await?;
     let names: Vec<String> = match value::at(&done, "result.output.packs_list").and_then(Value::as_array) {
         Some(names) => names.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
         None => packs.to_vec(),
     };
     let mut installed = Vec::new();
-    for name in &names {
-        installed.extend(context.client.find(&format!("/packs/{}", segment(name))).await?);
+    for reference in names {
+        installed.extend(context.client.find(GetPack { reference }).await?);
     }
     show_packs(context, &installed);
     let warnings = value::at(&done, "result.output.warning_list").and_then(Value::as_array);
@@ -162,8 +172,8 @@ async fn install(context: &Context) -> Result<()> {
 
 /// Prints what a pack of the index contains. Prints nothing for a pack that isn't in the index.
 async fn announce(context: &Context, pack: &str) {
-    let Ok(answer) = context.client.post("/packs/index/search", &json!({ "pack": pack })).await else { return };
-    let Some(content) = answer.body.get("content").and_then(Value::as_object) else { return };
+    let Ok(answer) = look_up(context, pack).await else { return };
+    let Some(content) = answer.get("content").and_then(Value::as_object) else { return };
     print_line(&format!("\nFor the \"{pack}\" pack, the following content will be registered:\n"));
     for (kind, part) in content {
         let count = part.get("count").and_then(Value::as_u64).unwrap_or_default();
@@ -177,15 +187,15 @@ async fn remove(context: &Context) -> Result<()> {
     // fetched first, because afterwards there is nothing left to show
     let mut removed = Vec::new();
     for pack in packs {
-        removed.extend(context.client.find(&format!("/packs/{}", segment(pack))).await.ok().flatten());
+        removed.extend(context.client.find(GetPack { reference: pack.clone() }).await.ok().flatten());
     }
-    follow(context, "/packs/uninstall", &json!({ "packs": packs })).await?;
+    follow(context, UninstallPacks.body(&PackUninstallInput { packs: packs.to_vec() })).await?;
     show_packs(context, &removed);
     Ok(())
 }
 
 fn show_packs(context: &Context, packs: &[Value]) {
-    let columns = &known("pack").columns;
+    let columns = PACK.columns;
     match packs {
         [one] => context.show(one, columns, true),
         many => {

@@ -1,16 +1,18 @@
 //! Commands that work alike for all resources of the table: `list`, `get`, `create` and so on.
 
+use api::actions::GetAction;
+use api::list::ListQuery;
+use api_client::{AnyRequest, Response};
 use chrono::Utc;
 use clap::{Arg, ArgGroup};
 use serde_json::{Value, json};
 
-use crate::args::{self, argument, flag, integer, option, resource_name};
+use crate::args::{argument, flag, integer, option, resource_name};
 use crate::command::{Command, attributes, columns, width};
 use crate::context::{Context, load_file};
 use crate::error::{Error, Result, if_found};
-use crate::http::{Answer, Query, segment};
 use crate::output::{Format, execution, table, trace, value};
-use crate::resources::{Resource, Verb};
+use crate::resources::{ListArguments, Resource, Verb};
 use crate::terminal::{print_advice, print_line, print_line_to_stderr, shows_advice};
 
 /// Attributes that are shown first for a resource that was created or changed.
@@ -43,8 +45,8 @@ fn command(resource: &'static Resource, verb: Verb) -> Command {
     };
     let mut command =
         Command::new(name, about, args, async move |context: &Context| run(context, resource, verb).await);
-    if verb == Verb::List && !resource.exclusive.is_empty() {
-        command.parser = command.parser.group(ArgGroup::new("exclusive").args(&resource.exclusive));
+    if verb == Verb::List && !resource.listing.exclusive.is_empty() {
+        command.parser = command.parser.group(ArgGroup::new("exclusive").args(resource.listing.exclusive));
     }
     command
 }
@@ -64,13 +66,13 @@ async fn run(context: &Context, resource: &Resource, verb: Verb) -> Result<()> {
 
 fn list_options(resource: &Resource) -> Vec<Arg> {
     let mut options = vec![columns(), width()];
-    if resource.last {
+    if resource.listing.last {
         let help = "Show at most this many; -1 for all [default: 50]";
         options.push(option("-n --last", help).value_parser(integer));
     }
-    options.extend(resource.options.iter().map(|each| match each.value {
-        Some(_) => flag(each.names, each.help),
-        None => option(each.names, each.help),
+    options.extend(resource.listing.options.iter().map(|each| match each.is_flag {
+        true => flag(each.names, each.help),
+        false => option(each.names, each.help),
     }));
     options
 }
@@ -79,30 +81,25 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
     let everything = context.everything() || (resource.name == "apikey" && context.matches.has("detail"));
     let usual: &[&str] = match context.matches.has("iftt") {
         true => &["ref", "trigger.ref", "action.ref", "enabled"],
-        false => &resource.columns,
+        false => resource.columns,
     };
     let columns = context.attributes().unwrap_or_else(|| usual.to_vec());
-    let mut query = Query::new();
-    let included = (!resource.whole && !everything).then(|| value::needed(columns.iter().copied()));
-    let included = included.flatten().map(|names| ("include_attributes", names));
-    if resource.name != "execution" {
-        query.extend(included.clone());
-    }
+    let listing = &resource.listing;
     let limit = context.matches.number("last").unwrap_or(50);
-    if resource.last {
-        query.push(("limit", limit.to_string()));
+    let mut query = ListQuery::default();
+    query.page.limit = listing.last.then_some(limit);
+    if !listing.whole && !everything {
+        query.attributes.include_attributes = value::needed(columns.iter().copied()).into_iter().collect();
     }
-    filters(context, resource, &mut query)?;
-    if resource.name == "execution" {
-        query.extend(included);
+    let mut request = (listing.request)(ListArguments { list: query, matches: &context.matches })?;
+    if listing.slash && (!listing.whole || request.has_query()) {
+        request = request.with_trailing_slash();
     }
-    let filtered = !resource.whole || resource.last || !query.is_empty();
-    let slash = if resource.slash && filtered { "/" } else { "" };
-    let answer = context.client.get(&format!("{}{slash}", resource.path), &query).await?;
+    let answer = context.client.send(request).await?;
     let total = answer.total();
-    let mut documents = answer.list();
+    let mut documents = answer.documents();
     let count = documents.len();
-    if resource.reversed || (resource.reversed_data && context.style.format != Format::Human) {
+    if listing.reversed || (listing.reversed_data && context.style.format != Format::Human) {
         documents.reverse();
     }
     if resource.name == "webhook" {
@@ -124,7 +121,7 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
     }
     let columns = if everything { value::union(&documents) } else { columns };
     // StackStorm's client prints the headers of these lists even if there are no rows
-    let shown = match resource.reversed {
+    let shown = match listing.reversed {
         true => context.show_grid(&documents, &columns, &context.widths(), has_statuses),
         false => context.show_list(&documents, &columns),
     };
@@ -134,7 +131,7 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
 
 /// Prints the note that there are more results than shown.
 fn note(context: &Context, resource: &Resource, total: Option<usize>, count: usize, limit: i64, shown: Option<&str>) {
-    let Some(shown) = shown.filter(|_| resource.last && context.style.format == Format::Human) else {
+    let Some(shown) = shown.filter(|_| resource.listing.last && context.style.format == Format::Human) else {
         return;
     };
     if total.is_none_or(|total| total <= count) || limit < 0 {
@@ -156,63 +153,32 @@ fn name_webhook(document: &mut Value) {
     }
 }
 
-fn filters(context: &Context, resource: &Resource, query: &mut Query) -> Result<()> {
-    let matches = &context.matches;
-    for option in &resource.options {
-        if let (Some(parameter), Some(given)) = (option.query, matches.one(args::key(option.names))) {
-            query.push((parameter, option.value.unwrap_or(given).to_owned()));
-        }
-    }
-    match resource.name {
-        "execution" => {
-            if !matches.has("showall") {
-                query.push(("parent", "null".to_owned()));
-            }
-            sort(context, query)?;
-        }
-        "trace" => sort(context, query)?,
-        "key" => {
-            query.push(("decrypt", matches.has("decrypt").to_string()));
-            query.push(("scope", matches.one("scope").unwrap_or("all").to_owned()));
-        }
-        _ => {}
-    }
-    Ok(())
-}
-
-fn sort(context: &Context, query: &mut Query) -> Result<()> {
-    let order = match context.matches.one("sort").unwrap_or("descending") {
-        "asc" | "ascending" => "sort_asc",
-        "desc" | "descending" => "sort_desc",
-        other => return Err(Error::failed(format!("unknown sort order \"{other}\": use asc or desc"))),
-    };
-    query.push((order, "True".to_owned()));
-    Ok(())
-}
-
 pub fn report_not_found(resource: &Resource, id: &str) {
     print_line(&format!("{} \"{id}\" is not found.\n", resource.title));
 }
 
 async fn get(context: &Context, resource: &Resource) -> Result<()> {
-    for mut document in named(context, resource, resource.id, &Query::new()).await? {
+    for mut document in named(context, resource, resource.endpoints.get).await? {
         if resource.name == "webhook" {
             name_webhook(&mut document);
         }
-        context.show(&document, &resource.order, resource.exact);
+        context.show(&document, resource.order, resource.exact);
     }
     Ok(())
 }
 
-/// Fetches the resources that an argument names. Missing ones are reported and left out, but if only one was named it is
-/// an error.
-pub async fn named(context: &Context, resource: &Resource, argument: &str, query: &Query) -> Result<Vec<Value>> {
-    let ids = context.matches.all(argument);
+/// Fetches the resources that the command's argument names. Missing ones are reported and left out, but if only one was
+/// named it is an error.
+pub async fn named(
+    context: &Context,
+    resource: &Resource,
+    request: impl Fn(String) -> AnyRequest,
+) -> Result<Vec<Value>> {
+    let ids = context.matches.all(resource.id);
     let mut found = Vec::new();
     for id in ids {
-        let path = format!("{}/{}", resource.path, segment(id));
-        if let Some(answer) = if_found(context.client.get(&path, query).await)? {
-            found.push(answer.body);
+        if let Some(document) = context.client.find(request(id.clone())).await? {
+            found.push(document);
             continue;
         }
         report_not_found(resource, id);
@@ -223,21 +189,27 @@ pub async fn named(context: &Context, resource: &Resource, argument: &str, query
     Ok(found)
 }
 
+/// Returns the error for a command that StackStorm's client has although no server has its endpoint.
+fn read_only(resource: &Resource) -> Error {
+    Error::failed(format!("The API can't create, change or delete {}.", resource.nouns[1]))
+}
+
 async fn create(context: &Context, resource: &Resource) -> Result<()> {
     let file = context.argument("file")?;
     let body = load_file(file)?;
-    let answer = context.client.post(resource.path, &body).await;
+    let create = resource.endpoints.create.ok_or_else(|| read_only(resource))?;
+    let answer = context.client.document(create().with_document(&body)).await;
     if let (Err(Error::Http { status: 409, .. }), Some(name)) = (&answer, body.get("name").and_then(Value::as_str)) {
         let pack = body.get("pack").and_then(Value::as_str).unwrap_or("default");
         print_advice(&format!("To replace the existing one: st2 {} update {pack}.{name} {file}", resource.name));
     }
     let answer = answer?;
-    context.show(&answer.body, CHANGED, false);
-    if resource.name == "rule" && answer.body["enabled"] == false && body.get("enabled").is_none() {
-        let reference = value::text(&answer.body, "ref");
+    context.show(&answer, CHANGED, false);
+    if resource.name == "rule" && answer["enabled"] == false && body.get("enabled").is_none() {
+        let reference = value::text(&answer, "ref");
         print_advice(&format!("The rule is disabled, as its file doesn't enable it: st2 rule enable {reference}"));
     }
-    warn_of_missing_action(context, resource, &answer.body).await;
+    warn_of_missing_action(context, resource, &answer).await;
     Ok(())
 }
 
@@ -250,14 +222,14 @@ async fn warn_of_missing_action(context: &Context, resource: &Resource, document
         _ => None,
     };
     let Some(action) = action.and_then(Value::as_str).filter(|_| shows_advice()) else { return };
-    if let Ok(None) = context.client.find(&format!("/actions/{}", segment(action))).await {
+    if let Ok(None) = context.client.find(GetAction { reference: action.to_owned() }).await {
         print_advice(&format!("warning: there is no action {action}, so this {} has no effect yet", resource.name));
     }
 }
 
 /// Fetches the resource that is to be changed.
-async fn existing(context: &Context, resource: &Resource, id: &str) -> Result<Answer> {
-    let found = context.client.get(&format!("{}/{}", resource.path, segment(id)), &Query::new()).await;
+async fn existing(context: &Context, resource: &Resource, id: &str) -> Result<Response> {
+    let found = context.client.send((resource.endpoints.get)(id.to_owned())).await;
     if_found(found)?.ok_or_else(|| {
         let names = if resource.name == "action-alias" { "name" } else { "reference" };
         Error::failed(format!("Resource with id or {names} \"{id}\" doesn't exist."))
@@ -271,7 +243,7 @@ fn key(document: &Value, given: &str) -> String {
 
 async fn update(context: &Context, resource: &Resource) -> Result<()> {
     let id = context.argument(resource.id)?;
-    let document = existing(context, resource, id).await?.body;
+    let document = existing(context, resource, id).await?.document();
     let mut body = load_file(context.argument("file")?)?;
     let key = key(&document, id);
     if let Value::Object(map) = &mut body {
@@ -284,9 +256,10 @@ async fn update(context: &Context, resource: &Resource) -> Result<()> {
             )));
         }
     }
-    let answer = context.client.put(&format!("{}/{}", resource.path, segment(&key)), &body).await?;
-    context.show(&answer.body, CHANGED, false);
-    warn_of_missing_action(context, resource, &answer.body).await;
+    let update = resource.endpoints.update.ok_or_else(|| read_only(resource))?;
+    let answer = context.client.document(update(key).with_document(&body)).await?;
+    context.show(&answer, CHANGED, false);
+    warn_of_missing_action(context, resource, &answer).await;
     Ok(())
 }
 
@@ -297,21 +270,21 @@ const MAX_CONFLICT_RETRIES: usize = 10;
 /// since it was read.
 async fn switch(context: &Context, resource: &Resource, enabled: bool) -> Result<()> {
     let id = context.argument(resource.id)?;
+    let update = resource.endpoints.update.ok_or_else(|| read_only(resource))?;
     let mut tries = 1;
     loop {
         let found = existing(context, resource, id).await?;
-        let mut document = found.body.clone();
+        let mut document = found.document();
         let key = key(&document, id);
         if let Value::Object(map) = &mut document {
             map.insert("enabled".to_owned(), json!(enabled));
             map.shift_remove("ref");
         }
-        let path = format!("{}/{}", resource.path, segment(&key));
-        match context.client.put_if_match(&path, &document, found.version()).await {
+        match context.client.document(update(key).with_document(&document).if_match(found.version())).await {
             Err(Error::Http { status: 412, .. }) if tries < MAX_CONFLICT_RETRIES => tries += 1,
             Err(error) => return Err(error),
             Ok(answer) => {
-                context.show(&answer.body, CHANGED, false);
+                context.show(&answer, CHANGED, false);
                 return Ok(());
             }
         }
@@ -320,15 +293,13 @@ async fn switch(context: &Context, resource: &Resource, enabled: bool) -> Result
 
 async fn delete(context: &Context, resource: &Resource) -> Result<()> {
     let id = context.argument(resource.id)?;
-    let path = format!("{}/{}", resource.path, segment(id));
-    let Some(document) = context.client.find(&path).await? else {
+    let Some(document) = context.client.find((resource.endpoints.get)(id.to_owned())).await? else {
         report_not_found(resource, id);
         return Err(Error::Exit(2));
     };
-    let body = context.matches.has("remove-files").then(|| json!({"remove_files": true}));
-    let path = format!("{}/{}", resource.path, segment(&key(&document, id)));
+    let delete = resource.endpoints.delete.ok_or_else(|| read_only(resource))?;
     // it is fine if the resource was deleted in the meantime
-    if_found(context.client.delete(&path, &Query::new(), body.as_ref()).await)?;
+    if_found(context.client.send(delete(key(&document, id), &context.matches)).await)?;
     print_line(&format!("Resource with id \"{id}\" has been successfully deleted."));
     Ok(())
 }

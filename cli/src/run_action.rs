@@ -1,5 +1,9 @@
 //! Commands that start executions: `st2 run`, `st2 action execute` and `st2 execution re-run`.
 
+use api::actions::GetAction;
+use api::executions::{CreateExecution, GetExecution, NewExecution, RerunExecution, RerunOptions};
+use api::runner_types::{ListRunnerTypes, RunnerTypeListQuery};
+use api_client::IntoRequest;
 use clap::Arg;
 use serde_json::{Map, Value, json};
 
@@ -7,7 +11,6 @@ use crate::args::{argument, flag, option, resource_name};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::segment;
 use crate::output::{execution, help, value};
 use crate::params::{self, Schemas};
 use crate::terminal::print_line;
@@ -71,17 +74,18 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         parameters.insert("env".to_owned(), Value::Object(params::environment()));
     }
     parameters.extend(params::parse(words, &schemas, matches.has("auto-dict"), target == "core.http")?);
-    let mut body = json!({"action": target, "parameters": parameters, "user": matches.one("user")});
-    if let Some(delay) = matches.number("delay") {
-        body["delay"] = json!(delay);
-    }
-    if let Some(id) = matches.one("trace-id") {
-        body["context"] = json!({"trace_context": {"id_": id}});
-    } else if let Some(tag) = matches.one("trace-tag") {
-        body["context"] = json!({"trace_context": {"trace_tag": tag}});
-    }
-    match context.client.post("/executions", &body).await {
-        Ok(answer) => follow(context, answer.body, waits).await,
+    let trace = matches.one("trace-id").map(|id| json!({ "id_": id }));
+    let trace = trace.or_else(|| matches.one("trace-tag").map(|tag| json!({ "trace_tag": tag })));
+    let execution = NewExecution {
+        action: target,
+        parameters: Some(parameters),
+        context: trace.map(|trace| Map::from_iter([("trace_context".to_owned(), trace)])),
+        delay: context.unsigned("delay")?,
+        user: matches.text("user"),
+        ..NewExecution::default()
+    };
+    match context.client.document(CreateExecution.body(&execution)).await {
+        Ok(started) => follow(context, started, waits).await,
         // for an unknown action this is a bad request: report it as if the action had been looked up first
         Err(error @ Error::Http { status: 400, .. }) => match action(context, reference).await {
             Ok(None) => Err(no_action(reference)),
@@ -96,7 +100,7 @@ fn no_action(reference: &str) -> Error {
 }
 
 async fn action(context: &Context, reference: &str) -> Result<Option<Value>> {
-    context.client.find(&format!("/actions/{}", segment(reference))).await
+    context.client.find(GetAction { reference: reference.to_owned() }).await
 }
 
 /// Returns the schemas of the parameters that the words name. The runner's are only requested if the action doesn't
@@ -112,10 +116,11 @@ async fn types(context: &Context, action: &Value, words: &[String]) -> Result<Sc
 }
 
 async fn runner_parameters(context: &Context, action: &Value) -> Result<Map<String, Value>> {
-    let name = value::text(action, "runner_type");
-    let answer = context.client.get("/runnertypes/", &vec![("name", name.to_owned())]).await?;
+    let name = Some(value::text(action, "runner_type").to_owned());
+    let request = ListRunnerTypes.query(&RunnerTypeListQuery { name, ..RunnerTypeListQuery::default() });
+    let runners = context.client.send(request.into_any().with_trailing_slash()).await?.documents();
     let parameters =
-        answer.list().into_iter().next().and_then(|mut runner| runner.get_mut("runner_parameters").map(Value::take));
+        runners.into_iter().next().and_then(|mut runner| runner.get_mut("runner_parameters").map(Value::take));
     Ok(parameters.and_then(|parameters| parameters.as_object().cloned()).unwrap_or_default())
 }
 
@@ -123,7 +128,7 @@ async fn re_run(context: &Context) -> Result<()> {
     let matches = &context.matches;
     let id = matches.one("id").unwrap_or("None");
     let unknown = || Error::failed(format!("Action execution with id \"{id}\" cannot be found."));
-    let old = context.client.find(&format!("/executions/{}", segment(id))).await?.ok_or_else(unknown)?;
+    let old = context.client.find(GetExecution { id: id.to_owned() }).await?.ok_or_else(unknown)?;
     let words = matches.all("parameters");
     let reference = value::text(&old, "action.ref");
     let mut schemas = Schemas::default();
@@ -135,21 +140,19 @@ async fn re_run(context: &Context) -> Result<()> {
     if matches.has("inherit-env") {
         parameters.entry("env").or_insert_with(|| Value::Object(params::environment()));
     }
-    let mut body = json!({ "parameters": parameters });
     let tasks = matches.all("tasks");
     let keep = matches.all("no-reset");
     if keep.iter().any(|name| !tasks.contains(name)) {
         return Err(Error::failed("List of tasks to reset does not match the tasks to rerun."));
     }
+    let mut options =
+        RerunOptions { parameters: Some(parameters), delay: context.unsigned("delay")?, ..RerunOptions::default() };
     if !tasks.is_empty() {
-        body["tasks"] = json!(tasks);
-        body["reset"] = json!(tasks.iter().filter(|name| !keep.contains(name)).collect::<Vec<_>>());
+        options.tasks = Some(tasks.to_vec());
+        options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }
-    if let Some(delay) = matches.number("delay") {
-        body["delay"] = json!(delay);
-    }
-    let answer = context.client.post(&format!("/executions/{}/re_run", segment(id)), &body).await?;
-    follow(context, answer.body, true).await
+    let started = context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await?;
+    follow(context, started, true).await
 }
 
 /// Continues after the start: prints the output, waits for the completion, or only prints how to get the result.

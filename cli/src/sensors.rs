@@ -1,10 +1,11 @@
 //! `st2 sensor state`.
 
+use api::sensors::{GetSensorState, ListSensorStates};
+
 use crate::args::{argument, resource_name};
 use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::Result;
-use crate::http::{Query, segment};
 
 pub fn commands() -> Vec<Command> {
     let sensor = argument("ref", "Reference of the sensor; without it, all are listed").value_parser(resource_name);
@@ -15,13 +16,12 @@ pub fn commands() -> Vec<Command> {
 
 /// Shows all attributes of one sensor, or a table of all sensors.
 async fn state(context: &Context) -> Result<()> {
-    if let Some(reference) = context.matches.one("ref") {
-        let path = format!("/sensortypes/{}/state", segment(reference));
-        let found = context.client.get(&path, &Query::new()).await?.body;
+    if let Some(reference) = context.matches.text("ref") {
+        let found = context.client.document(GetSensorState { reference }).await?;
         context.show(&found, &["ref", "state", "node", "since", "pid", "restarts", "last_error"], false);
         return Ok(());
     }
-    let found = context.client.get("/sensor_states", &Query::new()).await?.list();
+    let found = context.client.send(ListSensorStates).await?.documents();
     let columns = context.columns(&found, &["ref", "state", "node", "since", "restarts", "last_error"]);
     context.show_list(&found, &columns);
     Ok(())

@@ -1,12 +1,12 @@
 //! `st2 service-registry`: lists the running services.
 
+use api::service_registry::{ListServiceGroups, ListServiceMembers};
 use serde_json::{Value, json};
 
 use crate::args::{option, resource_name};
 use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::Result;
-use crate::http::{Query, segment};
 
 pub fn commands() -> Vec<Command> {
     let group = option("--group-id", "List only members of this group").value_parser(resource_name);
@@ -19,26 +19,20 @@ pub fn commands() -> Vec<Command> {
 }
 
 async fn list_groups(context: &Context) -> Result<()> {
-    let groups = context.client.get("/service_registry/groups", &Query::new()).await?.body;
-    let groups: Vec<Value> = names(&groups).into_iter().map(|name| json!({ "group_id": name })).collect();
+    let groups = context.client.call(ListServiceGroups).await?.groups;
+    let groups: Vec<Value> = groups.into_iter().map(|name| json!({ "group_id": name })).collect();
     context.show_list(&groups, &["group_id"]);
     Ok(())
-}
-
-fn names(groups: &Value) -> Vec<String> {
-    let groups = groups.get("groups").and_then(Value::as_array).cloned().unwrap_or_default();
-    groups.iter().filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
 async fn list_members(context: &Context) -> Result<()> {
     let groups = match context.matches.one("group-id") {
         Some(group) => vec![group.to_owned()],
-        None => names(&context.client.get("/service_registry/groups", &Query::new()).await?.body),
+        None => context.client.call(ListServiceGroups).await?.groups,
     };
     let mut members = Vec::new();
-    for group in groups {
-        let path = format!("/service_registry/groups/{}/members", segment(&group));
-        let answer = context.client.get(&path, &Query::new()).await?.body;
+    for id in groups {
+        let answer = context.client.document(ListServiceMembers { id }).await?;
         members.extend(answer.get("members").and_then(Value::as_array).cloned().unwrap_or_default());
     }
     let columns = context.columns(&members, &["group_id", "member_id", "capabilities"]);

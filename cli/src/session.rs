@@ -1,14 +1,15 @@
 //! `st2 auth`, `st2 login`, `st2 logout` and `st2 whoami`.
 
+use api::root::{AuthenticationMethod, CurrentUser, GetCurrentUser};
+use api::tokens::{RevokeUserTokens, Token};
+use api_client::Response;
 use clap::Arg;
-use serde_json::Value;
 
 use crate::args::{argument, flag, integer, option};
 use crate::auth;
 use crate::command::{Command, formats};
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::{Query, segment};
 use crate::output::value;
 use crate::terminal::{self, print_line, print_line_to_stderr};
 
@@ -43,7 +44,7 @@ fn token_args(own: Arg) -> impl Iterator<Item = Arg> {
 }
 
 /// Requests a token, and returns the user, the password and the response.
-async fn token(context: &Context) -> Result<(String, String, Value)> {
+async fn token(context: &Context) -> Result<(String, String, Response)> {
     let user = context.argument("username")?.to_owned();
     let password = match context.matches.one("password") {
         Some(password) => password.to_owned(),
@@ -53,12 +54,12 @@ async fn token(context: &Context) -> Result<(String, String, Value)> {
         }
     };
     let ttl = context.matches.number("ttl").map(|ttl| u64::try_from(ttl).unwrap_or_default());
-    let answer = context.client.token(&user, &password, ttl).await?;
-    Ok((user, password, answer))
+    let response = auth::request_token(&context.client, &user, &password, ttl).await?;
+    Ok((user, password, response))
 }
 
 async fn auth(context: &Context) -> Result<()> {
-    let (_, _, answer) = token(context).await?;
+    let answer = token(context).await?.2.document();
     if context.matches.has("only-token") {
         print_line(value::text(&answer, "token"));
     } else {
@@ -72,7 +73,9 @@ async fn login(context: &Context) -> Result<()> {
     let settings = &context.client.settings;
     // the existing settings are kept, even if this command was told to ignore them
     let mut file = settings.stored()?;
-    let (user, password, answer) = token(context).await.map_err(|error| match error {
+    let issued = token(context).await;
+    let issued = issued.and_then(|(user, password, response)| Ok((user, password, response.decode::<Token>()?)));
+    let (user, password, issued) = issued.map_err(|error| match error {
         Error::Unreachable(text) => Error::Unreachable(text),
         other => Error::failed(format!("Failed to log in: {other}")),
     })?;
@@ -85,7 +88,7 @@ async fn login(context: &Context) -> Result<()> {
     file.set("credentials", "username", Some(&user));
     auth::write_private(&settings.file_path, &file.text())?;
     if settings.cache_token {
-        match auth::cache(&user, &settings.auth_url, &answer) {
+        match auth::cache(&user, &settings.auth_url, &issued) {
             // later commands request their own tokens
             Err(error) if keep => print_line_to_stderr(&format!("warning: {error}")),
             cached => cached?,
@@ -107,12 +110,11 @@ async fn login(context: &Context) -> Result<()> {
 /// Ends the token at the server, and deletes it here together with a stored password.
 async fn logout(context: &Context) -> Result<()> {
     if let Some(user) = context.matches.one("user") {
-        let answer = context.client.delete_at_auth(&format!("/users/{}/tokens", segment(user))).await?;
-        let ended = value::at(&answer.body, "ended").and_then(Value::as_u64).unwrap_or_default();
+        let ended = context.client.call(RevokeUserTokens { name: user.to_owned() }).await?.ended;
         print_line(&format!("Ended {ended} sessions of {user}"));
         return Ok(());
     }
-    if !context.client.end_token().await? {
+    if !auth::revoke_token(&context.client).await? {
         return Err(Error::failed("You aren't logged in. An API key is valid until it is deleted or disabled."));
     }
     let settings = &context.client.settings;
@@ -129,8 +131,8 @@ async fn logout(context: &Context) -> Result<()> {
 }
 
 async fn whoami(context: &Context) -> Result<()> {
-    match context.client.get("/user", &Query::new()).await {
-        Ok(answer) => print_line(&identity(&answer.body)),
+    match context.client.call(GetCurrentUser).await {
+        Ok(user) => print_line(&identity(&user)),
         Err(Error::Http { status: 401, .. }) => print_line("Not authenticated"),
         Err(Error::Unreachable(text)) => return Err(Error::Unreachable(text)),
         Err(_) => print_line("Unable to retrieve currently logged-in user"),
@@ -138,20 +140,19 @@ async fn whoami(context: &Context) -> Result<()> {
     Ok(())
 }
 
-fn identity(body: &Value) -> String {
-    let text = |path: &str| value::text(body, path);
-    let expiry = match text("authentication.token_expire") {
-        "" => String::new(),
-        expiry => format!("\nAuthentication token expire time: {expiry}"),
+fn identity(user: &CurrentUser) -> String {
+    let method = match user.authentication.method {
+        AuthenticationMethod::Token => "authentication token",
+        AuthenticationMethod::ApiKey => "API key",
+        AuthenticationMethod::None => "none",
     };
-    let enabled = if value::at(body, "rbac.enabled") == Some(&Value::Bool(true)) { "True" } else { "False" };
-    let roles = value::at(body, "rbac.roles").and_then(Value::as_array);
-    let roles: Vec<&str> = roles.into_iter().flatten().filter_map(Value::as_str).collect();
+    let expiry = user.authentication.token_expire.as_ref();
+    let expiry = expiry.map(|expiry| format!("\nAuthentication token expire time: {expiry}")).unwrap_or_default();
+    let enabled = if user.rbac.enabled { "True" } else { "False" };
     format!(
-        "Currently logged in as \"{}\".\n\nAuthentication method: {}{expiry}\n\n\
+        "Currently logged in as \"{}\".\n\nAuthentication method: {method}{expiry}\n\n\
          RBAC:\n - Enabled: {enabled}\n - Roles: {}",
-        text("username"),
-        text("authentication.method"),
-        roles.join(", ")
+        user.username,
+        user.rbac.roles.join(", ")
     )
 }

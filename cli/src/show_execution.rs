@@ -1,5 +1,7 @@
 //! Shows an execution, for all commands that run or get one.
 
+use api::executions::{ChildrenQuery, ListExecutionChildren};
+use api_client::IntoRequest;
 use chrono::Utc;
 use clap::Arg;
 use serde_json::Value;
@@ -8,7 +10,6 @@ use crate::args::{flag, integer, option};
 use crate::command::width;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::segment;
 use crate::output::{execution, schema, value};
 use crate::terminal::print_line;
 
@@ -73,8 +74,9 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
 async fn show_tasks(context: &Context, document: &Value) -> Result<()> {
     let id = value::text(document, "id");
     let depth = context.matches.number("depth").unwrap_or(-1);
-    let path = format!("/executions/{}/children/", segment(id));
-    let children = context.client.get(&path, &vec![("depth", depth.to_string())]).await?.list();
+    let request =
+        ListExecutionChildren { id: id.to_owned() }.query(&ChildrenQuery { depth: Some(depth), result_fmt: None });
+    let children = context.client.send(request.into_any().with_trailing_slash()).await?.documents();
     if !children.is_empty() {
         print_line(&execution::tasks(&children, id, &context.widths(), &context.style, Utc::now()));
     }

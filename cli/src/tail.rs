@@ -3,15 +3,18 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
+use api::executions::{ExecutionListQuery, GetExecutionOutput, ListExecutions, OutputQuery};
+use api::stream::{StreamEvents, StreamExecutionOutput};
+use api_client::{Event, Events, IntoRequest};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use crate::client::next_event;
 use crate::context::Context;
 use crate::error::{Error, Result, if_found};
-use crate::http::{Event, Events, Query, next_event, segment};
 use crate::output::{execution, value};
 use crate::terminal::{print_line, print_line_to_stderr, print_now};
-use crate::waiting::{SERVER_RETRY_TIMEOUT, UPDATED, poll, polling_error};
+use crate::waiting::{SERVER_RETRY_TIMEOUT, UPDATED, poll, polling_error, until_completed};
 
 const OUTPUT: &str = "st2.execution.output__create";
 /// Time to wait for the last output of a completed action, in case the server doesn't end the stream.
@@ -22,7 +25,10 @@ const LAST_EVENTS_TIMEOUT: Duration = Duration::from_secs(5);
 pub async fn run(context: &Context) -> Result<()> {
     let mut id = context.matches.one("id").unwrap_or("last").to_owned();
     if id == "last" {
-        let newest = context.client.get("/executions/", &vec![("limit", "1".to_owned())]).await?.list();
+        let mut query = ExecutionListQuery::default();
+        query.list.page.limit = Some(1);
+        let request = ListExecutions.query(&query).into_any().with_trailing_slash();
+        let newest = context.client.send(request).await?.documents();
         match newest.first().and_then(|document| document.get("id")).and_then(Value::as_str) {
             Some(newest) => newest.clone_into(&mut id),
             None => {
@@ -108,15 +114,10 @@ pub async fn follow(context: &Context, id: &str) -> Result<()> {
 /// Opens a stream with the output of an execution. An action has one of its own, which starts from the beginning. The
 /// output of a workflow's tasks is in the `common` stream, with that of all other executions.
 async fn open(context: &Context, id: &str, common: bool) -> Result<Events> {
-    if !common {
-        return context.client.events(&format!("/executions/{}/output", segment(id)), &Query::new()).await;
+    match common {
+        true => context.client.events(StreamEvents.query(&until_completed(id, OUTPUT))).await,
+        false => context.client.events(StreamExecutionOutput { id: id.to_owned() }).await,
     }
-    let query = vec![
-        ("end_event", UPDATED.to_owned()),
-        ("end_execution_id", id.to_owned()),
-        ("events", format!("{UPDATED},{OUTPUT}")),
-    ];
-    context.client.events("/stream", &query).await
 }
 
 /// Prints what the stream still has about a completed execution: the check of the execution may notice the completion
@@ -152,10 +153,9 @@ async fn print_rest(
 }
 
 async fn finished(context: &Context, id: &str, kind: Option<&str>, status: &str) -> Result<()> {
-    let path = format!("/executions/{}", segment(id));
-    let query = kind.map(|kind| ("output_type", kind.to_owned())).into_iter().collect();
-    let answer = context.client.get(&format!("{path}/output"), &query).await?;
-    let text = if answer.body.is_null() { String::new() } else { pycompat::to_str(&answer.body) };
+    let query = OutputQuery { output_type: kind.map(str::to_owned), below: false };
+    let output = context.client.document(GetExecutionOutput { id: id.to_owned() }.query(&query)).await?;
+    let text = if output.is_null() { String::new() } else { pycompat::to_str(&output) };
     print_now(&text);
     print_line(&format!("\nExecution {id} has completed (status={status})."));
     Ok(())

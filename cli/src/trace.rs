@@ -7,11 +7,10 @@ use crate::args::{Matches, argument, flag, option, resource_name};
 use crate::command::{Command, attributes};
 use crate::context::Context;
 use crate::error::Result;
-use crate::http::Query;
 use crate::output::trace::{PARTS, Part, parts, text};
 use crate::output::value;
 use crate::resource_commands::named;
-use crate::resources::known;
+use crate::resources::TRACE;
 use crate::terminal::print_line;
 
 pub fn commands() -> Vec<Command> {
@@ -32,7 +31,7 @@ pub fn commands() -> Vec<Command> {
 }
 
 async fn get(context: &Context) -> Result<()> {
-    for mut document in named(context, known("trace"), "id", &Query::new()).await? {
+    for mut document in named(context, &TRACE, TRACE.endpoints.get).await? {
         narrow(&mut document, &context.matches);
         print_line(&text(&document, context.attributes().as_deref(), &context.style));
     }

@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
+use api::executions::GetExecution;
+use api::stream::{StreamEvents, StreamQuery};
+use api_client::IntoRequest;
 use serde_json::Value;
 use tokio::time::Instant;
 
+use crate::client::next_event;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::{Query, next_event, segment};
 use crate::output::{Format, execution, value};
 use crate::terminal::{advise_on_interrupt, print_line, print_line_to_stderr, print_now};
 
@@ -30,12 +33,11 @@ const STREAM_OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 /// Returns the current state of an execution. If the server is unavailable the request is repeated, for at most
 /// [`SERVER_RETRY_TIMEOUT`].
 pub async fn poll(context: &Context, id: &str) -> Result<Value> {
-    let path = format!("/executions/{}", segment(id));
     let begin = Instant::now();
     let mut pause = INITIAL_POLL_INTERVAL;
     let mut warned = false;
     loop {
-        match context.client.get(&path, &Query::new()).await {
+        match context.client.document(GetExecution { id: id.to_owned() }).await {
             Err(error) if error.is_transient() && begin.elapsed() < SERVER_RETRY_TIMEOUT => {
                 // a short interruption isn't reported
                 if !warned && pause == MAX_POLL_INTERVAL {
@@ -48,7 +50,7 @@ pub async fn poll(context: &Context, id: &str) -> Result<Value> {
                 }
             }
             Err(error) if error.is_transient() => return Err(polling_error(id, &error)),
-            result => return result.map(|answer| answer.body),
+            result => return result,
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(MAX_POLL_INTERVAL);
@@ -58,6 +60,17 @@ pub async fn poll(context: &Context, id: &str) -> Result<Value> {
 /// Creates the error for an execution that we stop following, although it may go on.
 pub fn polling_error(id: &str, error: &Error) -> Error {
     Error::Unreachable(format!("{error}\nExecution {id} may still be running. To check, run:\n st2 execution get {id}"))
+}
+
+/// Returns the query of a stream that has the updates of all executions and one other kind of event, and that ends
+/// when this execution has completed.
+pub fn until_completed(id: &str, other_event: &str) -> StreamQuery {
+    StreamQuery {
+        events: vec![UPDATED.to_owned(), other_event.to_owned()],
+        end_event: Some(UPDATED.to_owned()),
+        end_execution_id: Some(id.to_owned()),
+        ..StreamQuery::default()
+    }
 }
 
 /// Returns `true` for statuses that change by themselves, so that waiting makes sense.
@@ -70,13 +83,13 @@ fn changes_by_itself(status: &str) -> bool {
 pub async fn wait_until(
     context: &Context,
     id: &str,
-    query: &Query,
+    query: &StreamQuery,
     is_over: fn(&str) -> bool,
     mut observe: impl FnMut(Option<&Value>),
 ) -> Result<Value> {
     advise_on_interrupt(&format!("Execution {id} is still running. To cancel it: st2 execution cancel {id}"));
     // subscribe before the check, so that no completion is missed between the two
-    let opened = tokio::time::timeout(STREAM_OPEN_TIMEOUT, context.client.events("/stream", query)).await;
+    let opened = tokio::time::timeout(STREAM_OPEN_TIMEOUT, context.client.events(StreamEvents.query(query))).await;
     let mut stream = opened.ok().and_then(Result::ok);
     let mut pause = if stream.is_some() { STREAM_POLL_INTERVAL } else { INITIAL_POLL_INTERVAL };
     let mut next_sign = Instant::now() + SIGN_INTERVAL;
@@ -116,7 +129,11 @@ pub async fn wait_until_settled(context: &Context, started: Value, id: &str) -> 
     dot(None);
     let mut current = started;
     if changes_by_itself(execution::status(&current)) {
-        let query = vec![("events", UPDATED.to_owned()), ("execution_ids", id.to_owned())];
+        let query = StreamQuery {
+            events: vec![UPDATED.to_owned()],
+            execution_ids: vec![id.to_owned()],
+            ..StreamQuery::default()
+        };
         current = wait_until(context, id, &query, |status| !changes_by_itself(status), dot).await?;
     }
     print_line("");

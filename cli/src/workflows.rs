@@ -1,12 +1,15 @@
 //! `st2 workflow inspect`.
 
+use api::actions::GetAction;
+use api::packs::GetPackFile;
+use api::workflows::InspectWorkflow;
+use api_client::IntoRequest;
 use serde_json::Value;
 
 use crate::args::option;
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::http::{Query, segment};
 use crate::output::{layout, value};
 use crate::terminal::print_line;
 
@@ -23,19 +26,19 @@ async fn inspect(context: &Context) -> Result<()> {
     let definition = match (context.matches.one("file"), context.matches.one("action")) {
         (Some(path), None) => read(path)?,
         (None, Some(reference)) => {
-            let action = context.client.find(&format!("/actions/{}", segment(reference))).await?;
+            let action = context.client.find(GetAction { reference: reference.to_owned() }).await?;
             let unknown = || Error::failed(format!("Unable to identify action \"{reference}\"."));
             let action = action.ok_or_else(unknown)?;
             let path = format!("actions/{}", value::text(&action, "entry_point"));
-            let url = format!("/packs/views/file/{}/{path}", segment(value::text(&action, "pack")));
-            match context.client.get(&url, &Query::new()).await?.body {
+            let file = GetPackFile { reference: value::text(&action, "pack").to_owned(), path };
+            match context.client.document(file).await? {
                 Value::String(definition) => definition,
                 other => other.to_string(),
             }
         }
         _ => return Err(Error::failed("specify either --file or --action")),
     };
-    let errors = context.client.post("/workflows/inspect", &Value::String(definition)).await?.list();
+    let errors = context.client.send(InspectWorkflow.text(definition)).await?.documents();
     match errors.is_empty() {
         true => print_line("No errors found in workflow definition."),
         false => print_line(&pycompat::yaml::Style { indent: 2, ..layout::DOCUMENT }.write(&Value::Array(errors))),

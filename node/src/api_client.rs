@@ -1,19 +1,21 @@
-//! Client of a node's API, for commands.
+//! The API's client for commands: with their token, and with errors that name the node.
 
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
-use http::{Method, StatusCode};
-use serde_json::Value;
+use anyhow::{Context, Error, Result, anyhow};
+use api::Endpoint;
+use api_client::{Client, ClientError, Credential, IntoRequest, Options, Response, ServiceUrls};
+use serde::de::DeserializeOwned;
 
 use crate::config::ServerUrl;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 pub struct ApiClient {
-    client: reqwest::Client,
-    base: String,
-    token: String,
+    client: Client,
+    /// It may contain a password, so messages show it masked.
+    base: ServerUrl,
+    token: Credential,
 }
 
 impl ApiClient {
@@ -23,45 +25,41 @@ impl ApiClient {
         let base = if base.ends_with("/v1") { base.to_owned() } else { format!("{base}/v1") };
         let token = token.context("no token: pass --token, or log in and set ST2_AUTH_TOKEN")?;
         // The environment's proxy must not get requests to nodes on this machine.
-        let client = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).no_proxy().build()?;
-        Ok(Self { client, base, token })
+        let client = Client::new(ServiceUrls::api_only(base.clone()), Options::new(REQUEST_TIMEOUT))?;
+        Ok(Self { client, base: ServerUrl::new(base), token: Credential::Token(token) })
     }
 
-    /// Returns the response's body. An error contains the response's message.
-    pub async fn call(&self, method: Method, path: &[&str], body: Option<Value>) -> Result<Value> {
-        self.send(method, path, &[], body).await
+    /// Sends a request, and returns the endpoint's response. An error contains the node's message.
+    pub async fn call<E>(&self, request: impl IntoRequest<Endpoint = E>) -> Result<E::Response>
+    where
+        E: Endpoint<Response: DeserializeOwned>,
+    {
+        self.client.call(request, Some(&self.token)).await.map_err(|error| self.explain(error))
     }
 
-    /// Returns the first entries of a list.
-    pub async fn list(&self, path: &[&str], limit: &str) -> Result<Value> {
-        self.send(Method::GET, path, &[("limit", limit)], None).await
+    /// Like [`ApiClient::call`], but doesn't check the response's body.
+    pub async fn send(&self, request: impl IntoRequest) -> Result<Response> {
+        let request = request.into_any();
+        self.client.send(&request, Some(&self.token)).await.map_err(|error| self.explain(error))
     }
 
-    async fn send(&self, method: Method, path: &[&str], query: &[(&str, &str)], body: Option<Value>) -> Result<Value> {
-        // The address may contain a password, so messages show it masked.
-        let shown = ServerUrl::new(self.base.as_str());
-        let mut url = reqwest::Url::parse(&self.base).with_context(|| format!("'{shown}' is not a URL"))?;
-        match url.path_segments_mut() {
-            Ok(mut segments) => drop(segments.extend(path)),
-            Err(()) => bail!("'{shown}' is not the URL of an API"),
+    fn explain(&self, error: ClientError) -> Error {
+        let base = &self.base;
+        match &error {
+            ClientError::InvalidUrl(_) => match url::Url::parse(base.reveal()) {
+                Ok(_) => anyhow!("'{base}' is not the URL of an API"),
+                Err(reason) => anyhow!("'{base}' is not a URL: {reason}"),
+            },
+            ClientError::Unreachable(_) | ClientError::Timeout(_) | ClientError::ConnectionLost(_) => {
+                Error::new(error).context(format!("can't reach {base}"))
+            }
+            ClientError::Rejected(rejection) => {
+                let may_lack_path = rejection.status == 404 && !base.reveal().ends_with("/api/v1");
+                let hint =
+                    if may_lack_path { "\nCheck the URL: on a node's main port, the API is at /api." } else { "" };
+                anyhow!("{base} answers {error}{hint}")
+            }
+            ClientError::Unencodable(_) | ClientError::Undecodable(_) => anyhow!("{base}: {error}"),
         }
-        for (name, value) in query {
-            url.query_pairs_mut().append_pair(name, value);
-        }
-        let mut request = self.client.request(method, url).header("X-Auth-Token", &self.token);
-        if let Some(body) = body {
-            request = request.json(&body);
-        }
-        let answer = request.send().await.map_err(|error| error.without_url());
-        let answer = answer.with_context(|| format!("can't reach {shown}"))?;
-        let status = answer.status();
-        let text = answer.text().await.unwrap_or_default();
-        let value: Value = serde_json::from_str(&text).unwrap_or_default();
-        if !status.is_success() {
-            let may_lack_path = status == StatusCode::NOT_FOUND && !self.base.ends_with("/api/v1");
-            let hint = if may_lack_path { "\nCheck the URL: on a node's main port, the API is at /api." } else { "" };
-            bail!("{shown} answers {status}: {}{hint}", value["faultstring"].as_str().unwrap_or(&text));
-        }
-        Ok(value)
     }
 }

@@ -6,9 +6,12 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
+use api::keys::GetKey;
+use api::rules::GetRule;
+use api::trigger_instances::GetTriggerInstance;
+use api::triggers::GetTrigger;
 use expr::criteria::{CompiledCriteria, CriterionVerdict, MatchError, MatchInput};
 use expr::{FetchedKeys, KeyLookup};
-use http::Method;
 use model::{Clock, Scope, SystemClock, Timestamp};
 use serde_json::Value;
 
@@ -38,25 +41,22 @@ pub async fn run(test: &RuleTestArguments) -> Result<()> {
 }
 
 async fn decide(test: &RuleTestArguments) -> Result<(String, bool)> {
-    let from_api = async |kind: &str, name: &str| -> Result<Value> {
-        let url = test.url.as_deref().context("specify the API URL with --url")?;
-        ApiClient::new(url, test.token.clone())?.call(Method::GET, &[kind, name], None).await
-    };
+    let api = || ApiClient::new(test.url.as_deref().context("specify the API URL with --url")?, test.token.clone());
     let rule = match (&test.rule, &test.rule_ref) {
         (Some(file), _) => read(file)?,
-        (None, Some(reference)) => from_api("rules", reference).await?,
+        (None, Some(reference)) => api()?.send(GetRule { reference: reference.clone() }).await?.document(),
         (None, None) => bail!("specify a rule with --rule or --rule-ref"),
     };
     let instance = match (&test.trigger_instance, &test.trigger_instance_id) {
         (Some(file), _) => read(file)?,
-        (None, Some(id)) => from_api("triggerinstances", id).await?,
+        (None, Some(id)) => api()?.send(GetTriggerInstance { id: id.clone() }).await?.document(),
         (None, None) => bail!("specify a trigger instance with --trigger-instance or --trigger-instance-id"),
     };
     let trigger = instance["trigger"].as_str().context("the trigger instance names no trigger")?;
     if !names(&rule["trigger"], trigger) {
         // A trigger with parameters has a name of its own, but the rule's file names its type.
-        let found = from_api("triggers", trigger).await.unwrap_or_default();
-        let is_meant = found["type"].as_str().is_some_and(|of_type| names(&rule["trigger"], of_type));
+        let found = async { api()?.call(GetTrigger { id: trigger.to_owned() }).await };
+        let is_meant = found.await.is_ok_and(|found| names(&rule["trigger"], &found.type_ref));
         if !is_meant {
             return Ok((
                 format!("No match: the trigger instance belongs to {trigger}, but the rule has a different trigger"),
@@ -79,10 +79,9 @@ async fn decide(test: &RuleTestArguments) -> Result<(String, bool)> {
             if request.scope != Scope::System {
                 bail!("the criteria read the key {:?} of a user", request.name);
             }
-            let found = from_api("keys", &request.name).await;
+            let found = async { api()?.call(GetKey { name: request.name.clone() }).await }.await;
             let found = found.with_context(|| format!("the criteria read the key {:?}", request.name))?;
-            let value = found["value"].as_str().unwrap_or_default().to_owned();
-            keys.extend([(request, KeyLookup::Value { value, secret: found["encrypted"] == true })]);
+            keys.extend([(request, KeyLookup::Value { value: found.value, secret: found.encrypted })]);
         }
     }
     bail!("the criteria read too many datastore keys")

@@ -52,7 +52,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("sensors", &["api", "budget", "model", "store", "bus", "domain", "content", "runners"]),
     ("gateway", &["api", "budget", "model", "pycompat", "expr", "store", "bus", "domain", "content", "auth", "files"]),
     ("chatops", &["api", "api-client", "model", "store", "bus", "domain"]),
-    ("backup", &["model", "store", "bus", "coordinator", "domain", "workflow-state", "files"]),
+    ("backup", &["model", "store", "domain", "workflow-state", "files"]),
     ("import", &["model", "pycompat", "store", "domain", "workflow", "workflow-state", "auth", "files"]),
     (
         "squall",

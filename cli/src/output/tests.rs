@@ -30,7 +30,7 @@ fn document(name: &str) -> Option<Value> {
 fn an_action_in_every_form() {
     let Some(action) = document("014") else { return };
     let resource = crate::resources::find("action").expect("actions");
-    let names = value::ordered(&action, &resource.order);
+    let names = value::ordered(&action, resource.order);
     let rows = names.into_iter().map(|name| (name, value::object_cell(&action, name)));
     assert_eq!(Some(table::properties(rows) + "\n"), recorded("013"));
     assert_eq!(Some(layout::DOCUMENT.write(&action) + "\n"), recorded("015"));

@@ -137,7 +137,7 @@ fn attributes_and_keys_may_be_jsonpath() {
 #[test]
 fn of_several_packs_what_was_asked_is_shown() {
     let server = Server::start(|request, _| match request.line.as_str() {
-        "POST /v1/packs/uninstall" => Reply::json(&json!({ "execution_id": ID })),
+        "POST /v1/packs/install" | "POST /v1/packs/uninstall" => Reply::json(&json!({ "execution_id": ID })),
         "GET /v1/stream" => Reply::Nothing,
         _ => Reply::json(&json!({"id": ID, "status": "succeeded", "ref": "p", "version": "1.2.3", "author": "ana"})),
     });

@@ -12,7 +12,7 @@ use crate::{st2, text};
 /// Starts a server that gives a token to every user.
 fn server() -> Server {
     Server::start(|request, _| match request.line.as_str() {
-        "POST /tokens" => Reply::json(&json!({"token": "t0k3n", "expiry": "2100-01-01T00:00:00.000000Z"})),
+        "POST /tokens" => Reply::token("t0k3n"),
         _ => Reply::json(&json!([])),
     })
 }
@@ -104,7 +104,7 @@ fn readable_password_file_causes_a_warning() {
 fn logout_ends_the_token_and_deletes_it_and_the_password() {
     let home = tempfile::tempdir().unwrap();
     let server = Server::start(|request, before| match request.line.as_str() {
-        "POST /tokens" => Reply::json(&json!({"token": "t0k3n", "expiry": "2100-01-01T00:00:00.000000Z"})),
+        "POST /tokens" => Reply::token("t0k3n"),
         "DELETE /tokens/t0k3n" if before == 0 => Reply::Answer(503, "", json!({"faultstring": "later"}).to_string()),
         "DELETE /tokens/t0k3n" => Reply::Answer(204, "", String::new()),
         _ => Reply::json(&json!({"user": "bea", "ended": 3})),

@@ -149,7 +149,7 @@ fn a_login_keeps_the_configuration_that_it_ignores() {
     std::fs::create_dir(home.path().join(".st2")).unwrap();
     let file = home.path().join(".st2/config");
     std::fs::write(&file, "# mine\n[api]\nurl = http://127.0.0.1:1\n[credentials]\nusername = old\n").unwrap();
-    let server = Server::start(|_, _| Reply::json(&json!({"token": "t", "expiry": "2100-01-01T00:00:00.000000Z"})));
+    let server = Server::start(|_, _| Reply::token("t"));
     let mut command = st2(home.path(), &server.base);
     let printed = text(&command.args(["--skip-config", "login", "ana", "-p", "x"]).output().unwrap());
     assert!(printed.ends_with("exit Some(0)"), "{printed}");

@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 #[derive(Debug, Clone)]
 pub struct Request {
@@ -33,6 +33,12 @@ pub enum Reply {
 impl Reply {
     pub fn json(body: &Value) -> Reply {
         Reply::Answer(200, "", body.to_string())
+    }
+
+    /// Returns the response to a login.
+    pub fn token(token: &str) -> Reply {
+        let (id, expiry) = ("0123456789abcdef01234567", "2100-01-01T00:00:00.000000Z");
+        Reply::json(&json!({"id": id, "user": "ana", "token": token, "expiry": expiry}))
     }
 }
 

@@ -93,7 +93,10 @@ fn secrets_are_asked_between_other_questions() {
         json!({"host": {"type": "string"}, "key": {"type": "string", "secret": true}, "port": {"type": "integer"}});
     let server = Server::start(move |request, _| match request.line.as_str() {
         "GET /v1/config_schemas/thing" => Reply::json(&json!({"attributes": properties})),
-        "GET /v1/inquiries/i" => Reply::json(&json!({"id": "i", "schema": {"properties": properties}})),
+        "GET /v1/inquiries/i" => Reply::json(&json!({
+            "id": "0123456789abcdef01234567", "route": "", "ttl": 5, "users": [], "roles": [],
+            "schema": {"properties": properties}
+        })),
         _ => Reply::Answer(200, "", request.body.clone()),
     });
     /// Words of a command, and the questions and answers that follow those common to all.

@@ -3,15 +3,18 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use api::aliases::{
+    AliasCommandInput, AliasExecution, AliasHelp, AliasHelpEntry, AliasHelpQuery, GetAliasHelp, MatchAndExecuteAlias,
+};
+use api_client::IntoRequest;
 use domain::aliases::MAX_COMMAND_BYTES;
 use domain::{DomainError, Services};
 use model::{ActionAlias, Backoff, CHAT_ROUTE, Id, Object, User};
-use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
-use crate::api::Api;
 use crate::options::ChatOptions;
+use crate::own_api::Api;
 use crate::service::IncomingMessage;
 use crate::{second_factor, typing};
 
@@ -137,13 +140,11 @@ impl Commands {
     }
 
     async fn help(&self, user: &str, filter: &str) -> Result<Option<Reply>, CommandError> {
-        let request = self.api.request(Method::GET, "/actionalias/help").query(&[("filter", filter)]);
-        let found = self.api.send(user, self.services.now(), request).await?;
-        let shown: Vec<&Value> = found["helpstrings"].as_array().into_iter().flatten().collect();
+        let request = GetAliasHelp.query(&AliasHelpQuery { filter: Some(filter.to_owned()), ..Default::default() });
+        let AliasHelp { available, helpstrings: shown } = self.api.call(user, self.services.now(), request).await?;
         let mut lines: Vec<String> = shown.iter().map(|entry| help_line(&self.options.prefix, entry)).collect();
-        let available = found["available"].as_u64().unwrap_or_default();
-        if available > shown.len() as u64 {
-            lines.push(format!("… and {} more: `{}help WORD`", available - shown.len() as u64, self.options.prefix));
+        if available > shown.len() {
+            lines.push(format!("… and {} more: `{}help WORD`", available - shown.len(), self.options.prefix));
         } else if shown.is_empty() {
             lines.push("There are no such commands.".to_owned());
         }
@@ -197,20 +198,19 @@ impl Commands {
     }
 
     async fn run(&self, user: &str, command: &str, message: &IncomingMessage) -> Result<Option<Reply>, CommandError> {
-        let body = json!({
-            "command": command,
-            "user": user,
-            "source_channel": message.channel,
-            "source_context": message.context(),
-            "notification_route": CHAT_ROUTE,
-        });
+        let input = AliasCommandInput {
+            command: command.to_owned(),
+            user: user.to_owned(),
+            source_channel: message.channel.clone(),
+            source_context: Some(message.context()),
+            notification_channel: None,
+            notification_route: Some(CHAT_ROUTE.to_owned()),
+        };
         let key = format!("chat-{}", Id::of_content(message.key().as_bytes()));
-        let request = self.api.request(Method::POST, "/aliasexecution/match_and_execute");
-        let request = request.header("idempotency-key", key).json(&body);
-        let answer = self.api.send(user, self.services.now(), request).await?;
-        let results: Vec<&Value> = answer["results"].as_array().into_iter().flatten().collect();
-        let lines: Vec<String> = results.iter().filter_map(|result| acknowledgement(result)).collect();
-        let extra = results.first().map(|result| result["extra"].clone()).unwrap_or_default();
+        let request = MatchAndExecuteAlias.body(&input).idempotency_key(key);
+        let results = self.api.call(user, self.services.now(), request).await?.results;
+        let lines: Vec<String> = results.iter().filter_map(acknowledgement).collect();
+        let extra = results.into_iter().next().and_then(|result| result.extra).unwrap_or_default();
         Ok((!lines.is_empty()).then(|| Reply { text: lines.join("\n"), extra }))
     }
 }
@@ -229,30 +229,29 @@ fn asks_for_code(alias: &ActionAlias) -> bool {
     alias.extra.get("security").and_then(|security| security.get("twofactor")).is_some_and(|asks| !asks.is_null())
 }
 
-fn help_line(prefix: &str, entry: &Value) -> String {
-    let display = entry["display"].as_str().unwrap_or_default();
-    match entry["description"].as_str().filter(|text| !text.is_empty()) {
+fn help_line(prefix: &str, entry: &AliasHelpEntry) -> String {
+    let display = &entry.display;
+    match entry.description.as_deref().filter(|text| !text.is_empty()) {
         Some(description) => format!("`{prefix}{display}` – {description}"),
         None => format!("`{prefix}{display}`"),
     }
 }
 
 /// Returns the acknowledgement of a command that has begun; `None` if its alias wants none.
-fn acknowledgement(result: &Value) -> Option<String> {
-    let (execution, ack) = (&result["execution"], &result["actionalias"]["ack"]);
-    if ack["enabled"] == false {
+fn acknowledgement(result: &AliasExecution) -> Option<String> {
+    let is_off = |setting: &str| result.actionalias.ack.get(setting) == Some(&Value::Bool(false));
+    if is_off("enabled") {
         return None;
     }
-    let text = result["message"].as_str().map(str::to_owned);
-    let text = text.unwrap_or_else(|| format!("On it: execution {}", execution["id"].as_str().unwrap_or_default()));
-    match execution["web_url"].as_str().filter(|_| ack["append_url"] != false) {
-        Some(url) => Some(format!("{text} (details available at {url})")),
-        None => Some(text),
-    }
+    let execution = &result.execution;
+    let text = result.message.clone().unwrap_or_else(|| format!("On it: execution {}", execution.id));
+    Some(if is_off("append_url") { text } else { format!("{text} (details available at {})", execution.web_url) })
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn message(text: &str, is_addressed: bool) -> IncomingMessage {
@@ -285,10 +284,20 @@ mod tests {
 
     #[test]
     fn aliases_decide_about_their_acknowledgement() {
-        let result = |ack: Value| json!({"execution": {"id": "e", "web_url": "u"}, "actionalias": {"ack": ack}});
-        let text = |ack| acknowledgement(&result(ack));
-        assert_eq!(text(json!({})).as_deref(), Some("On it: execution e (details available at u)"));
-        assert_eq!(text(json!({"append_url": false})).as_deref(), Some("On it: execution e"));
+        let id = Id::of_content(b"e");
+        let liveaction = json!({
+            "id": id, "action": "p.a", "action_is_workflow": false, "parameters": {}, "callback": {}, "runner_info": {}
+        });
+        let at = model::Timestamp::default();
+        let execution =
+            json!({"id": id, "status": "requested", "start_timestamp": at, "liveaction": liveaction, "web_url": "u"});
+        let text = |ack: Value| {
+            let alias =
+                json!({"id": id, "uid": "", "ref": "p.a", "pack": "p", "name": "a", "action_ref": "p.a", "ack": ack});
+            acknowledgement(&serde_json::from_value(json!({"execution": execution, "actionalias": alias})).unwrap())
+        };
+        assert_eq!(text(json!({})), Some(format!("On it: execution {id} (details available at u)")));
+        assert_eq!(text(json!({"append_url": false})), Some(format!("On it: execution {id}")));
         assert_eq!(text(json!({"enabled": false})), None);
     }
 }

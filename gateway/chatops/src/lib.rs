@@ -7,13 +7,14 @@
 //! * [`outbox`]: messages to the chat. They come from replies, and from announcements
 //!   ([`ChatMessage::from_announcement`](model::ChatMessage::from_announcement)).
 //!
-//! Commands go through the node's own API ([`api`]), so they have the permissions, limits and records of any other client.
+//! Commands go through the node's own API ([`own_api`]), so they have the permissions, limits and records of any other
+//! client.
 
-mod api;
 mod commands;
 mod http;
 mod options;
 mod outbox;
+mod own_api;
 mod role;
 mod second_factor;
 pub mod service;
@@ -25,7 +26,7 @@ mod text;
 mod typing;
 mod websocket;
 
-pub use api::ApiAddress;
 pub use options::{ChatOptions, ServiceKind};
 pub use outbox::Outbox;
+pub use own_api::ApiAddress;
 pub use role::ChatOps;

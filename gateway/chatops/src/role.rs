@@ -18,10 +18,10 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::api::{Api, ApiAddress};
 use crate::commands::{Commands, Reply};
 use crate::options::{ChatOptions, ServiceKind};
 use crate::outbox::Outbox;
+use crate::own_api::{Api, ApiAddress};
 use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage};
 use crate::services;
 

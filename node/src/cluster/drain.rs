@@ -3,10 +3,9 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use http::Method;
+use api::cluster::{ClusterNode, ClusterStatus, CordonMember, GetClusterStatus, ListClusterNodes, UncordonMember};
 
 use super::TOKEN_TTL;
-use super::overview::{Assignments, Node};
 use crate::api_client::ApiClient;
 use crate::args::Target;
 use crate::command::print;
@@ -33,17 +32,13 @@ fn connect(target: &Target) -> Result<ApiClient> {
     }
 }
 
-async fn change(target: &Target, method: Method, name: &str) -> Result<()> {
-    connect(target)?.call(method, &["cluster", "members", name, "cordon"], None).await.map(drop)
-}
-
 pub async fn cordon(target: &Target, name: &str) -> Result<()> {
-    change(target, Method::PUT, name).await?;
+    connect(target)?.send(CordonMember { name: name.to_owned() }).await?;
     print(&format!("{name} is cordoned: it takes no new work until `squall cluster uncordon {name}`"))
 }
 
 pub async fn uncordon(target: &Target, name: &str) -> Result<()> {
-    change(target, Method::DELETE, name).await?;
+    connect(target)?.send(UncordonMember { name: name.to_owned() }).await?;
     print(&format!("{name} takes work again"))
 }
 
@@ -53,13 +48,13 @@ pub async fn drain(target: &Target, name: &str, timeout: Option<Duration>) -> Re
     let (began, mut answered, mut shown) = (Instant::now(), Instant::now(), String::new());
     let mut seen_up = began;
     loop {
-        let text = match assignments_and_node(target, name).await {
-            Ok((assignments, node)) => {
+        let text = match status_and_node(target, name).await {
+            Ok((status, node)) => {
                 answered = Instant::now();
                 if node.is_up {
                     seen_up = answered;
                 }
-                match progress(&assignments, &node)? {
+                match progress(&status, &node)? {
                     Progress::Down if seen_up.elapsed() < DOWN_TIMEOUT => format!("{name} seems to be down"),
                     Progress::Down => bail!(
                         "{name} is down or cut off, so it can't report its actions; it stays cordoned. \
@@ -83,13 +78,13 @@ pub async fn drain(target: &Target, name: &str, timeout: Option<Duration>) -> Re
     }
 }
 
-async fn assignments_and_node(target: &Target, name: &str) -> Result<(Assignments, Node)> {
+async fn status_and_node(target: &Target, name: &str) -> Result<(ClusterStatus, ClusterNode)> {
     let api = connect(target)?;
-    let node = Node::list(&api).await?.into_iter().find(|node| node.name == name);
-    Ok((Assignments::get(&api).await?, node.with_context(|| format!("{name} is no longer a member"))?))
+    let node = api.call(ListClusterNodes).await?.into_iter().find(|node| node.name == name);
+    Ok((api.call(GetClusterStatus).await?, node.with_context(|| format!("{name} is no longer a member"))?))
 }
 
-fn progress(assignments: &Assignments, node: &Node) -> Result<Progress> {
+fn progress(status: &ClusterStatus, node: &ClusterNode) -> Result<Progress> {
     let name = &node.name;
     let Some(cordon) = &node.cordon else { bail!("{name} was uncordoned meanwhile") };
     // A node that is cut off from the group may still run actions, so only its own report counts.
@@ -101,9 +96,9 @@ fn progress(assignments: &Assignments, node: &Node) -> Result<Progress> {
     if load.running > 0 {
         return Ok(Progress::Waiting(format!("actions still running: {}", load.running)));
     }
-    let duties = assignments.duties.iter().filter(|duty| duty.holder.as_ref() == Some(name));
+    let duties = status.duties.iter().filter(|duty| duty.holder.as_ref() == Some(name));
     let duties = duties.map(|duty| (duty.duty.as_str(), duty.handing_to.is_some()));
-    let sensors = assignments.partitions.iter().filter(|sensor| sensor.node.as_ref() == Some(name));
+    let sensors = status.partitions.iter().filter(|sensor| sensor.node.as_ref() == Some(name));
     let held: Vec<(&str, bool)> = duties.chain(sensors.map(|sensor| (sensor.sensor.as_str(), sensor.moves))).collect();
     if node.is_up && !node.is_draining || held.iter().any(|(_, moves)| *moves) {
         return Ok(Progress::Waiting("handing over duties and sensors".to_owned()));
@@ -124,14 +119,16 @@ mod tests {
     #[test]
     fn last_report_of_a_dead_node_is_not_waited_for() {
         let at = model::Timestamp::default();
-        let assignments = serde_json::from_value(json!({"version": 6, "duties": [], "partitions": []})).unwrap();
+        let status = serde_json::from_value(json!({"version": 6, "duties": [], "partitions": []})).unwrap();
         let of = |is_up: bool, running: u64| {
-            let state =
-                json!({"version": "1", "running": running, "cordoned_at": at, "dependencies": [], "reported_at": at});
-            let node = json!({
-                "name": "a", "is_up": is_up, "is_voter": true, "is_draining": is_up, "cordon": {"at": at}, "state": state
+            let state = json!({
+                "version": "1", "running": running, "slots": 1, "cordoned_at": at, "dependencies": [], "reported_at": at
             });
-            progress(&assignments, &serde_json::from_value(node).unwrap()).unwrap()
+            let node = json!({
+                "name": "a", "is_up": is_up, "is_leader": false, "is_voter": true, "is_draining": is_up,
+                "cordon": {"user": "u", "at": at}, "state": state
+            });
+            progress(&status, &serde_json::from_value(node).unwrap()).unwrap()
         };
         assert!(matches!(of(true, 1), Progress::Waiting(_)));
         assert!(matches!(of(false, 1), Progress::Down));

@@ -5,27 +5,25 @@
 //! * [`status_json`], [`status_text`]: the status as JSON and as text. [`gauges`]: as metrics.
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 //! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
-//! * [`overview`]: the state of all nodes, as commands get it from the API.
 
 pub mod cordon;
 mod drain;
 pub mod fences;
 pub mod gauges;
-pub mod overview;
 pub mod peer_client;
 pub mod port;
 pub mod reset;
 pub mod revocations;
 mod status_json;
-mod status_text;
+pub mod status_text;
 pub mod store_owner;
 
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use http::Method;
+use api::cluster::{GetClusterStatus, LeadershipTransfer, RemoveMember, TransferLeadership};
+use api_client::IntoRequest;
 use raft::pki;
-use serde_json::json;
 
 use self::peer_client::PeerClient;
 use crate::api_client::ApiClient;
@@ -54,14 +52,17 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
         ClusterCommand::Token { ca_dir, ttl } => print(&pki::mint_token(&ca_dir, ttl.0)?),
         ClusterCommand::Status { json, target } => {
             let status = match connect(&target)? {
-                AdminClient::Api(api) => api.call(Method::GET, &["cluster", "status"], None).await?,
+                AdminClient::Api(api) => api.send(GetClusterStatus).await?.document(),
                 AdminClient::Node(node) => node.status().await?,
             };
-            print(&if json { serde_json::to_string_pretty(&status)? } else { status_text::status(&status) })
+            if json {
+                return print(&serde_json::to_string_pretty(&status)?);
+            }
+            print(&status_text::status(&serde_json::from_value(status).context("the status can't be read")?))
         }
         ClusterCommand::Remove { name, target } => {
             match connect(&target)? {
-                AdminClient::Api(api) => drop(api.call(Method::DELETE, &["cluster", "members", &name], None).await?),
+                AdminClient::Api(api) => drop(api.send(RemoveMember { name: name.clone() }).await?),
                 AdminClient::Node(node) => node.remove(&name).await?,
             }
             print(&format!("{name} is no longer a member"))
@@ -76,8 +77,7 @@ pub async fn run(command: ClusterCommand) -> Result<()> {
         ClusterCommand::Transfer { name, target } => {
             let leader = match connect(&target)? {
                 AdminClient::Api(api) => {
-                    let answer = api.call(Method::POST, &["cluster", "transfer"], Some(json!({"to": name}))).await?;
-                    answer["leader"].as_str().unwrap_or_default().to_owned()
+                    api.call(TransferLeadership.body(&LeadershipTransfer { to: name })).await?.leader
                 }
                 AdminClient::Node(node) => node.transfer(name.as_deref()).await?,
             };

@@ -1,69 +1,72 @@
 //! The Raft group's status as text.
 
-use serde_json::Value;
+use api::cluster::{ClusterMember, ClusterStatus};
 
-/// Formats the status as a few lines and tables. `status` is the response of `GET /v1/cluster/status`.
-pub fn status(status: &Value) -> String {
+/// Formats the status as a few lines and tables.
+pub fn status(status: &ClusterStatus) -> String {
     let mut out = format!(
         "Cluster {}: leader {}, term {}, applied {}, state {}\n",
-        cell(&status["cluster"]),
-        status["leader"].as_str().unwrap_or("none"),
-        cell(&status["term"]),
-        cell(&status["applied"]),
-        cell(&status["state_hash"]),
+        status.cluster,
+        status.leader.as_deref().unwrap_or("none"),
+        status.term,
+        or_dash(status.applied),
+        status.state_hash,
     );
-    if let Some(trouble) = status["trouble"].as_str() {
+    if let Some(trouble) = &status.trouble {
         out.push_str(&format!("Trouble: {trouble}\n"));
     }
     if lacks_majority(status) {
-        let node = cell(&status["node"]);
+        let node = &status.node;
         out.push_str(&format!("Trouble: {node} reaches no leader with a majority, and shows what it knew last\n"));
     }
     out.push('\n');
-    let columns = |names: &[&'static str]| names.to_vec();
-    for (key, title, names) in [
-        ("members", "Members", columns(&["name", "voter", "address", "lag", "id"])),
-        ("sessions", "Sessions", columns(&["node", "epoch", "roles", "suspended", "draining"])),
-        ("duties", "Duties", columns(&["duty", "holder", "epoch", "handing_to"])),
-        ("partitions", "Sensors", columns(&["sensor", "node", "epoch", "moves"])),
-    ] {
-        let rows: Vec<Vec<String>> = status[key]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .map(|row| names.iter().map(|name| cell(&row[*name])).collect())
-            .collect();
-        if !rows.is_empty() {
-            out.push_str(&table(title, &names, &rows));
-            out.push('\n');
-        }
-    }
+    out += &table("Members", ["name", "voter", "address", "lag", "id"], &status.members, |row| {
+        [row.name.clone(), yes_or_no(row.voter), or_dash(row.address.as_ref()), or_dash(row.lag), row.id.clone()]
+    });
+    out += &table("Sessions", ["node", "epoch", "roles", "suspended", "draining"], &status.sessions, |row| {
+        [
+            row.node.clone(),
+            row.epoch.to_string(),
+            row.roles.join(","),
+            yes_or_no(row.suspended),
+            yes_or_no(row.draining),
+        ]
+    });
+    out += &table("Duties", ["duty", "holder", "epoch", "handing_to"], &status.duties, |row| {
+        let duty = row.duty.as_str().to_owned();
+        [duty, or_dash(row.holder.as_ref()), row.epoch.to_string(), or_dash(row.handing_to.as_ref())]
+    });
+    out += &table("Sensors", ["sensor", "node", "epoch", "moves"], &status.partitions, |row| {
+        [row.sensor.clone(), or_dash(row.node.as_ref()), row.epoch.to_string(), yes_or_no(row.moves)]
+    });
     out.trim_end().to_owned()
 }
 
 /// Returns `true` if the node that answers has no leader that a majority follows. It goes on naming the last one.
-pub(super) fn lacks_majority(status: &Value) -> bool {
-    let members = || status["members"].as_array().into_iter().flatten();
-    let is_lost = |member: &&Value| member["reachable"] == false;
-    let leader = &status["leader"];
-    if *leader != status["node"] {
-        return leader.is_null() || members().filter(is_lost).any(|member| member["name"] == *leader);
+pub fn lacks_majority(status: &ClusterStatus) -> bool {
+    let Some(leader) = &status.leader else { return true };
+    let is_lost = |member: &&ClusterMember| !member.reachable;
+    if *leader != status.node {
+        return status.members.iter().filter(is_lost).any(|member| member.name == *leader);
     }
-    let voters = || members().filter(|member| member["voter"] == true);
+    let voters = || status.members.iter().filter(|member| member.voter);
     2 * voters().filter(is_lost).count() >= voters().count().max(1)
 }
 
-fn cell(value: &Value) -> String {
-    match value {
-        Value::Null => "-".to_owned(),
-        Value::Bool(yes) => if *yes { "yes" } else { "no" }.to_owned(),
-        Value::String(text) => text.clone(),
-        Value::Array(items) => items.iter().map(cell).collect::<Vec<_>>().join(","),
-        other => other.to_string(),
-    }
+fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
-fn table(title: &str, names: &[&str], rows: &[Vec<String>]) -> String {
+fn yes_or_no(is_true: bool) -> String {
+    if is_true { "yes" } else { "no" }.to_owned()
+}
+
+/// Formats a table that is followed by a blank line; nothing if it has no rows.
+fn table<T, const N: usize>(title: &str, names: [&str; N], items: &[T], row: impl Fn(&T) -> [String; N]) -> String {
+    if items.is_empty() {
+        return String::new();
+    }
+    let rows: Vec<[String; N]> = items.iter().map(row).collect();
     let width = |column: usize| {
         let longest = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
         longest.unwrap_or(0).max(names.get(column).map_or(0, |name| name.len()))
@@ -74,15 +77,17 @@ fn table(title: &str, names: &[&str], rows: &[Vec<String>]) -> String {
         format!("  {}\n", padded.collect::<Vec<_>>().join("  ").trim_end())
     };
     let head = line(names.iter().map(|name| name.to_uppercase()).collect());
-    let body: String = rows.iter().map(|row| line(row.clone())).collect();
-    format!("{title}\n{head}{body}")
+    let body: String = rows.iter().map(|row| line(row.to_vec())).collect();
+    format!("{title}\n{head}{body}\n")
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
-    use super::*;
+    fn status(document: &Value) -> String {
+        super::status(&serde_json::from_value(document.clone()).unwrap())
+    }
 
     #[test]
     fn node_without_a_majority_says_so() {

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use api::purge::{HistoryKind, OldHistory, Purge, PurgeInput, UnreadableDocument};
+use api_client::IntoRequest;
 use clap::{Args, ValueEnum};
-use http::Method;
 use model::{Clock, ConfigDuration, Id, SystemClock, Timestamp};
-use serde_json::json;
 
 use super::{LocalAccess, LocalNode};
 use crate::command::print;
@@ -42,6 +42,17 @@ enum PurgeKind {
     Tokens,
 }
 
+impl From<PurgeKind> for HistoryKind {
+    fn from(kind: PurgeKind) -> Self {
+        match kind {
+            PurgeKind::Executions => Self::Executions,
+            PurgeKind::TriggerInstances => Self::TriggerInstances,
+            PurgeKind::RuleEnforcements => Self::RuleEnforcements,
+            PurgeKind::Tokens => Self::Tokens,
+        }
+    }
+}
+
 fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
     Timestamp::parse_lenient(text).ok_or_else(|| "not a timestamp".to_owned())
 }
@@ -54,9 +65,9 @@ pub async fn run(arguments: &PurgeArguments) -> Result<()> {
 }
 
 async fn purge_unreadable(arguments: &PurgeArguments, collection: &str, id: Id) -> Result<()> {
-    let body = json!({"collection": collection, "id": id, "dry_run": arguments.dry_run});
+    let document = UnreadableDocument { collection: collection.to_owned(), id, dry_run: arguments.dry_run };
     let api = LocalAccess::open(&arguments.node, TOKEN_TTL)?.client()?;
-    api.call(Method::POST, &["purge"], Some(body)).await?;
+    api.call(Purge.body(&PurgeInput::Unreadable(document))).await?;
     let what = if arguments.dry_run { "would be deleted" } else { "was deleted" };
     print(&format!("document {id} of {collection} {what}"))
 }
@@ -64,10 +75,11 @@ async fn purge_unreadable(arguments: &PurgeArguments, collection: &str, id: Id) 
 async fn purge_history(arguments: &PurgeArguments) -> Result<()> {
     let age = arguments.older_than.as_ref().map(|age| SystemClock.now().saturating_sub(age.0));
     let before = arguments.before.or(age).context("give --older-than or --before")?;
-    let kind = arguments.kind.and_then(|kind| kind.to_possible_value()).context("no such kind")?;
-    let body = json!({"kind": kind.get_name(), "before": before, "dry_run": arguments.dry_run});
+    let kind = arguments.kind.context("give the kind of records")?;
+    let name = kind.to_possible_value().context("no such kind")?;
+    let history = OldHistory { kind: kind.into(), before, dry_run: arguments.dry_run };
     let api = LocalAccess::open(&arguments.node, TOKEN_TTL)?.client()?;
-    let answer = api.call(Method::POST, &["purge"], Some(body)).await?;
+    let found = api.call(Purge.body(&PurgeInput::History(history))).await?.found;
     let what = if arguments.dry_run { "would be deleted" } else { "will be deleted within a minute" };
-    print(&format!("{} {} from before {before} {what}", answer["found"], kind.get_name()))
+    print(&format!("{found} {} from before {before} {what}", name.get_name()))
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use http::Method;
-use serde_json::{Value, json};
+use api::keys::{RotateSecrets, Rotation};
+use api_client::IntoRequest;
 use tokio::time::Instant;
 
 use super::{LocalAccess, LocalNode};
@@ -16,22 +16,20 @@ const NODES_TIMEOUT: Duration = Duration::from_secs(120);
 const NODES_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub async fn rotate(node: &LocalNode) -> Result<()> {
-    let mut rotation = json!({});
+    let mut rotation = Rotation::default();
     let mut last_progress = Instant::now();
-    while rotation["done"] != true {
+    while !rotation.done {
         // A walk over a long history outlasts a token.
         let api = LocalAccess::open(node, TOKEN_TTL)?.client()?;
-        rotation = api.call(Method::POST, &["secrets", "rotate"], Some(rotation)).await?;
-        let late: Vec<&str> =
-            rotation["waits_for"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        if late.is_empty() {
+        rotation = api.call(RotateSecrets.body(&rotation)).await?;
+        if rotation.waits_for.is_empty() {
             last_progress = Instant::now();
         } else if last_progress.elapsed() > NODES_TIMEOUT {
-            let late = late.join(", ");
+            let late = rotation.waits_for.join(", ");
             bail!("these nodes don't take over the new key: {late}. Start or remove them, and run this command again");
         } else {
             tokio::time::sleep(NODES_CHECK_INTERVAL).await;
         }
     }
-    print(&format!("the key is changed; {} records were encrypted again", rotation["changed"]))
+    print(&format!("the key is changed; {} records were encrypted again", rotation.changed))
 }

@@ -3,8 +3,11 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow, ensure};
-use http::Method;
-use serde_json::{Value, json};
+use api::actions::GetAction;
+use api::executions::{CreateExecution, GetExecution, NewExecution};
+use api::keys::{DeleteKey, GetKey, KeyValuePairInput, SetKey};
+use api_client::IntoRequest;
+use model::{Object, Status};
 
 use super::{LocalAccess, LocalNode};
 use crate::api_client::ApiClient;
@@ -26,10 +29,11 @@ pub async fn run(node: &LocalNode) -> Result<()> {
         failures += usize::from(outcome.is_err());
         print(&outcome.map_or_else(|error| format!("FAILED  {name}: {error:#}"), |()| format!("ok      {name}")))
     };
-    report("run a shell action", execute(api, "core.local", json!({"cmd": "true"})).await)?;
-    report("run a Python action", execute(api, "core.uuid", json!({})).await)?;
-    if api.call(Method::GET, &["actions", WORKFLOW], None).await.is_ok() {
-        report("run a workflow", execute(api, WORKFLOW, json!({"cmd": "true"})).await)?;
+    let command = || Object::from_iter([("cmd".to_owned(), "true".into())]);
+    report("run a shell action", execute(api, "core.local", command()).await)?;
+    report("run a Python action", execute(api, "core.uuid", Object::new()).await)?;
+    if api.send(GetAction { reference: WORKFLOW.to_owned() }).await.is_ok() {
+        report("run a workflow", execute(api, WORKFLOW, command()).await)?;
     }
     report("write and read a datastore key", use_datastore(api).await)?;
     ensure!(failures == 0, "{failures} checks failed");
@@ -37,16 +41,14 @@ pub async fn run(node: &LocalNode) -> Result<()> {
 }
 
 /// Runs an action and waits until it has succeeded.
-async fn execute(api: &ApiClient, action: &str, parameters: Value) -> Result<()> {
-    let body = json!({"action": action, "parameters": parameters});
-    let execution = api.call(Method::POST, &["executions"], Some(body)).await?;
-    let id = execution["id"].as_str().unwrap_or_default();
+async fn execute(api: &ApiClient, action: &str, parameters: Object) -> Result<()> {
+    let execution = NewExecution { action: action.to_owned(), parameters: Some(parameters), ..NewExecution::default() };
+    let id = api.call(CreateExecution.body(&execution)).await?.id;
     let began = Instant::now();
     loop {
-        let execution = api.call(Method::GET, &["executions", id], None).await?;
-        match execution["status"].as_str().unwrap_or_default() {
-            "succeeded" => return Ok(()),
-            status @ ("failed" | "timeout" | "abandoned" | "canceled") => {
+        match api.call(GetExecution { id: id.to_string() }).await?.status {
+            Status::Succeeded => return Ok(()),
+            status if status.is_completed() => {
                 return Err(anyhow!("{action} is {status}: st2 execution get {id}"));
             }
             status if began.elapsed() > EXECUTION_TIMEOUT => {
@@ -59,9 +61,9 @@ async fn execute(api: &ApiClient, action: &str, parameters: Value) -> Result<()>
 
 async fn use_datastore(api: &ApiClient) -> Result<()> {
     let name = format!("squall-self-check-{}", std::process::id());
-    let path = ["keys", name.as_str()];
-    api.call(Method::PUT, &path, Some(json!({"name": name, "value": "1"}))).await?;
-    let key = api.call(Method::GET, &path, None).await?;
-    api.call(Method::DELETE, &path, None).await?;
-    if key["value"] == "1" { Ok(()) } else { Err(anyhow!("the key {name} has another value than it was given")) }
+    let input = KeyValuePairInput { name: name.clone(), value: "1".to_owned(), ..KeyValuePairInput::default() };
+    api.call(SetKey { name: name.clone() }.body(&input)).await?;
+    let key = api.call(GetKey { name: name.clone() }).await?;
+    api.send(DeleteKey { name: name.clone() }).await?;
+    if key.value == input.value { Ok(()) } else { Err(anyhow!("the key {name} has another value than it was given")) }
 }

@@ -4,16 +4,12 @@ pub mod bed;
 
 use std::sync::Arc;
 
-use domain::{Services, Settings};
-use model::SystemClock;
+use domain::{Parts, Rbac, Services, Settings};
 
 pub async fn services() -> Arc<Services> {
-    Services::new(
+    Services::new(Parts::single_node(
         Arc::new(store::SqliteStore::temporary().await.unwrap()),
-        Arc::new(bus::LocalBus::default()),
-        Arc::new(coordinator::LocalCoordinator::new()),
-        Arc::new(SystemClock),
         Settings::default(),
-        None,
-    )
+        Rbac::Off,
+    ))
 }

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::{Json, Router};
+use model::{Id, Timestamp};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-use crate::api::ApiAddress;
+use crate::ApiAddress;
 
 /// Starts an API that gives these answers, one for each request: a status, after a delay.
 pub async fn start_api(answers: &[(StatusCode, Duration)]) -> ApiAddress {
@@ -18,7 +19,7 @@ pub async fn start_api(answers: &[(StatusCode, Duration)]) -> ApiAddress {
         let (status, delay) = answers.lock().unwrap().pop_front().expect("one request for each answer");
         async move {
             tokio::time::sleep(delay).await;
-            (status, Json(json!({"results": [{"execution": {"id": "e1"}, "message": "on it"}]})))
+            (status, Json(acknowledgement("on it")))
         }
     };
     serve(Router::new().fallback(answer)).await
@@ -28,9 +29,23 @@ pub async fn start_api(answers: &[(StatusCode, Duration)]) -> ApiAddress {
 pub async fn start_echo_api() -> ApiAddress {
     let answer = |Json(body): Json<Value>| async move {
         let message = format!("[{}]", super::text(&body["command"]));
-        Json(json!({"results": [{"execution": {"id": "e1"}, "message": message}]}))
+        Json(acknowledgement(&message))
     };
     serve(Router::new().fallback(answer)).await
+}
+
+/// Returns the response to a command whose alias acknowledges it with this message alone.
+fn acknowledgement(message: &str) -> Value {
+    let (id, at) = (Id::of_content(b"e1"), Timestamp::default());
+    let liveaction = json!({
+        "id": id, "action": "p.a", "action_is_workflow": false, "parameters": {}, "callback": {}, "runner_info": {}
+    });
+    let execution =
+        json!({"id": id, "status": "requested", "start_timestamp": at, "liveaction": liveaction, "web_url": "u"});
+    let alias = json!({
+        "id": id, "uid": "", "ref": "p.a", "pack": "p", "name": "a", "action_ref": "p.a", "ack": {"append_url": false}
+    });
+    json!({"results": [{"execution": execution, "actionalias": alias, "message": message}]})
 }
 
 async fn serve(router: Router) -> ApiAddress {

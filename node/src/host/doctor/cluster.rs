@@ -4,26 +4,27 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
+use api::cluster::{ClusterNode, ClusterStatus, GetClusterStatus, ListClusterNodes};
 use model::{Clock, NodeState, SystemClock, Timestamp};
 
 use super::Finding;
 use crate::api_client::ApiClient;
-use crate::cluster::overview::{Assignments, Node};
+use crate::cluster::status_text::lacks_majority;
 
 const MAX_CLOCK_DIFFERENCE: Duration = Duration::from_secs(2);
 /// A node that is up renews its report within this time after [`NodeState::MAX_AGE`].
 const REPORT_DELAY: Duration = Duration::from_secs(15);
 
 pub(super) async fn check(api: &ApiClient) -> Vec<Finding> {
-    let asked = async { Result::<_>::Ok((Node::list(api).await?, Assignments::get(api).await?)) };
+    let asked = async { Result::<_>::Ok((api.call(ListClusterNodes).await?, api.call(GetClusterStatus).await?)) };
     match asked.await {
-        Ok((nodes, assignments)) => judge(&nodes, &assignments, SystemClock.now()),
+        Ok((nodes, status)) => judge(&nodes, &status, SystemClock.now()),
         Err(error) => vec![Finding::failure("node", format!("{error:#}"), "Its /healthz/ready says what is missing.")],
     }
 }
 
-fn judge(nodes: &[Node], assignments: &Assignments, now: Timestamp) -> Vec<Finding> {
-    if assignments.lacks_majority {
+fn judge(nodes: &[ClusterNode], status: &ClusterStatus, now: Timestamp) -> Vec<Finding> {
+    if lacks_majority(status) {
         let advice = "Start the nodes that are down; `squall cluster status` lists the members. If they are lost for good, \
                       see \"Replace a lost majority\" in docs/operations/recovery.md.";
         return vec![Finding::failure("group", "this node reaches no leader with a majority", advice)];
@@ -38,15 +39,15 @@ fn judge(nodes: &[Node], assignments: &Assignments, now: Timestamp) -> Vec<Findi
         findings.push(Finding::failure("nodes", "no node takes new executions", "Start or uncordon one."));
     }
     let versions = BTreeSet::from_iter(nodes.iter().filter_map(|node| Some(node.state.as_ref()?.version.as_str())));
-    if versions.len() > 1 || assignments.version < raft::state::COMMAND_VERSION {
+    if versions.len() > 1 || status.version < raft::state::COMMAND_VERSION {
         let advice = "Finish the upgrade: some features need all nodes upgraded.";
         findings.push(Finding::warning("versions", "not all nodes run this release", advice));
     }
-    for duty in assignments.duties.iter().filter(|duty| duty.holder.is_none()) {
+    for duty in status.duties.iter().filter(|duty| duty.holder.is_none()) {
         let advice = "Start or uncordon a node with the role for it.";
         findings.push(Finding::failure("duties", format!("no node holds {}", duty.duty.as_str()), advice));
     }
-    for sensor in assignments.partitions.iter().filter(|sensor| sensor.node.is_none()) {
+    for sensor in status.partitions.iter().filter(|sensor| sensor.node.is_none()) {
         let advice = "Start or uncordon a node with the role sensors, and check the partition in [sensors].";
         findings.push(Finding::failure("sensors", format!("no node runs {}", sensor.sensor), advice));
     }
@@ -56,7 +57,7 @@ fn judge(nodes: &[Node], assignments: &Assignments, now: Timestamp) -> Vec<Findi
     findings
 }
 
-fn judge_node(node: &Node, now: Timestamp) -> Vec<Finding> {
+fn judge_node(node: &ClusterNode, now: Timestamp) -> Vec<Finding> {
     let name = &node.name;
     if !node.is_up {
         let advice = format!("Start it. If it won't come back, run `squall cluster remove {name}`.");
@@ -97,14 +98,16 @@ mod tests {
     fn lines(change: impl FnOnce(&mut Value, &mut Value)) -> String {
         let now = Timestamp::from_micros(1_000_000_000);
         let node = |name: &str| {
-            let state = json!({"version": "1", "running": 0, "dependencies": [], "reported_at": now});
-            json!({"name": name, "is_up": true, "is_voter": true, "is_draining": false, "state": state})
+            let state = json!({"version": "1", "running": 0, "slots": 1, "dependencies": [], "reported_at": now});
+            json!({
+                "name": name, "is_up": true, "is_leader": false, "is_voter": true, "is_draining": false, "state": state
+            })
         };
         let mut nodes = json!([node("a"), node("b"), node("c")]);
         let duties = json!([{"duty": "timers", "epoch": 1, "holder": "a"}]);
-        let mut status = json!({"version": raft::state::COMMAND_VERSION, "duties": duties, "partitions": []});
+        let mut status = json!({"node": "b", "leader": "a", "version": raft::state::COMMAND_VERSION, "duties": duties});
         change(&mut nodes, &mut status);
-        let nodes: Vec<Node> = serde_json::from_value(nodes).unwrap();
+        let nodes: Vec<ClusterNode> = serde_json::from_value(nodes).unwrap();
         judge(&nodes, &serde_json::from_value(status).unwrap(), now).iter().map(ToString::to_string).collect()
     }
 
@@ -113,7 +116,7 @@ mod tests {
         type Change = fn(&mut Value, &mut Value);
         let cases: [(Change, &str); 9] = [
             (|_, _| {}, "ok    nodes"),
-            (|_, status| status["lacks_majority"] = json!(true), "FAIL  group: this node reaches no leader"),
+            (|_, status| status["leader"] = Value::Null, "FAIL  group: this node reaches no leader"),
             (|nodes, _| nodes[1]["is_up"] = json!(false), "FAIL  nodes: b is down"),
             (|nodes, _| nodes[1]["is_voter"] = json!(false), "WARN  group: 2 voters"),
             (|nodes, _| nodes[1]["state"]["version"] = json!("2"), "WARN  versions"),

@@ -3,22 +3,15 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use api::keys::{KeyListQuery, KeyValuePair, ListKeys};
+use api_client::IntoRequest;
 use domain::crypto::Crypto;
-use serde::Deserialize;
 
 use super::Finding;
 use crate::api_client::ApiClient;
 
 /// Number of keys that are checked.
-const MAX_KEYS: &str = "1000";
-
-#[derive(Deserialize)]
-struct Pair {
-    name: String,
-    value: String,
-    #[serde(default)]
-    secret: bool,
-}
+const MAX_KEYS: i64 = 1000;
 
 pub(super) async fn check(api: &ApiClient, key_file: &Path) -> Finding {
     match unreadable(api, key_file).await {
@@ -39,7 +32,9 @@ async fn unreadable(api: &ApiClient, key_file: &Path) -> Result<Vec<String>> {
     let text =
         tokio::fs::read_to_string(key_file).await.with_context(|| format!("can't read {}", key_file.display()))?;
     let key = Crypto::from_key_file(&text)?;
-    let pairs: Vec<Pair> = serde_json::from_value(api.list(&["keys"], MAX_KEYS).await?)?;
-    let is_lost = |pair: &Pair| pair.secret && key.decrypt(&pair.value).is_err();
+    let mut query = KeyListQuery::default();
+    query.page.limit = Some(MAX_KEYS);
+    let pairs = api.call(ListKeys.query(&query)).await?;
+    let is_lost = |pair: &KeyValuePair| pair.secret && key.decrypt(&pair.value).is_err();
     Ok(pairs.into_iter().filter(is_lost).map(|pair| pair.name).collect())
 }
