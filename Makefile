@@ -24,7 +24,7 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run cluster cluster-down check test test-versions test-cgroups differential fuzz jepsen-quick jepsen soak bench lint fix
+.PHONY: help deps build dist run cluster cluster-down check test test-versions test-cgroups differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
 help: ## Show this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -102,3 +102,7 @@ lint: ## Check format and lints
 
 fix: ## Format
 	$(CARGO) fmt --all
+
+web-types: ## Generate the web UI's types after a change to the crate api
+	$(CARGO) build --workspace --bins --locked
+	scripts/web-types.sh generate

@@ -1,5 +1,9 @@
 /** What tests ask of the API directly: to start what the pages then show. */
 
+import type { Execution } from "../src/api/generated.ts";
+
+export type { Execution };
+
 /** For whatever a page or a node has to do, on machines that do much else meanwhile. */
 export const TIMEOUT = 60_000;
 
@@ -25,12 +29,6 @@ export async function login(base: string, password: string): Promise<Api> {
   if (!response.ok) throw new Error(`login: ${response.status} ${await response.text()}`);
   const { token } = (await response.json()) as { token: string };
   return { base, token };
-}
-
-export interface Execution {
-  id: string;
-  status: string;
-  result?: unknown;
 }
 
 export function start(api: Api, action: string, parameters: Record<string, unknown>): Promise<Execution> {

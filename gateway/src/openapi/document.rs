@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use api::Media;
+use api::cluster::NodeReadiness;
 use api::fault::Fault;
+use api::stream::{AnnouncementEvent, CollectionChangeEvent, LiveActionEvent, OutputBeginEvent, OutputEvent};
 use http::Method;
 use model::Object;
 use schemars::SchemaGenerator;
@@ -39,6 +41,9 @@ pub fn document() -> Value {
         let operation = operation(route, &path, &mut generator);
         paths.entry(path).or_default().insert(route.method.as_str().to_lowercase(), operation);
     }
+    // No operation refers to the data of events, or to the response of `/healthz/ready`.
+    generator.subschema_for::<(AnnouncementEvent, CollectionChangeEvent, LiveActionEvent)>();
+    generator.subschema_for::<(OutputBeginEvent, OutputEvent, NodeReadiness)>();
     let schemas: BTreeMap<String, Value> = generator.take_definitions(true).into_iter().collect();
     json!({
         "openapi": "3.1.0",

@@ -3,9 +3,10 @@ import { parse, stringify } from "yaml";
 import { textOfDefinitions, withSources } from "./definitions.ts";
 
 it("writes only what people have written, and reads it back", () => {
+  const ana = { username: "ana", enabled: false, roles: ["ops"], file_path: "assignments/ana.yaml" };
   const definitions = {
     roles: [{ name: "ops", description: null, enabled: true, permission_grants: [] }],
-    assignments: [{ username: "ana", enabled: false, roles: ["ops"], file_path: "assignments/ana.yaml" }],
+    assignments: [{ ...ana, description: null }],
     mappings: [],
     users: [{ username: "hubot", description: null, is_service: true, nicknames: {} }],
   };
@@ -13,7 +14,7 @@ it("writes only what people have written, and reads it back", () => {
   expect(text).not.toMatch(/null|enabled: true/);
   expect(withSources(parse(text))).toEqual({
     roles: [{ name: "ops", permission_grants: [] }],
-    assignments: definitions.assignments,
+    assignments: [ana],
     mappings: [],
     users: [{ username: "hubot", is_service: true, nicknames: {} }],
   });

@@ -4,6 +4,7 @@ import { type ReactNode, useMemo, useState } from "react";
 import type { Action } from "../api/actions.ts";
 import { isForbidden } from "../api/every.ts";
 import { listExecutions } from "../api/executions.ts";
+import { namedParameters } from "../api/raw.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { fieldsOf, fixedOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
@@ -71,12 +72,7 @@ export function ActionPage(): ReactNode {
       </header>
       {!action.data.enabled && <Notice title="This action is disabled" />}
       {action.data.enabled && permissions?.canRun && (
-        <Run
-          key={from}
-          action={action.data}
-          from={from}
-          initial={typeof parameters === "object" ? parameters : {}}
-        />
+        <Run key={from} action={action.data} from={from} initial={namedParameters(parameters)} />
       )}
       {action.data.enabled && permissions?.canRun === false && (
         <Notice title="You don't have permission to run this action">

@@ -1,26 +1,26 @@
-import type { Schemas } from "../form/fields.ts";
 import { randomName } from "../platform.ts";
+import type * as api from "./generated.ts";
 import type { RawExecution } from "./raw.ts";
 import { request } from "./request.ts";
+import { type Schemas, schemasOf } from "./schemas.ts";
 
-export interface ActionSummary {
-  ref: string;
-  pack: string;
-  name: string;
-  description?: string;
-  enabled: boolean;
-  runner_type: string;
-}
+const SUMMARY = [
+  "ref",
+  "pack",
+  "name",
+  "description",
+  "enabled",
+  "runner_type",
+] satisfies (keyof api.Action)[];
+
+export type ActionSummary = Pick<api.Action, (typeof SUMMARY)[number]>;
 
 /** Returns all actions, without their parameters. */
 export function listActions(signal?: AbortSignal): Promise<ActionSummary[]> {
-  const attributes = "ref,pack,name,description,enabled,runner_type";
-  return request("/api/v1/actions", { query: { include_attributes: attributes }, signal });
+  return request("GET /api/v1/actions", { query: { include_attributes: SUMMARY }, signal });
 }
 
-export interface Action extends ActionSummary {
-  /** File below the pack's `actions/`; empty for actions without one. */
-  entry_point?: string;
+export interface Action extends api.Action {
   /** Those of the runner too. */
   parameters: Schemas;
   /** Names of the action's own parameters. */
@@ -29,10 +29,10 @@ export interface Action extends ActionSummary {
 
 export async function getAction(ref: string, signal?: AbortSignal): Promise<Action> {
   const [action, all] = await Promise.all([
-    request<ActionSummary & { parameters?: Schemas }>(`/api/v1/actions/${ref}`, { signal }),
-    request<{ parameters: Schemas }>(`/api/v1/actions/views/parameters/${ref}`, { signal }),
+    request("GET /api/v1/actions/{ref}", { path: { ref }, signal }),
+    request("GET /api/v1/actions/views/parameters/{ref}", { path: { ref }, signal }),
   ]);
-  return { ...action, parameters: all.parameters, own: Object.keys(action.parameters ?? {}) };
+  return { ...action, parameters: schemasOf(all.parameters), own: Object.keys(action.parameters) };
 }
 
 /** Runs an action, after `delay` milliseconds. With the same `key`, that happens once. */
@@ -43,6 +43,8 @@ export function runAction(
   key = randomName(),
 ): Promise<RawExecution> {
   const headers = { "Idempotency-Key": key };
-  const body = { action, parameters, ...(delay > 0 ? { delay } : {}) };
-  return request("/api/v1/executions", { method: "POST", body, headers });
+  return request("POST /api/v1/executions", {
+    body: { action, parameters, delay: delay > 0 ? delay : undefined },
+    headers,
+  });
 }

@@ -1,17 +1,13 @@
+import type * as api from "./generated.ts";
 import { request, requestAll } from "./request.ts";
 
+const ATTRIBUTES = ["ref", "action_ref", "enabled", "formats"] satisfies (keyof api.ActionAlias)[];
+
 /** Chat commands that run an action. */
-export interface Alias {
-  ref: string;
-  action_ref: string;
-  enabled: boolean;
-  /** Texts such as `deploy {{ version }}`, or the same with what is shown instead. */
-  formats: (string | { display?: string; representation?: string | string[] })[];
-}
+export type Alias = Pick<api.ActionAlias, (typeof ATTRIBUTES)[number]>;
 
 export function listAliases(signal?: AbortSignal): Promise<Alias[]> {
-  const query = { include_attributes: "ref,action_ref,enabled,formats" };
-  return requestAll("/api/v1/actionalias", { query, signal });
+  return requestAll("GET /api/v1/actionalias", { query: { include_attributes: ATTRIBUTES }, signal });
 }
 
 /** Returns the commands of an alias as people read them. */
@@ -23,13 +19,9 @@ export function commandsOf({ formats }: Alias): string[] {
 }
 
 /** What a chat command leads to. */
-export interface MatchedCommand {
-  actionalias: Alias;
-  /** The format that it matches. */
-  display: string;
-}
+export type MatchedCommand = api.AliasMatch;
 
 /** Finds what a chat command would run. Nothing runs. */
 export function matchCommand(command: string): Promise<MatchedCommand> {
-  return request("/api/v1/actionalias/match", { method: "POST", body: { command } });
+  return request("POST /api/v1/actionalias/match", { body: { command } });
 }

@@ -1,37 +1,15 @@
-import { address, send } from "./request.ts";
+import type * as api from "./generated.ts";
+import { request } from "./request.ts";
+import { address, type Query } from "./routes.ts";
 
 /** An entry of the audit log: a request, or several equal ones. */
-export interface AuditEntry {
-  id: string;
-  timestamp: string;
-  event: "change" | "sign_in" | "read";
-  outcome: "succeeded" | "refused" | "failed";
-  /** `null` if nobody was signed in. */
-  user: string | null;
-  address: string | null;
-  method: string;
-  /** Pattern of the path, such as `/rules/{ref}`. */
-  route: string;
-  resource_type: string;
-  /** Name or id. */
-  resource: string | null;
-  status: number;
-  count: number;
-  request_id: string | null;
-}
+export type AuditEntry = api.AuditEntry;
 
 /** Conditions of the list, as the server knows them. */
-export interface AuditFilter {
-  user?: string | undefined;
-  event?: string | undefined;
-  outcome?: string | undefined;
-  resource_type?: string | undefined;
-  /** With `*` at its end, all that begin with it. */
-  resource?: string | undefined;
-  address?: string | undefined;
-  timestamp_gt?: string | undefined;
-  timestamp_lt?: string | undefined;
-}
+export type AuditFilter = Pick<
+  Query<typeof LIST>,
+  "user" | "event" | "outcome" | "resource_type" | "resource" | "address" | "timestamp_gt" | "timestamp_lt"
+>;
 
 export interface AuditPage {
   entries: AuditEntry[];
@@ -39,12 +17,16 @@ export interface AuditPage {
   next: string | null;
 }
 
-const PATH = "/api/v1/audit";
+const LIST = "GET /api/v1/audit";
 const PAGE_SIZE = 100;
+
+function queryOf(filter: AuditFilter, after?: string): Query<typeof LIST> {
+  return { ...filter, limit: PAGE_SIZE, after };
+}
 
 /** Returns the address of a list of entries. */
 export function auditAddress(filter: AuditFilter, after?: string): string {
-  return address(PATH, { ...filter, limit: PAGE_SIZE, after });
+  return address(LIST, { query: queryOf(filter, after) });
 }
 
 export async function listAudit(
@@ -52,6 +34,6 @@ export async function listAudit(
   after?: string,
   signal?: AbortSignal,
 ): Promise<AuditPage> {
-  const { body } = await send<AuditEntry[]>(auditAddress(filter, after), { signal });
+  const body = await request(LIST, { query: queryOf(filter, after), signal });
   return { entries: body, next: body.length === PAGE_SIZE ? (body.at(-1)?.id ?? null) : null };
 }

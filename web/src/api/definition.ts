@@ -1,21 +1,18 @@
+import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import { request } from "./request.ts";
+import { request, requestText } from "./request.ts";
 
 /** The script or workflow that an execution ran, as it was then. */
-export interface Definition {
-  path: string;
-  /** `null` if it can't be shown. */
-  text: string | null;
-  /** The pack has the same files now. */
-  is_current: boolean;
-}
+export type Definition = api.ExecutionDefinition;
 
 /** Returns what an execution ran; `null` if it had no file, or if the node doesn't know any more. */
 export function getDefinition(id: string, signal?: AbortSignal): Promise<Definition | null> {
-  return orMissing(request(`/api/v1/executions/${id}/definition`, { signal }));
+  return orMissing(request("GET /api/v1/executions/{id}/definition", { path: { id }, signal }));
 }
 
 /** Returns the file of an action as it is now. */
 export function getEntryPoint(action: string, signal?: AbortSignal): Promise<string | null> {
-  return orMissing(request(`/api/v1/actions/views/entry_point/${action}`, { isText: true, signal }));
+  return orMissing(
+    requestText("GET /api/v1/actions/views/entry_point/{ref}", { path: { ref: action }, signal }),
+  );
 }

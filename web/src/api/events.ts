@@ -1,41 +1,32 @@
-import type { Schemas } from "../form/fields.ts";
-import { ApiError, address, request, requestAll, send } from "./request.ts";
-
-/** A schema of StackStorm's trigger types. Some packs list the properties without the object around them. */
-export interface ObjectSchema {
-  properties?: Schemas;
-  required?: string[];
-}
+import type * as api from "./generated.ts";
+import { ApiError, request, requestAll, send } from "./request.ts";
+import { address, type Body, type Query } from "./routes.ts";
+import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 
 /** A kind of events. */
-export interface TriggerType {
-  ref: string;
-  pack: string;
-  name: string;
-  description?: string;
+export interface TriggerType extends Omit<api.TriggerType, "payload_schema" | "parameters_schema"> {
   payload_schema: ObjectSchema;
   parameters_schema: ObjectSchema;
 }
 
-export function listTriggerTypes(signal?: AbortSignal): Promise<TriggerType[]> {
-  return requestAll("/api/v1/triggertypes", { signal });
+export async function listTriggerTypes(signal?: AbortSignal): Promise<TriggerType[]> {
+  const types = await requestAll("GET /api/v1/triggertypes", { signal });
+  return types.map(type => ({
+    ...type,
+    payload_schema: objectSchemaOf(type.payload_schema),
+    parameters_schema: objectSchemaOf(type.parameters_schema),
+  }));
 }
 
 /** A trigger type with parameters, to which events and rules belong. */
-export interface Trigger {
-  ref: string;
-  type: string;
-  parameters: Record<string, unknown>;
-}
+export type Trigger = Pick<api.Trigger, "ref" | "type" | "parameters">;
 
 export function listTriggers(signal?: AbortSignal): Promise<Trigger[]> {
-  return request("/api/v1/triggers", { signal });
+  return request("GET /api/v1/triggers", { signal });
 }
 
 /** A timer, and when it fires next: `null` after the last time. Nodes that are one release older don't tell. */
-export interface Timer extends Trigger {
-  next_time?: string | null;
-}
+export type Timer = Trigger & Partial<Pick<api.Timer, "next_time">>;
 
 /** Trigger types of timers. */
 export const TIMERS: ReadonlySet<string> = new Set([
@@ -45,13 +36,13 @@ export const TIMERS: ReadonlySet<string> = new Set([
 ]);
 
 export function listTimers(signal?: AbortSignal): Promise<Timer[]> {
-  return request("/api/v1/timers", { signal });
+  return request("GET /api/v1/timers", { signal });
 }
 
 /** Returns a trigger by its ref. One that has parameters exists only while a rule uses it: before, the ref is its type's. */
 export async function getTrigger(ref: string, signal?: AbortSignal): Promise<Trigger> {
   try {
-    return await request(`/api/v1/triggers/${ref}`, { signal });
+    return await request("GET /api/v1/triggers/{id}", { path: { id: ref }, signal });
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return { ref, type: ref, parameters: {} };
     throw error;
@@ -59,23 +50,14 @@ export async function getTrigger(ref: string, signal?: AbortSignal): Promise<Tri
 }
 
 /** Where an event is: `pending` and `processing` ones wait for the rules engine. */
-export type EventStatus = "pending" | "processing" | "processed" | "processing_failed";
+export type EventStatus = Event["status"];
 
 /** An event in a list. */
-export interface EventRow {
-  id: string;
-  trigger: string;
-  occurrence_time: string;
-  status: EventStatus;
-  /** The payload as one line. */
-  about: string;
+export interface EventRow extends Omit<api.TriggerInstanceRow, "fired" | "failed"> {
   /** Numbers of executions that rules started, and of their failures; nodes that are one release older don't tell. */
   fired: number | null;
   failed: number | null;
 }
-
-/** Nodes that are one release older send whole events, and don't know `after`. */
-type EventBody = EventRow | Event;
 
 export interface EventFilter {
   trigger?: string | undefined;
@@ -95,12 +77,11 @@ export interface EventPage {
   next: string | null;
 }
 
-const PATH = "/api/v1/triggerinstances";
+const LIST = "GET /api/v1/triggerinstances";
 const PAGE_SIZE = 100;
 
-/** Returns the address of a list of events. */
-export function eventsAddress(filter: EventFilter, after?: string): string {
-  return address(PATH, {
+function queryOf(filter: EventFilter, after?: string): Query<typeof LIST> {
+  return {
     view: "row",
     limit: PAGE_SIZE,
     trigger: filter.trigger,
@@ -109,7 +90,12 @@ export function eventsAddress(filter: EventFilter, after?: string): string {
     status: filter.onlyFailed ? "processing_failed" : undefined,
     timestamp_lt: filter.before === undefined ? undefined : new Date(filter.before).toISOString(),
     after,
-  });
+  };
+}
+
+/** Returns the address of a list of events. */
+export function eventsAddress(filter: EventFilter, after?: string): string {
+  return address(LIST, { query: queryOf(filter, after) });
 }
 
 export async function listEvents(
@@ -117,7 +103,8 @@ export async function listEvents(
   after?: string,
   signal?: AbortSignal,
 ): Promise<EventPage> {
-  const { body, headers } = await send<EventBody[]>(eventsAddress(filter, after), { signal });
+  const { body, headers } = await send(LIST, { query: queryOf(filter, after), signal });
+  // Nodes that are one release older send whole events, and don't know `after`.
   const rows = body.map(event =>
     "about" in event ? event : { ...event, about: JSON.stringify(event.payload), fired: null, failed: null },
   );
@@ -127,58 +114,52 @@ export async function listEvents(
 
 /** Returns the number of events of a type since a moment. */
 export async function countEvents(type: string, since: number, signal?: AbortSignal): Promise<number> {
-  const query = {
+  const query: Query<typeof LIST> = {
     trigger_type: type,
     timestamp_gt: new Date(since).toISOString(),
     limit: 1,
-    include_attributes: "id",
+    include_attributes: ["id"],
   };
-  return Number((await send(PATH, { query, signal })).headers.get("X-Total-Count"));
+  return Number((await send(LIST, { query, signal })).headers.get("X-Total-Count"));
 }
 
-export interface Event {
-  id: string;
-  trigger: string;
-  occurrence_time: string;
-  status: EventStatus;
-  payload: unknown;
-}
+export type Event = api.TriggerInstance;
 
 /** Returns the newest event of a trigger, or of a type; `null` if there is none. */
 export async function latestEvent(
   { trigger, type }: EventFilter,
   signal?: AbortSignal,
 ): Promise<Event | null> {
-  const query = { trigger, trigger_type: type, limit: 1 };
-  return (await request<Event[]>(PATH, { query, signal }))[0] ?? null;
+  const [latest] = await request(LIST, { query: { trigger, trigger_type: type, limit: 1 }, signal });
+  return latest && "payload" in latest ? latest : null;
 }
 
 export function getEvent(id: string, signal?: AbortSignal): Promise<Event> {
-  return request(`${PATH}/${id}`, { signal });
+  return request("GET /api/v1/triggerinstances/{id}", { path: { id }, signal });
 }
 
-/** Sends a test event, once for the same `key`. */
+/** Sends a test event with a payload that the user wrote, once for the same `key`. */
 export function sendEvent(trigger: string, payload: unknown, key: string): Promise<Event> {
-  return request(PATH, { method: "POST", body: { trigger, payload }, headers: { "Idempotency-Key": key } });
+  return request("POST /api/v1/triggerinstances", {
+    written: { trigger, payload } satisfies Record<keyof Body<"POST /api/v1/triggerinstances">, unknown>,
+    headers: { "Idempotency-Key": key },
+  });
 }
 
 /** Sends an event again, with what it had, once for the same `key`. */
 export async function sendAgain(id: string, key: string): Promise<void> {
-  await request(`${PATH}/${id}/re_emit`, { method: "POST", body: {}, headers: { "Idempotency-Key": key } });
+  await request("POST /api/v1/triggerinstances/{id}/re_emit", {
+    path: { id },
+    body: {},
+    headers: { "Idempotency-Key": key },
+  });
 }
 
 /** What a rule did with an event. */
-export interface Enforcement {
-  id: string;
-  rule: { ref: string };
-  failure_reason?: string;
-  execution_id?: string;
-  /** Empty if there is none, or if the user may not see it. */
-  execution: { id?: string; status?: string; action?: { ref: string } };
-}
+export type Enforcement = api.RuleEnforcementView;
 
 export function enforcementsOf(event: string, signal?: AbortSignal): Promise<Enforcement[]> {
-  return request("/api/v1/ruleenforcements/views", {
+  return request("GET /api/v1/ruleenforcements/views", {
     query: { trigger_instance: event, limit: 100 },
     signal,
   });

@@ -1,8 +1,10 @@
 import { randomName } from "../platform.ts";
 import type { Status } from "../status/status.ts";
+import type * as api from "./generated.ts";
 import * as older from "./older.ts";
 import { type RawExecution, rowOfExecution } from "./raw.ts";
 import { request, send } from "./request.ts";
+import { address, type Body, type Query } from "./routes.ts";
 
 /** What lists and timelines show of an execution. */
 export interface Row {
@@ -72,29 +74,10 @@ export interface Page {
   next: string | null;
 }
 
-/** A row as the server sends it. */
-export interface RowBody {
-  id: string;
-  status: Status;
-  action: string;
-  is_workflow: boolean;
-  about: string;
-  error: string | null;
-  start_timestamp: string;
-  end_timestamp: string | null;
-  user: string;
-  rule: string | null;
-  parent: string | null;
-  task: Task | null;
-  log: { status: Status; timestamp: string }[];
-}
-
-/** Returns the row of an event of the stream. Nodes that are one release older send whole executions. */
-export function rowOfEvent(body: RowBody | RawExecution): Row {
-  return "is_workflow" in body ? rowOf(body) : rowOfExecution(body);
-}
-
-export function rowOf(body: RowBody): Row {
+/** Returns the row of a list's entry or an event. Nodes that are one release older send whole executions. */
+export function rowOf(body: api.ExecutionEntry): Row {
+  if (!("is_workflow" in body)) return rowOfExecution(body);
+  const { task } = body;
   return {
     id: body.id,
     status: body.status,
@@ -107,36 +90,51 @@ export function rowOf(body: RowBody): Row {
     user: body.user,
     rule: body.rule,
     parent: body.parent,
-    task: body.task,
+    task: task && { name: task.name ?? "", instance: task.instance ?? body.id, item: task.item },
     phases: body.log.map(entry => ({ status: entry.status, at: Date.parse(entry.timestamp) })),
   };
 }
 
-const PATH = "/api/v1/executions";
+const LIST = "GET /api/v1/executions";
+const HISTOGRAM = "GET /api/v1/executions/views/histogram";
 const ID_LENGTH = 24;
 export const PAGE_SIZE = 100;
 
-/** Returns the query parameters that the server's list knows. */
-export function queryOf(filter: Filter): Record<string, string | undefined> {
+/** The conditions that lists, histograms and bulk changes share. */
+type Conditions = Omit<Query<typeof HISTOGRAM>, "by">;
+
+export function conditionsOf(filter: Omit<Filter, "text" | "over">): Conditions {
   const time = (at: number | undefined): string | undefined => (at ? new Date(at).toISOString() : undefined);
-  const values = {
-    action: filter.action,
-    user: filter.user,
-    rule: filter.rule,
-    trigger_type: filter.trigger,
-  };
-  const conditions = Object.entries(values).map(([name, value]) =>
-    value?.startsWith("!") ? [`not.${name}`, value.slice(1)] : [name, value],
-  );
+  const conditions: Conditions = {};
+  const values = [
+    ["action", filter.action],
+    ["user", filter.user],
+    ["rule", filter.rule],
+    ["trigger_type", filter.trigger],
+  ] as const;
+  for (const [name, value] of values) {
+    if (value?.startsWith("!")) conditions[`not.${name}`] = value.slice(1);
+    else conditions[name] = value;
+  }
   return {
-    ...Object.fromEntries(conditions),
+    ...conditions,
     id: filter.id && (filter.id.length < ID_LENGTH ? `${filter.id}*` : filter.id),
     status: filter.status?.join(",") || undefined,
     parent: filter.parent ?? (filter.tasks || filter.id ? undefined : "null"),
     timestamp_gt: time(filter.after),
     timestamp_lt: time(filter.before),
+  };
+}
+
+/** Returns the query for the rows of a list. */
+export function queryOf(filter: Filter): Query<typeof LIST> {
+  return {
+    ...conditionsOf(filter),
     contains: filter.text,
-    min_seconds: filter.over && String(Math.ceil(filter.over / 1000)),
+    min_seconds: filter.over && Math.ceil(filter.over / 1000),
+    sort: filter.longestFirst ? ["-elapsed"] : undefined,
+    sort_desc: filter.longestFirst ? undefined : "true",
+    view: "row",
   };
 }
 
@@ -155,9 +153,7 @@ export async function listExecutions(
 ): Promise<Page> {
   const { limit = PAGE_SIZE, after, signal } = options;
   if (isOlder) return older.list(filter, { ...options, limit });
-  const order = filter.longestFirst ? { sort: "-elapsed" } : { sort_desc: "true" };
-  const query = { ...queryOf(filter), ...order, view: "row", after, limit };
-  const { body, headers } = await send<RowBody[]>(PATH, { query, signal });
+  const { body, headers } = await send(LIST, { query: { ...queryOf(filter), after, limit }, signal });
   const rows = body.map(rowOf);
   // The server searches a part of the executions at a time: such a page may be empty.
   if (filter.text || filter.over) return { rows, total: null, next: headers.get("X-Next") };
@@ -169,45 +165,39 @@ export async function listExecutions(
 export async function readRows(ids: string[]): Promise<Row[]> {
   const rows: Row[] = [];
   for (let at = 0; at < ids.length; at += PAGE_SIZE) {
-    const query = { id: ids.slice(at, at + PAGE_SIZE).join(","), view: "row", limit: PAGE_SIZE };
-    rows.push(...(await request<RowBody[]>(PATH, { query })).map(rowOf));
+    const id = ids.slice(at, at + PAGE_SIZE).join(",");
+    rows.push(...(await request(LIST, { query: { id, view: "row", limit: PAGE_SIZE } })).map(rowOf));
   }
   return rows;
 }
 
 /** How many executions there were, by time. */
-export interface Histogram {
-  start: string;
-  end: string;
-  /** Length of a bar. */
-  seconds: number;
-  /** In the order of time, without empty ones. */
-  bars: { start: string; counts: Partial<Record<Status, number>> }[];
-}
+export type Histogram = api.Histogram;
 
 /** Counts what a list with these conditions has. The server can't count by text and duration. */
 export function getHistogram(
   filter: Omit<Filter, "text" | "over">,
   signal?: AbortSignal,
 ): Promise<Histogram> {
-  return request(`${PATH}/views/histogram`, { query: queryOf(filter), signal });
+  return request(HISTOGRAM, { query: conditionsOf(filter), signal });
 }
 
 /** How many executions of each action there were, by time. */
-export interface ActionCounts {
-  end: string;
-  bars: { start: string; counts: Record<string, number> }[];
-}
+export type ActionCounts = Pick<api.Histogram, "end" | "bars">;
 
 /** Counts the executions since a moment by action, also those of tasks. Nodes that are one release older count by status. */
 export function countByAction(since: number, status: Status[], signal?: AbortSignal): Promise<ActionCounts> {
-  const query = { ...queryOf({ after: since, status, tasks: true }), by: "action" };
-  return request(`${PATH}/views/histogram`, { query, signal });
+  const conditions = conditionsOf({ after: since, status, tasks: true });
+  return request(HISTOGRAM, { query: { ...conditions, by: "action" }, signal });
 }
 
 /** Returns an execution without its result, which may be large. */
 export function getExecution(id: string, signal?: AbortSignal): Promise<RawExecution> {
-  return request(`${PATH}/${id}`, { query: { exclude_attributes: "result" }, signal });
+  return request("GET /api/v1/executions/{id}", {
+    path: { id },
+    query: { exclude_attributes: ["result"] },
+    signal,
+  });
 }
 
 /** Largest result that is shown; longer ones are downloaded. */
@@ -215,61 +205,41 @@ export const LARGEST_RESULT = 14 * 1024 * 1024;
 
 /** Returns the result; `undefined` if there is none, or if it is longer than `LARGEST_RESULT`. */
 export async function getResult(id: string, signal?: AbortSignal): Promise<unknown> {
-  const query = { include_attributes: "result", max_result_size: LARGEST_RESULT };
-  return (await request<RawExecution>(`${PATH}/${id}`, { query, signal })).result;
+  const { result } = await request("GET /api/v1/executions/{id}", {
+    path: { id },
+    query: { include_attributes: ["result"], max_result_size: LARGEST_RESULT },
+    signal,
+  });
+  return result;
 }
 
 export function resultAddress(id: string): string {
-  return `${PATH}/${id}/result?download=true&pretty_format=true`;
+  return address("GET /api/v1/executions/{id}/result", {
+    path: { id },
+    query: { download: true, pretty_format: true },
+  });
 }
-
-type Outage = "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner";
 
 /** Why an execution doesn't go on. */
-export interface Wait {
-  reason:
-    | "policy"
-    | "start_time"
-    | "runner"
-    | "response"
-    | "pause"
-    | "tasks"
-    | "outside_system"
-    | Outage
-    | null;
-  /** Explains an outage. */
-  message?: string | null;
-  until: string | null;
-  paused_by: string | null;
-  /** The task whose answer a paused workflow waits for. */
-  inquiry?: string | null;
-  policies: {
-    ref: string | null;
-    threshold: number | null;
-    /** The executions that have the permits. */
-    holders: { id: string; action: string; start_timestamp: string }[];
-    /** How many others wait for longer. */
-    ahead: number;
-  }[];
-}
+export type Wait = api.Wait;
 
 export function getWait(id: string, signal?: AbortSignal): Promise<Wait> {
-  return request(`${PATH}/${id}/wait`, { signal });
+  return request("GET /api/v1/executions/{id}/wait", { path: { id }, signal });
 }
 
 /** Returns the same for several executions, by id. */
 export function getWaits(ids: string[]): Promise<Record<string, Wait>> {
-  return request(`${PATH}/views/waits`, { query: { id: ids.join(",") } });
+  return request("GET /api/v1/executions/views/waits", { query: { id: ids.join(",") } });
 }
 
 /** Asks for the end of an execution. Throws if that isn't possible any more. */
 export async function cancelExecution(id: string): Promise<void> {
-  const answer = await request<{ faultstring?: string }>(`${PATH}/${id}`, { method: "DELETE" });
-  if (answer.faultstring) throw new Error(answer.faultstring);
+  const answer = await request("DELETE /api/v1/executions/{id}", { path: { id } });
+  if ("faultstring" in answer) throw new Error(answer.faultstring);
 }
 
 export async function changeStatus(id: string, status: "pausing" | "resuming"): Promise<void> {
-  await request(`${PATH}/${id}`, { method: "PUT", body: { status } });
+  await request("PUT /api/v1/executions/{id}", { path: { id }, body: { status } });
 }
 
 export interface Rerun {
@@ -283,15 +253,26 @@ export interface Rerun {
   parameters?: Record<string, unknown>;
 }
 
+const RERUN = "POST /api/v1/executions/{id}/re_run";
+
+function bodyOf({ tasks, onlyFailedItems, input, parameters = {} }: Rerun): Body<typeof RERUN> {
+  return tasks ? { tasks, reset: onlyFailedItems ? [] : tasks, input } : { parameters };
+}
+
 /** Returns path and body of the request that runs an execution again. */
 export function rerunRequest(id: string, rerun: Rerun): { path: string; body: object } {
-  const { tasks, onlyFailedItems, input, parameters = {} } = rerun;
-  const body = tasks ? { tasks, reset: onlyFailedItems ? [] : tasks, input } : { parameters };
-  return { path: `${PATH}/${id}/re_run`, body };
+  return { path: address(RERUN, { path: { id } }), body: bodyOf(rerun) };
 }
 
 /** Runs an execution again and returns the new one. With the same `key`, that happens once. */
 export function rerunExecution(id: string, rerun: Rerun, key = randomName()): Promise<RawExecution> {
-  const { path, body } = rerunRequest(id, rerun);
-  return request(path, { method: "POST", body, headers: { "Idempotency-Key": key } });
+  return request(RERUN, { path: { id }, body: bodyOf(rerun), headers: { "Idempotency-Key": key } });
+}
+
+/** Returns the values that executions have in these attributes. */
+export function getFilterValues(
+  types: (keyof api.ExecutionFilterValues)[],
+  signal?: AbortSignal,
+): Promise<api.ExecutionFilterValues> {
+  return request("GET /api/v1/executions/views/filters", { query: { types }, signal });
 }

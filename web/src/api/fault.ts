@@ -1,4 +1,5 @@
 import { isFailed, isStatus } from "../status/status.ts";
+import { isFields } from "../ui/values.ts";
 
 /** Why an action failed, read from its result. */
 export interface Fault {
@@ -20,10 +21,6 @@ const MAX_DEPTH = 10;
 const SEE_RESULT = /^Execution failed\. See result for details/;
 
 type Fields = Record<string, unknown>;
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 function text(value: unknown): string | null {
   return typeof value === "string" && value.trim() !== "" ? value.trimEnd() : null;

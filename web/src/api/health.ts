@@ -1,9 +1,7 @@
+import type * as api from "./generated.ts";
 import { ApiError } from "./request.ts";
 
-export interface Health {
-  ready: boolean;
-  dependencies: { name: string; ready: boolean; detail: string }[];
-}
+export type Health = api.NodeReadiness;
 
 /** Returns the state of the node that answers, and of what it depends on. */
 export async function readHealth(signal?: AbortSignal): Promise<Health> {
@@ -12,7 +10,7 @@ export async function readHealth(signal?: AbortSignal): Promise<Health> {
     signal: signal ?? null,
   });
   // A node that isn't ready says why, with status 503. A load balancer that finds no node answers in its own way.
-  const health = (await response.json().catch(() => null)) as Health | null;
+  const health: Health | null = await response.json().catch(() => null);
   if (!Array.isArray(health?.dependencies))
     throw new ApiError(response.status, "No node reported its health.");
   return health;

@@ -1,39 +1,28 @@
-import type { Schemas } from "../form/fields.ts";
+import type * as api from "./generated.ts";
 import { request } from "./request.ts";
+import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 
-/** A question that an execution asks people. */
-export interface Inquiry {
-  id: string;
-  route: string;
-  /** Minutes until it expires; 0 if it doesn't. */
-  ttl: number;
-  users: string[];
-  roles: string[];
-  schema: { title?: string; description?: string; properties?: Schemas; required?: string[] };
-  /** Nodes that are one release older say nothing of the following. */
-  asked_at?: string;
-  expires_at?: string | null;
-  asked_by?: string | null;
-  /** The workflow that asks, and the name of its task. */
-  workflow?: { id: string; action: string; task: string | null } | null;
-  /** The user is among those who are asked. */
-  may_answer?: boolean;
+/** A question that an execution asks people. Nodes that are one release older omit what only rows have. */
+export type Inquiry = Omit<api.Inquiry & Partial<api.InquiryRow>, "schema"> & { schema: ObjectSchema };
+
+function inquiryOf(entry: api.InquiryEntry): Inquiry {
+  return { ...entry, schema: objectSchemaOf(entry.schema) };
 }
 
-const PATH = "/api/v1/inquiries";
+const LIST = "GET /api/v1/inquiries";
 
 export const MAX_INQUIRIES = 100;
 
-export function listInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
-  return request(PATH, { query: { limit: MAX_INQUIRIES, view: "row" }, signal });
+export async function listInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
+  return (await request(LIST, { query: { limit: MAX_INQUIRIES, view: "row" }, signal })).map(inquiryOf);
 }
 
 /** Returns an inquiry that waits. For any other, the error says what became of it. */
 export async function getInquiry(id: string, signal?: AbortSignal): Promise<Inquiry> {
-  const [found] = await request<Inquiry[]>(PATH, { query: { id, view: "row" }, signal });
-  return found ?? request(`${PATH}/${id}`, { signal });
+  const [found] = await request(LIST, { query: { id, view: "row" }, signal });
+  return inquiryOf(found ?? (await request("GET /api/v1/inquiries/{id}", { path: { id }, signal })));
 }
 
 export async function respond(id: string, response: Record<string, unknown>): Promise<void> {
-  await request(`${PATH}/${id}`, { method: "PUT", body: { id, response } });
+  await request("PUT /api/v1/inquiries/{id}", { path: { id }, body: { id, response } });
 }

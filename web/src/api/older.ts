@@ -3,27 +3,28 @@
  * of one page reach nodes of both releases.
  */
 import { isFailed, type Status } from "../status/status.ts";
-import { type Filter, type ListOptions, PAGE_SIZE, type Page, queryOf, type Row } from "./executions.ts";
+import {
+  conditionsOf,
+  type Filter,
+  type ListOptions,
+  PAGE_SIZE,
+  type Page,
+  type Row,
+  rowOf,
+} from "./executions.ts";
 import { faultOf } from "./fault.ts";
-import { type RawExecution, rowOfExecution } from "./raw.ts";
 import { ApiError, request, send } from "./request.ts";
 import type { Session, User } from "./session.ts";
-import { taskOf, type Workflow, type WorkflowBody } from "./workflow.ts";
-
-interface UserBody {
-  username: string;
-  authentication: { token_expire?: string };
-  rbac: { roles: string[]; is_admin: boolean };
-}
+import { NO_GRAPH, taskOf, type Workflow } from "./workflow.ts";
 
 async function readUser(headers: Record<string, string> = {}): Promise<User> {
-  const { username, authentication, rbac } = await request<UserBody>("/api/v1/user", { headers });
+  const { username, authentication, rbac } = await request("GET /api/v1/user", { headers });
   const expires = authentication.token_expire ? Date.parse(authentication.token_expire) : null;
   return { name: username, roles: rbac.roles, isAdmin: rbac.is_admin, expires };
 }
 
 export async function readSession(): Promise<Session> {
-  const { enabled } = await request<{ enabled: boolean }>("/auth/v1/sso");
+  const { enabled } = await request("GET /auth/v1/sso");
   const session = { user: null, ways: { password: true, singleSignOn: enabled }, isOlder: true };
   try {
     return { ...session, user: await readUser() };
@@ -34,16 +35,24 @@ export async function readSession(): Promise<Session> {
 }
 
 export async function signIn(headers: Record<string, string>): Promise<Session> {
-  const { token } = await request<{ token: string }>("/auth/v1/tokens", { method: "POST", headers });
+  const { token } = await request("POST /auth/v1/tokens", { headers });
   // The answer to the first request with a token sets the cookie.
   await readUser({ "X-Auth-Token": token });
   return readSession();
 }
 
 const ATTRIBUTES = [
-  "status,start_timestamp,end_timestamp,parameters,context,log,parent",
-  "liveaction.action,liveaction.action_is_workflow,rule.ref",
-].join(",");
+  "status",
+  "start_timestamp",
+  "end_timestamp",
+  "parameters",
+  "context",
+  "log",
+  "parent",
+  "liveaction.action",
+  "liveaction.action_is_workflow",
+  "rule.ref",
+];
 
 /** Returns a page of the list: a request for each status, as this release takes only one at a time. */
 export async function list(
@@ -56,7 +65,7 @@ export async function list(
     over ||
     longestFirst ||
     id ||
-    Object.keys(queryOf(filter)).some(name => name.startsWith("not."))
+    Object.keys(conditionsOf(filter)).some(name => name.startsWith("not."))
   ) {
     throw new ApiError(400, "Upgrade this node to use these filters.");
   }
@@ -64,14 +73,14 @@ export async function list(
   const statuses: (Status | undefined)[] = filter.status?.length ? filter.status : [undefined];
   const answers = await Promise.all(
     statuses.map(status => {
-      const query = queryOf({ ...filter, before, status: status && [status] });
-      return send<RawExecution[]>("/api/v1/executions", {
+      const query = conditionsOf({ ...filter, before, status: status && [status] });
+      return send("GET /api/v1/executions", {
         query: { ...query, include_attributes: ATTRIBUTES, sort_desc: "true", limit },
         signal,
       });
     }),
   );
-  const rows = answers.flatMap(answer => answer.body.map(rowOfExecution));
+  const rows = answers.flatMap(answer => answer.body.map(rowOf));
   rows.sort((a, b) => b.started - a.started);
   const total = answers.reduce((sum, answer) => sum + Number(answer.headers.get("X-Total-Count")), 0);
   const shown = rows.slice(0, limit);
@@ -93,11 +102,13 @@ async function addErrors(rows: Row[], signal?: AbortSignal): Promise<void> {
     .filter(row => ["failed", "timeout", "abandoned"].includes(row.status))
     .slice(0, PAGE_SIZE);
   if (failed.length === 0) return;
-  const results = await request<RawExecution[]>("/api/v1/executions", {
-    query: { id: failed.map(row => row.id).join(","), include_attributes: "result", limit: PAGE_SIZE },
+  const results = await request("GET /api/v1/executions", {
+    query: { id: failed.map(row => row.id).join(","), include_attributes: ["result"], limit: PAGE_SIZE },
     signal,
   });
-  const errors = new Map(results.map(raw => [raw.id, faultOf(raw.result)?.summary ?? null]));
+  const errors = new Map(
+    results.map(entry => [entry.id, "result" in entry ? faultOf(entry.result)?.summary : null]),
+  );
   for (const row of failed) row.error = errors.get(row.id) ?? null;
 }
 
@@ -107,7 +118,7 @@ const MAX_CHILDREN = 1000;
 /** Returns a workflow with rows of its tasks, which are made from its children. Items can't be listed. */
 export async function getWorkflow(id: string, signal?: AbortSignal): Promise<Workflow> {
   const [{ graph, tasks, truncated }, children] = await Promise.all([
-    request<WorkflowBody>(`/api/v1/executions/${id}/workflow`, { signal }),
+    request("GET /api/v1/executions/{id}/workflow", { path: { id }, signal }),
     listChildren(id, signal),
   ]);
   const shown = tasks.map(task => {
@@ -119,7 +130,7 @@ export async function getWorkflow(id: string, signal?: AbortSignal): Promise<Wor
     const decisive = [...items.values()].find(row => isFailed(row.status)) ?? rows.at(-1);
     return taskOf({ ...task, item_counts: counts }, decisive ? [decisive] : []);
   });
-  return { graph, tasks: shown, truncated, asOf: null };
+  return { graph: graph ?? NO_GRAPH, tasks: shown, truncated, asOf: null };
 }
 
 /** Returns the latest children, oldest first. */

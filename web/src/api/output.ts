@@ -1,19 +1,12 @@
-import { address, request } from "./request.ts";
+import type * as api from "./generated.ts";
+import { request } from "./request.ts";
+import { address, type Query } from "./routes.ts";
 
-export type Stream = "stdout" | "stderr" | "output";
+export type Stream = api.OutputChunk["output_type"];
 
-/** A part of the output as the server stores and streams it. */
-export interface Chunk {
-  id: string;
-  timestamp: string;
-  output_type: Stream;
-  data: string;
-  /** Number of its first line in the output of its execution. Older nodes don't tell. */
-  line?: number | null;
-  /** The execution that wrote it, and its task. Older nodes don't tell. */
-  execution?: string;
-  task?: string | null;
-}
+/** A part of the output as the server stores and streams it. Older nodes omit its line, execution and task. */
+export type Chunk = Pick<api.OutputChunk, "id" | "timestamp" | "output_type" | "data"> &
+  Partial<api.OutputChunk>;
 
 /** What is read of an execution's output. */
 export interface Output {
@@ -25,30 +18,31 @@ export interface Output {
 }
 
 /** Chunks that follow each other, oldest first. */
-export interface OutputPage {
-  chunks: Chunk[];
-  /** Where the page before this one ends; `null` for the first. */
-  before: string | null;
-}
+export type OutputPage = api.OutputLines;
 
 /** Number of lines with which a log opens. */
 const TAIL = 500;
 
-function queryOf(output: Output): Record<string, string | undefined> {
+const TEXT = "GET /api/v1/executions/{id}/output";
+
+function queryOf(output: Output): Query<typeof TEXT> {
   return {
-    below: output.below ? "true" : undefined,
+    below: output.below || undefined,
     output_type: output.onlyErrors ? "stderr" : undefined,
   };
 }
 
 /** Returns the address of the stream that sends the last lines and then live ones. */
 export function outputStreamAddress(output: Output): string {
-  return address(`/stream/v1/executions/${output.id}/output`, { ...queryOf(output), tail: TAIL });
+  return address("GET /stream/v1/executions/{id}/output", {
+    path: { id: output.id },
+    query: { ...queryOf(output), tail: TAIL },
+  });
 }
 
 /** Returns the address of all of it as text. */
 export function outputTextAddress(output: Output): string {
-  return address(`/api/v1/executions/${output.id}/output`, queryOf(output));
+  return address(TEXT, { path: { id: output.id }, query: queryOf(output) });
 }
 
 /** Reads the lines before a border, or the last ones; with `text`, only those that contain it, each as a chunk of its own. */
@@ -57,6 +51,9 @@ export function getOutputPage(
   options: { before?: string | undefined; limit: number; text?: string },
   signal?: AbortSignal,
 ): Promise<OutputPage> {
-  const query = { ...queryOf(output), before: options.before, limit: options.limit, q: options.text };
-  return request(`/api/v1/executions/${output.id}/output/lines`, { query, signal });
+  return request("GET /api/v1/executions/{id}/output/lines", {
+    path: { id: output.id },
+    query: { ...queryOf(output), before: options.before, limit: options.limit, q: options.text },
+    signal,
+  });
 }

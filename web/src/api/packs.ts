@@ -1,89 +1,66 @@
-import type { Schemas } from "../form/fields.ts";
+import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import { request, requestAll, send } from "./request.ts";
+import { request, requestAll, requestText, send } from "./request.ts";
+import type { Body } from "./routes.ts";
+import { type Schemas, schemasOf } from "./schemas.ts";
 
-export interface PackSummary {
-  ref: string;
-  name: string;
-  description: string;
-  version: string;
-  author?: string;
-}
+const SUMMARY = ["ref", "name", "description", "version", "author"] as const;
+
+export type PackSummary = Pick<api.Pack, (typeof SUMMARY)[number]>;
 
 export function listPacks(signal?: AbortSignal): Promise<PackSummary[]> {
-  const attributes = "ref,name,description,version,author";
-  return requestAll("/api/v1/packs", { query: { include_attributes: attributes }, signal });
+  return requestAll("GET /api/v1/packs", { query: { include_attributes: [...SUMMARY] }, signal });
 }
 
-export interface Pack extends PackSummary {
-  keywords?: string[];
-  dependencies?: string[];
-}
+export type Pack = api.Pack;
 
 export function getPack(ref: string, signal?: AbortSignal): Promise<Pack> {
-  return request(`/api/v1/packs/${ref}`, { signal });
+  return request("GET /api/v1/packs/{ref}", { path: { ref }, signal });
 }
 
 /** State of a pack on a node. */
-export interface PackNode {
-  node: string;
-  up: boolean;
-  state: PackState;
-  error: string | null;
-  since: string | null;
-}
+export type PackNode = api.PackNode;
 
-export type PackState = "ready" | "behind" | "failed";
+export type PackState = api.PackState;
 
-export interface PackNodes {
-  /** Where it was installed from; `null` for packs that are in a directory of the node. */
-  source: string | null;
-  nodes: PackNode[];
-}
+export type PackNodes = api.PackNodes;
 
 export function getPackNodes(ref: string, signal?: AbortSignal): Promise<PackNodes> {
-  return request(`/api/v1/packs/${ref}/nodes`, { signal });
+  return request("GET /api/v1/packs/{ref}/nodes", { path: { ref }, signal });
 }
 
 /** Returns the state of each installed pack on all nodes together; `null` if the node is older. */
 export function listPackStates(signal?: AbortSignal): Promise<Record<string, PackState> | null> {
-  return orMissing(request("/api/v1/packs/views/states", { signal }));
+  return orMissing(request("GET /api/v1/packs/views/states", { signal }));
 }
 
 /** A pack in the index. */
-export interface IndexedPack {
-  ref?: string;
-  name: string;
-  description?: string;
-  version?: string;
-  author?: string;
-  repo_url?: string;
-  keywords?: string[];
-}
+export type IndexedPack = api.IndexedPack;
 
 /** Returns what the index knows, by ref. */
 export async function readIndex(signal?: AbortSignal): Promise<Record<string, IndexedPack>> {
-  return (await request<{ index: Record<string, IndexedPack> }>("/api/v1/packs/index", { signal })).index;
+  return (await request("GET /api/v1/packs/index", { signal })).index;
 }
 
-async function begin(path: string, pack: string, key: string): Promise<string> {
-  const options = { method: "POST" as const, body: { packs: [pack] }, headers: { "Idempotency-Key": key } };
-  return (await request<{ execution_id: string }>(path, options)).execution_id;
+async function begin(
+  route: `POST /api/v1/packs/${"install" | "uninstall"}`,
+  pack: string,
+  key: string,
+): Promise<string> {
+  return (await request(route, { body: { packs: [pack] }, headers: { "Idempotency-Key": key } }))
+    .execution_id;
 }
 
 /** Installs a pack: a name, an address or `name=version`. Returns the id of the execution that does it. */
 export function installPack(pack: string, key: string): Promise<string> {
-  return begin("/api/v1/packs/install", pack, key);
+  return begin("POST /api/v1/packs/install", pack, key);
 }
 
 export function removePack(ref: string, key: string): Promise<string> {
-  return begin("/api/v1/packs/uninstall", ref, key);
+  return begin("POST /api/v1/packs/uninstall", ref, key);
 }
 
-export interface PackFile {
-  path: string;
-  size: number;
-}
+export type PackFile = api.ListedFile;
 
 export interface PackTree {
   files: PackFile[];
@@ -93,21 +70,15 @@ export interface PackTree {
 
 /** Returns names and sizes of the files; `null` if the node is older. */
 export async function getTree(ref: string, signal?: AbortSignal): Promise<PackTree | null> {
-  const answer = await orMissing(send<{ files: PackFile[] }>(`/api/v1/packs/${ref}/tree`, { signal }));
+  const answer = await orMissing(send("GET /api/v1/packs/{ref}/tree", { path: { ref }, signal }));
   return answer && { files: answer.body.files, version: answer.headers.get("ETag") };
 }
 
 export function readFile(ref: string, path: string, signal?: AbortSignal): Promise<string> {
-  const name = path.split("/").map(encodeURIComponent).join("/");
-  return request(`/api/v1/packs/views/file/${ref}/${name}`, { isText: true, signal });
+  return requestText("GET /api/v1/packs/views/file/{ref}/{path}", { path: { ref, path }, signal });
 }
 
-export interface FileChanges {
-  /** New texts by path; `null` deletes a file. */
-  files?: Record<string, string | null>;
-  /** Former revision whose files come back. */
-  revision?: string;
-}
+export type FileChanges = Body<"PUT /api/v1/packs/{ref}/files">;
 
 /** Changes files of a pack in the version that was read. Returns why some can't be registered. */
 export async function changeFiles(
@@ -116,34 +87,17 @@ export async function changeFiles(
   version: string | null,
 ): Promise<string[]> {
   const headers: Record<string, string> = version ? { "If-Match": version } : {};
-  const options = { method: "PUT" as const, body: changes, headers };
-  return (await request<{ skipped: string[] }>(`/api/v1/packs/${ref}/files`, options)).skipped;
+  return (await request("PUT /api/v1/packs/{ref}/files", { path: { ref }, body: changes, headers })).skipped;
 }
 
-export interface Revision {
-  id: string;
-  size: number;
-  source: string;
-  installed_at: string;
-  /** Files were changed since the installation. */
-  changed: boolean;
-  active_since: string;
-  /** `null` for the current one. */
-  replaced_at: string | null;
-}
+export type Revision = api.PackRevision;
 
 export async function listRevisions(ref: string, signal?: AbortSignal): Promise<Revision[]> {
-  return (await orMissing(request<Revision[]>(`/api/v1/packs/${ref}/revisions`, { signal }))) ?? [];
+  return (await orMissing(request("GET /api/v1/packs/{ref}/revisions", { path: { ref }, signal }))) ?? [];
 }
 
 /** A file that differs between two revisions. */
-export interface FileDifference {
-  path: string;
-  /** `false` if it can't be shown. */
-  text: boolean;
-  before: string | null;
-  after: string | null;
-}
+export type FileDifference = api.FileDifference;
 
 /** Returns the files that have changed between a revision and the current one. */
 export function getDifferences(
@@ -151,14 +105,14 @@ export function getDifferences(
   revision: string,
   signal?: AbortSignal,
 ): Promise<FileDifference[]> {
-  return request(`/api/v1/packs/${ref}/revisions/${revision}/diff`, { signal });
+  return request("GET /api/v1/packs/{ref}/revisions/{id}/diff", { path: { ref, id: revision }, signal });
 }
 
 export async function getConfigSchema(ref: string, signal?: AbortSignal): Promise<Schemas | null> {
   const answer = await orMissing(
-    request<{ attributes: Schemas }>(`/api/v1/config_schemas/${ref}`, { signal }),
+    request("GET /api/v1/config_schemas/{pack}", { path: { pack: ref }, signal }),
   );
-  return answer?.attributes ?? null;
+  return answer && schemasOf(answer.attributes);
 }
 
 export interface PackConfig {
@@ -168,8 +122,7 @@ export interface PackConfig {
 
 /** Returns a pack's configuration, with masked secrets; without values if there is none. */
 export async function getConfig(ref: string, signal?: AbortSignal): Promise<PackConfig> {
-  const path = `/api/v1/configs/${ref}`;
-  const answer = await orMissing(send<{ values: Record<string, unknown> }>(path, { signal }));
+  const answer = await orMissing(send("GET /api/v1/configs/{pack}", { path: { pack: ref }, signal }));
   return { values: answer?.body.values ?? {}, version: answer?.headers.get("ETag") ?? null };
 }
 
@@ -180,17 +133,13 @@ export async function changeConfig(
   version: string | null,
 ): Promise<void> {
   const headers: Record<string, string> = version ? { "If-Match": version } : { "If-None-Match": "*" };
-  await request(`/api/v1/configs/${ref}`, { method: "PUT", body: values, headers });
+  await request("PUT /api/v1/configs/{pack}", { path: { pack: ref }, body: values, headers });
 }
 
 /** What other packs have that uses a pack, by ref. */
-export interface Dependents {
-  packs: string[];
-  rules: string[];
-  workflows: string[];
-}
+export type Dependents = api.PackDependents;
 
 /** Returns what would fail without a pack; `null` if the node is older. */
 export function getDependents(ref: string, signal?: AbortSignal): Promise<Dependents | null> {
-  return orMissing(request(`/api/v1/packs/${ref}/dependents`, { signal }));
+  return orMissing(request("GET /api/v1/packs/{ref}/dependents", { path: { ref }, signal }));
 }

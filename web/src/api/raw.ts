@@ -1,42 +1,15 @@
-import { isFailed, type Status } from "../status/status.ts";
+import { isFailed } from "../status/status.ts";
+import { isFields } from "../ui/values.ts";
 import type { Row, Task } from "./executions.ts";
 import { faultOf } from "./fault.ts";
+import type * as api from "./generated.ts";
 
 /** An execution in StackStorm's form, as single requests and the event stream show it. Empty fields are absent. */
-export interface RawExecution {
-  id: string;
-  status: Status;
-  start_timestamp: string;
-  end_timestamp?: string;
-  action?: {
-    ref: string;
-    runner_type?: string;
-    parameters?: Record<string, unknown>;
-    /** The workflow ran with a definition that wasn't saved. */
-    draft?: true;
-  };
-  liveaction?: { action: string; action_is_workflow: boolean };
-  parameters?: Record<string, unknown> | string;
-  context?: RawContext;
-  log?: { status: Status; timestamp: string }[];
-  parent?: string;
-  rule?: { ref: string };
-  trigger_instance?: { id: string };
-  result?: unknown;
-  result_size?: number;
-  delay?: number;
-}
+export type RawExecution = api.Execution;
 
-interface RawContext {
-  user?: string;
-  paused_by?: string;
-  cancelled_by?: string;
-  /** Who let a paused workflow go on, or answered an inquiry. */
-  resumed_by?: string;
-  orquesta?: { task_name: string; task_execution_id: string; item_id?: number };
-  chain?: { name?: string };
-  parent?: { execution_id?: string };
-  "re-run"?: { ref?: string; tasks?: string[] };
+/** Returns the parameters of an execution or a rule's action; none if the server has masked them as a whole. */
+export function namedParameters(parameters: RawExecution["parameters"]): Record<string, unknown> {
+  return isFields(parameters) ? parameters : {};
 }
 
 const SHOWN_PARAMETERS = 4;
@@ -44,7 +17,7 @@ const LONGEST_VALUE = 80;
 
 /** Returns the parameters as one short line. */
 export function aboutParameters(parameters: RawExecution["parameters"]): string {
-  if (typeof parameters !== "object") return "";
+  if (!isFields(parameters)) return "";
   const question = questionOf(parameters.schema);
   if (question) return question;
   const texts: [string, string][] = [];
@@ -60,9 +33,8 @@ export function aboutParameters(parameters: RawExecution["parameters"]): string 
 
 /** Returns what an inquiry asks, from the schema of the answer. */
 function questionOf(schema: unknown): string | null {
-  const properties =
-    (schema as { properties?: Record<string, { description?: unknown }> } | null)?.properties ?? {};
-  const texts = Object.values(properties).flatMap(({ description }) => description ?? []);
+  const properties = isFields(schema) && isFields(schema.properties) ? Object.values(schema.properties) : [];
+  const texts = properties.filter(isFields).flatMap(({ description }) => description ?? []);
   return texts.length > 0 ? texts.join("  ") : null;
 }
 
@@ -84,8 +56,8 @@ function taskOf(raw: RawExecution): Task | null {
   const { orquesta, chain } = raw.context ?? {};
   if (orquesta) {
     return {
-      name: orquesta.task_name,
-      instance: orquesta.task_execution_id,
+      name: orquesta.task_name ?? "",
+      instance: orquesta.task_execution_id ?? raw.id,
       item: orquesta.item_id ?? null,
     };
   }
@@ -97,12 +69,12 @@ export function rowOfExecution(raw: RawExecution): Row {
   return {
     id: raw.id,
     status: raw.status,
-    action: raw.liveaction?.action ?? raw.action?.ref ?? "",
-    isWorkflow: raw.liveaction?.action_is_workflow ?? false,
+    action: raw.liveaction.action,
+    isWorkflow: raw.liveaction.action_is_workflow,
     about: aboutParameters(raw.parameters),
     error: isFailed(raw.status) ? (faultOf(raw.result)?.summary ?? null) : null,
     started: Date.parse(raw.start_timestamp),
-    ended: raw.end_timestamp === undefined ? null : Date.parse(raw.end_timestamp),
+    ended: raw.end_timestamp ? Date.parse(raw.end_timestamp) : null,
     user: raw.context?.user ?? "",
     rule: raw.rule?.ref ?? null,
     parent: raw.parent ?? null,

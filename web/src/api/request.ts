@@ -1,3 +1,17 @@
+import { isFields } from "../ui/values.ts";
+import type * as api from "./generated.ts";
+import {
+  type AnyTarget,
+  type Arguments,
+  type Body,
+  type FileRoute,
+  type ListRoute,
+  locate,
+  type Result,
+  type Route,
+  type Target,
+} from "./routes.ts";
+
 /** A request that failed: the server's text, or that no server answered. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
@@ -12,13 +26,10 @@ export class ApiError extends Error {
     readonly retryAfter: number | null = null,
     /** Name of the field or parameter that is wrong. */
     readonly field: string | null = null,
+    /** The missing permission, if that is the reason. */
+    readonly permission: string | null = null,
   ) {
     super(message);
-  }
-
-  /** The missing permission, if that is the reason. */
-  get permission(): string | null {
-    return this.status === 403 ? (/permission "(\w+)"/.exec(this.message)?.[1] ?? null) : null;
   }
 
   /** Returns `true` if the same request may succeed later. */
@@ -27,15 +38,17 @@ export class ApiError extends Error {
   }
 }
 
-export interface Options {
-  method?: "GET" | "POST" | "PUT" | "DELETE";
-  query?: Record<string, string | number | undefined>;
-  body?: unknown;
+interface CommonOptions {
   headers?: Record<string, string>;
   signal?: AbortSignal | undefined;
-  /** The answer is a text, not JSON. */
-  isText?: boolean;
+  /** A body that the user wrote, instead of `body`. The server says what is wrong with it. */
+  written?: unknown;
 }
+
+type Options<R extends Route> = Target<R> & CommonOptions & { body?: Body<R> };
+
+/** `Options` of any operation. */
+type AnyOptions = AnyTarget & CommonOptions & { body?: unknown };
 
 export interface Answer<T> {
   body: T;
@@ -49,47 +62,55 @@ export function whenUnauthorized(action: () => void): void {
   onUnauthorized = action;
 }
 
-export function address(path: string, query: Options["query"] = {}): string {
-  const search = new URLSearchParams();
-  for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined) search.set(name, String(value));
-  }
-  return search.size > 0 ? `${path}?${search}` : path;
-}
-
-/** Sends a request and returns body and headers. Throws an `ApiError` for any other status than 2xx. */
-export async function send<T>(path: string, options: Options = {}): Promise<Answer<T>> {
+/** Returns a response with a status of 2xx. Throws an `ApiError` for any other. */
+async function fetchResponse(route: string, options: AnyOptions): Promise<Response> {
+  const { method, url } = locate(route, options);
   const headers: Record<string, string> = { Accept: "application/json", ...options.headers };
-  const init: RequestInit = { method: options.method ?? "GET", headers, credentials: "same-origin" };
-  if (options.body !== undefined) {
+  const init: RequestInit = { method, headers, credentials: "same-origin" };
+  const body = options.body ?? options.written;
+  if (body !== undefined) {
     headers["Content-Type"] = "application/json";
-    init.body = JSON.stringify(options.body);
+    init.body = JSON.stringify(body);
   }
   if (options.signal) init.signal = options.signal;
   let response: Response;
   try {
-    response = await fetch(address(path, options.query), init);
+    response = await fetch(url, init);
   } catch (error) {
     if (options.signal?.aborted) throw error;
     throw new ApiError(0, "The server isn't responding.");
   }
-  if (response.ok && options.isText) {
-    return { body: exactText(await response.arrayBuffer()) as T, headers: response.headers };
-  }
-  const text = await response.text();
-  if (response.ok) {
-    return { body: (text ? JSON.parse(text) : undefined) as T, headers: response.headers };
-  }
+  if (response.ok) return response;
+  const error = errorOf(response, await response.text());
   if (response.status === 401) onUnauthorized();
-  const retryAfter = Number(response.headers.get("Retry-After"));
-  const fault = faultOf(text);
-  throw new ApiError(
-    response.status,
-    fault.faultstring ?? `The server returned status ${response.status}.`,
-    response.headers.get("X-Request-ID"),
-    retryAfter > 0 ? retryAfter : null,
-    fault.field,
-  );
+  throw error;
+}
+
+async function fetchJson<T>(route: string, options: AnyOptions): Promise<Answer<T>> {
+  const response = await fetchResponse(route, options);
+  const text = await response.text();
+  return { body: text ? JSON.parse(text) : undefined, headers: response.headers };
+}
+
+/** Sends a request and returns body and headers. Throws an `ApiError` for any other status than 2xx. */
+export function send<R extends Route>(
+  route: R,
+  ...options: Arguments<Options<R>>
+): Promise<Answer<Result<R>>>;
+export function send(route: string, options: AnyOptions = {}): Promise<Answer<unknown>> {
+  return fetchJson(route, options);
+}
+
+/** Like `send`, but returns only the body. */
+export function request<R extends Route>(route: R, ...options: Arguments<Options<R>>): Promise<Result<R>>;
+export async function request(route: string, options: AnyOptions = {}): Promise<unknown> {
+  return (await fetchJson(route, options)).body;
+}
+
+/** Like `request`, but for a file that is text. */
+export function requestText<R extends FileRoute>(route: R, options: Options<R>): Promise<string>;
+export async function requestText(route: string, options: AnyOptions): Promise<string> {
+  return exactText(await (await fetchResponse(route, options)).arrayBuffer());
 }
 
 /** Returns a file's text with its byte order mark, so that it can be written back as it was. */
@@ -101,14 +122,33 @@ function exactText(bytes: ArrayBuffer): string {
   }
 }
 
-function faultOf(text: string): { faultstring: string | null; field: string | null } {
+function errorOf({ status, headers }: Response, text: string): ApiError {
+  const fault = faultOf(text);
+  const textOf = (name: keyof api.Error): string | null => {
+    const value = fault[name];
+    return typeof value === "string" ? value : null;
+  };
+  const message = textOf("faultstring") ?? `The server returned status ${status}.`;
+  const retryAfter = Number(headers.get("Retry-After"));
+  // Nodes that are one release older name the permission only in the message.
+  const named = status === 403 ? /permission "(\w+)"/.exec(message)?.[1] : undefined;
+  return new ApiError(
+    status,
+    message,
+    headers.get("X-Request-ID"),
+    retryAfter > 0 ? retryAfter : null,
+    textOf("field"),
+    textOf("permission") ?? named,
+  );
+}
+
+function faultOf(text: string): Record<string, unknown> {
   try {
-    const body = JSON.parse(text) as Record<string, unknown> | null;
-    const textOf = (name: string): string | null => (typeof body?.[name] === "string" ? body[name] : null);
-    return { faultstring: textOf("faultstring"), field: textOf("field") };
+    const body: unknown = JSON.parse(text);
+    return isFields(body) ? body : {};
   } catch {
     // A proxy's page.
-    return { faultstring: null, field: null };
+    return {};
   }
 }
 
@@ -126,11 +166,6 @@ export async function whenAllowed<T>(work: () => Promise<T>, signal: AbortSignal
   }
 }
 
-/** Like `send`, but returns only the body. */
-export async function request<T>(path: string, options: Options = {}): Promise<T> {
-  return (await send<T>(path, options)).body;
-}
-
 /** Entries that everybody may ask for in one request. */
 const PAGE_SIZE = 100;
 const MAX_PAGES = 100;
@@ -139,11 +174,12 @@ const MAX_PAGES = 100;
 export const MAX_ENTRIES = PAGE_SIZE * MAX_PAGES;
 
 /** Returns a list, page by page, up to `MAX_ENTRIES`. */
-export async function requestAll<T>(path: string, options: Options = {}): Promise<T[]> {
-  const all: T[] = [];
+export function requestAll<R extends ListRoute>(route: R, options: Options<R>): Promise<Result<R>>;
+export async function requestAll(route: string, options: AnyOptions): Promise<unknown[]> {
+  const all: unknown[] = [];
   for (let page = 0; page < MAX_PAGES; page++) {
     const query = { ...options.query, limit: PAGE_SIZE, offset: page * PAGE_SIZE };
-    const found = await request<T[]>(path, { ...options, query });
+    const { body: found } = await fetchJson<unknown[]>(route, { ...options, query });
     all.push(...found);
     if (found.length < PAGE_SIZE) break;
   }

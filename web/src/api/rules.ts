@@ -1,11 +1,8 @@
 import { randomName } from "../platform.ts";
-import { request, send } from "./request.ts";
-
-/** `{ref, parameters}`: a rule's action, or its kind. */
-export interface Invocation {
-  ref: string;
-  parameters?: Record<string, unknown>;
-}
+import { isFields } from "../ui/values.ts";
+import type * as api from "./generated.ts";
+import { ApiError, request, send } from "./request.ts";
+import type { Body } from "./routes.ts";
 
 /** One condition on a field of the event. */
 export interface Criterion {
@@ -19,21 +16,37 @@ export interface Criterion {
 
 export type Criteria = Record<string, Criterion>;
 
-/** A rule as the API takes it. It returns further fields, which are sent back as they came. */
-export interface Rule {
-  id?: string;
-  ref?: string;
-  name: string;
+function isCriterion(value: unknown): value is Criterion {
+  return isFields(value) && typeof value.type === "string" && typeof (value.condition ?? "") === "string";
+}
+
+/** The server stores any object as criteria. An entry that is no criterion becomes one without an operator. */
+function criteriaOf(stored: api.Rule["criteria"]): Criteria {
+  const entries = Object.entries(stored).map(([field, value]): [string, Criterion] => [
+    field,
+    isCriterion(value) ? value : { type: "", pattern: isFields(value) ? value.pattern : value },
+  ]);
+  return Object.fromEntries(entries);
+}
+
+/** The action of a rule. */
+export type Invocation = Pick<api.RuleAction, "ref"> & Partial<api.RuleAction>;
+
+type Definition = Body<"POST /api/v1/rules">;
+
+/** A rule as the editor has it: a stored one, which is sent back with all its fields, or a new one. */
+export interface Rule
+  extends Omit<Definition, "id" | "ref" | "action">,
+    Partial<Pick<api.Rule, "id" | "ref">> {
   pack: string;
-  description?: string;
   enabled: boolean;
-  type?: Invocation;
-  trigger: { type: string; parameters?: Record<string, unknown>; ref?: string };
+  trigger: Pick<api.RuleTrigger, "type"> & Partial<api.RuleTrigger>;
   criteria: Criteria;
   action: Invocation;
-  metadata_file?: string;
-  [other: string]: unknown;
 }
+
+/** Stands for a trigger that was deleted. */
+const NO_TRIGGER: Rule["trigger"] = { type: "" };
 
 export interface Version {
   rule: Rule;
@@ -41,86 +54,87 @@ export interface Version {
   tag: string | null;
 }
 
-const PATH = "/api/v1/rules";
+const SUMMARY = [
+  "ref",
+  "pack",
+  "name",
+  "description",
+  "enabled",
+  "trigger",
+  "action",
+] satisfies (keyof api.Rule)[];
 
-/** Returns all rules, without their criteria. */
-export function listRules(signal?: AbortSignal): Promise<Rule[]> {
-  const attributes = "ref,pack,name,description,enabled,trigger,action";
-  return request(PATH, { query: { include_attributes: attributes }, signal });
+/** A rule in a list. */
+export type RuleSummary = Pick<api.Rule, (typeof SUMMARY)[number]>;
+
+export function listRules(signal?: AbortSignal): Promise<RuleSummary[]> {
+  return request("GET /api/v1/rules", { query: { include_attributes: SUMMARY }, signal });
+}
+
+async function readRule(ref: string, signal?: AbortSignal) {
+  const { body, headers } = await send("GET /api/v1/rules/{ref}", { path: { ref }, signal });
+  return { rule: { ...body, trigger: body.trigger ?? NO_TRIGGER }, tag: headers.get("ETag") };
 }
 
 export async function getRule(ref: string, signal?: AbortSignal): Promise<Version> {
-  const { body, headers } = await send<Rule>(`${PATH}/${ref}`, { signal });
-  return { rule: body, tag: headers.get("ETag") };
+  const { rule, tag } = await readRule(ref, signal);
+  return { rule: { ...rule, criteria: criteriaOf(rule.criteria) }, tag };
+}
+
+/** Throws if the server has masked the action's parameters as a whole: it wouldn't accept the mask in their place. */
+function definitionOf(rule: Omit<Rule, "criteria"> & Pick<Definition, "criteria">): Definition {
+  const { parameters } = rule.action;
+  if (typeof parameters === "string")
+    throw new ApiError(400, "The action's parameters are masked: enter them again.");
+  return { ...rule, action: { ...rule.action, parameters } };
+}
+
+function updateRule(id: string, body: Definition, tag: string | null): Promise<api.Rule> {
+  const headers: Record<string, string> = tag ? { "If-Match": tag } : {};
+  return request("PUT /api/v1/rules/{ref}", { path: { ref: id }, body, headers });
 }
 
 /** Stores a rule: a new one, or another version of one that has an id. With the same `key`, that happens once. */
-export async function saveRule({ rule, tag }: Version, key = randomName()): Promise<Rule> {
-  if (!rule.id) {
-    return request(PATH, { method: "POST", body: rule, headers: { "Idempotency-Key": key } });
-  }
-  const headers: Record<string, string> = tag ? { "If-Match": tag } : {};
-  return request(`${PATH}/${rule.id}`, { method: "PUT", body: rule, headers });
+export async function saveRule({ rule, tag }: Version, key = randomName()): Promise<api.Rule> {
+  if (rule.id) return updateRule(rule.id, definitionOf(rule), tag);
+  return request("POST /api/v1/rules", { body: definitionOf(rule), headers: { "Idempotency-Key": key } });
 }
 
-export async function deleteRule({ rule, tag }: Version): Promise<void> {
+export async function deleteRule({ rule: { ref = "" }, tag }: Version): Promise<void> {
   const headers: Record<string, string> = tag ? { "If-Match": tag } : {};
-  await request(`${PATH}/${rule.ref}`, { method: "DELETE", headers });
+  await request("DELETE /api/v1/rules/{ref}", { path: { ref }, headers });
 }
 
 /** Switches a rule on or off, and changes nothing else. */
-export async function enableRule(ref: string, enabled: boolean): Promise<Rule> {
-  const { rule, tag } = await getRule(ref);
-  return saveRule({ rule: { ...rule, enabled }, tag });
+export async function enableRule(ref: string, enabled: boolean): Promise<api.Rule> {
+  const { rule, tag } = await readRule(ref);
+  return updateRule(rule.id, definitionOf({ ...rule, enabled }), tag);
 }
 
 /** How often a rule fired and failed on each of the last days, today last. */
-export interface Activity {
-  fired: number[];
-  failed: number[];
-  last: string | null;
-}
+export type Activity = api.RuleActivity;
 
 /** Returns the activity of all rules that did something lately, by their refs. */
 export async function getActivity(signal?: AbortSignal): Promise<Record<string, Activity>> {
-  const path = `${PATH}/views/activity`;
-  return (await request<{ rules: Record<string, Activity> }>(path, { signal })).rules;
+  return (await request("GET /api/v1/rules/views/activity", { signal })).rules;
 }
 
 /** What a rule would do with an event. */
-export interface Trial {
-  rule: string;
-  trigger_instance: string;
-  occurrence_time: string;
-  /** `refuses`: the criteria don't match. `yields`: a backstop rule, while another rule matches. */
-  result: "fires" | "fails" | "refuses" | "yields";
-  reason: string | null;
-  /** `null` if the answer would be too long. */
-  criteria: TriedCriterion[] | null;
-  parameters: Record<string, unknown> | string | null;
-}
+export type Trial = api.RuleTrial;
 
-export interface TriedCriterion {
-  field: string;
-  matched: boolean;
-  /** What the event has in this field. */
-  value: unknown;
-  error: string | null;
-}
+export type TriedCriterion = api.TriedCriterion;
 
-export interface Trials {
-  trials: Trial[];
-  /** When a timer will fire. */
-  next_times: string[];
-}
+export type Trials = api.RuleTrials;
 
 /** Tries a rule, which needn't be stored, or the stored one with a ref, on the latest events of its trigger. Nothing runs. */
-export function tryRule(rule: Rule | string, limit: number, signal?: AbortSignal): Promise<Trials> {
-  const named = typeof rule === "string" ? { ref: rule } : { rule };
-  return request(`${PATH}/try`, { method: "POST", body: { ...named, limit }, signal });
+export async function tryRule(rule: Rule | string, limit: number, signal?: AbortSignal): Promise<Trials> {
+  return request("POST /api/v1/rules/try", {
+    body: typeof rule === "string" ? { ref: rule, limit } : { rule: definitionOf(rule), limit },
+    signal,
+  });
 }
 
 /** Tries all rules that are on with one event. `hidden` counts those that the user may not see. */
-export function tryEvent(id: string, signal?: AbortSignal): Promise<{ trials: Trial[]; hidden: number }> {
-  return request(`${PATH}/try`, { method: "POST", body: { trigger_instance: id }, signal });
+export function tryEvent(id: string, signal?: AbortSignal): Promise<Trials> {
+  return request("POST /api/v1/rules/try", { body: { trigger_instance: id }, signal });
 }

@@ -1,55 +1,34 @@
+import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
 import { request, requestAll } from "./request.ts";
 
-export interface Sensor {
-  ref: string;
-  pack: string;
-  name: string;
-  description?: string | null;
-  enabled: boolean;
-  trigger_types: string[];
-  poll_interval?: number | null;
-}
+export type Sensor = api.SensorType;
 
-export type SensorState =
-  "idle" | "starting" | "running" | "backing-off" | "exited" | "stopping" | "deposed" | "stopped";
+export type SensorState = api.SensorState;
 
 /** What the node that runs a sensor has last said about it. */
-export interface SensorReport {
-  ref: string;
-  node: string;
-  state: SensorState;
-  since: string;
-  restarts: number;
-  last_error: string | null;
-}
-
-const PATH = "/api/v1/sensortypes";
+export type SensorReport = api.SensorReport;
 
 export function listSensors(signal?: AbortSignal): Promise<Sensor[]> {
-  return requestAll(PATH, { signal });
+  return requestAll("GET /api/v1/sensortypes", { signal });
 }
 
 export function listSensorReports(signal?: AbortSignal): Promise<SensorReport[]> {
-  return request("/api/v1/sensor_states", { signal });
+  return request("GET /api/v1/sensor_states", { signal });
 }
 
 export async function switchSensor(ref: string, enabled: boolean): Promise<void> {
-  await request(`${PATH}/${ref}`, { method: "PUT", body: { enabled } });
+  await request("PUT /api/v1/sensortypes/{ref}", { path: { ref }, body: { enabled } });
 }
 
 export async function restartSensor(ref: string): Promise<void> {
-  await request(`${PATH}/${ref}/restart`, { method: "POST", body: {} });
+  await request("POST /api/v1/sensortypes/{ref}/restart", { path: { ref }, body: {} });
 }
 
-export interface SensorLine {
-  at: string;
-  level: "info" | "warning" | "error";
-  text: string;
-}
+export type SensorLine = api.SensorLine;
 
 /** Returns the last lines that a sensor has printed; `null` if the node is older. */
 export async function getSensorOutput(ref: string, signal?: AbortSignal): Promise<SensorLine[] | null> {
-  const answer = await orMissing(request<{ lines: SensorLine[] }>(`${PATH}/${ref}/output`, { signal }));
+  const answer = await orMissing(request("GET /api/v1/sensortypes/{ref}/output", { path: { ref }, signal }));
   return answer?.lines ?? null;
 }

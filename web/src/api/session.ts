@@ -1,3 +1,4 @@
+import type * as api from "./generated.ts";
 import * as older from "./older.ts";
 import { ApiError, request } from "./request.ts";
 
@@ -17,14 +18,7 @@ export interface Session {
   isOlder: boolean;
 }
 
-interface SessionBody {
-  user: { name: string; roles: string[]; is_admin: boolean; expires: string | null } | null;
-  ways: { password: boolean; sso: boolean };
-}
-
-const PATH = "/auth/v1/session";
-
-function sessionOf(body: SessionBody): Session {
+function sessionOf(body: api.BrowserSession): Session {
   const { user, ways } = body;
   return {
     user: user && {
@@ -45,7 +39,7 @@ function isMissing(error: unknown): boolean {
 /** Returns who is signed in, and the ways to sign in. */
 export async function readSession(): Promise<Session> {
   try {
-    return sessionOf(await request<SessionBody>(PATH));
+    return sessionOf(await request("GET /auth/v1/session"));
   } catch (error) {
     if (isMissing(error)) return older.readSession();
     throw error;
@@ -62,7 +56,7 @@ export function basic(name: string, password: string): string {
 export async function signIn(name: string, password: string): Promise<Session> {
   const headers = { Authorization: basic(name, password) };
   try {
-    return sessionOf(await request<SessionBody>(PATH, { method: "POST", headers }));
+    return sessionOf(await request("POST /auth/v1/session", { headers }));
   } catch (error) {
     if (isMissing(error)) return older.signIn(headers);
     throw error;
@@ -71,10 +65,10 @@ export async function signIn(name: string, password: string): Promise<Session> {
 
 /** Replaces the session by one that ends later. */
 export async function renewSession(): Promise<Session> {
-  return sessionOf(await request<SessionBody>(PATH, { method: "PUT" }));
+  return sessionOf(await request("PUT /auth/v1/session"));
 }
 
 /** Ends the session for good: its cookie is refused from now on. */
 export async function signOut(): Promise<void> {
-  await request(PATH, { method: "DELETE" });
+  await request("DELETE /auth/v1/session");
 }

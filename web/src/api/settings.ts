@@ -15,9 +15,7 @@ export interface Settings {
 
 /** The settings are one key in the user's part of the datastore. */
 const NAME = "squall.ui";
-const KEYS = "/api/v1/keys";
-const PATH = `${KEYS}/${NAME}`;
-const QUERY = { scope: "user" };
+const SCOPE = "user";
 const MAX_ATTEMPTS = 3;
 
 interface Stored {
@@ -38,7 +36,10 @@ function parse(text: string): Settings {
 
 async function read(): Promise<Stored> {
   try {
-    const { body, headers } = await send<{ value: string }>(PATH, { query: QUERY });
+    const { body, headers } = await send("GET /api/v1/keys/{name}", {
+      path: { name: NAME },
+      query: { scope: SCOPE },
+    });
     return { settings: parse(body.value), version: headers.get("ETag") };
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return { settings: parse("{}"), version: null };
@@ -48,8 +49,7 @@ async function read(): Promise<Stored> {
 
 export async function readSettings(signal?: AbortSignal): Promise<Settings> {
   // A list, because the key's own path answers 404 until something is saved, which browsers log as an error.
-  const query = { ...QUERY, prefix: NAME };
-  const keys = await request<{ name: string; value: string }[]>(KEYS, { query, signal });
+  const keys = await request("GET /api/v1/keys", { query: { scope: SCOPE, prefix: NAME }, signal });
   return parse(keys.find(key => key.name === NAME)?.value ?? "{}");
 }
 
@@ -59,9 +59,12 @@ export async function changeSettings(change: (old: Settings) => Settings): Promi
     const { settings, version } = await read();
     const changed = change(settings);
     const headers: Record<string, string> = version ? { "If-Match": version } : { "If-None-Match": "*" };
-    const body = { name: NAME, value: JSON.stringify(changed), scope: "user" };
     try {
-      await request(PATH, { method: "PUT", body, headers });
+      await request("PUT /api/v1/keys/{name}", {
+        path: { name: NAME },
+        body: { name: NAME, value: JSON.stringify(changed), scope: SCOPE },
+        headers,
+      });
       return changed;
     } catch (error) {
       const isOvertaken = error instanceof ApiError && error.status === 412;

@@ -1,13 +1,13 @@
 import { isStatus, type Status } from "../status/status.ts";
-import { type Row, type RowBody, rowOf } from "./executions.ts";
+import { type Row, rowOf } from "./executions.ts";
+import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
 import * as older from "./older.ts";
 import { request, send } from "./request.ts";
 
-export interface Graph {
-  starts: string[];
-  nodes: { name: string; kind: "task" | "command"; action: string | null }[];
-  edges: { from: string; to: string; transition?: number; when?: string | null }[];
+/** The graph of a workflow. The designer makes one too, whose edges have no conditions. */
+export interface Graph extends Omit<api.WorkflowGraph, "edges"> {
+  edges: (Omit<api.WorkflowEdge, "when"> & Partial<api.WorkflowEdge>)[];
 }
 
 export type ItemCounts = Partial<Record<Status, number>>;
@@ -44,32 +44,11 @@ export interface Workflow {
   asOf: string | null;
 }
 
-export interface TaskBody {
-  id: string;
-  seq?: number;
-  task: string;
-  status: string;
-  started: string | null;
-  ended: string | null;
-  before?: Record<string, number> | null;
-  items?: number | null;
-  item_counts?: Record<string, number> | null;
-  executions?: RowBody[];
-  workflow?: WorkflowBody;
-}
-
-export interface WorkflowBody {
-  graph: Graph;
-  tasks: TaskBody[];
-  truncated: boolean;
-  as_of?: string;
-}
-
-const PATH = "/api/v1/executions";
+export const NO_GRAPH: Graph = { starts: [], nodes: [], edges: [] };
 
 /** Stands for a workflow that has no state on the server, such as one that a policy has delayed or canceled. */
 const EMPTY: Workflow = {
-  graph: { starts: [], nodes: [], edges: [] },
+  graph: NO_GRAPH,
   tasks: [],
   truncated: false,
   asOf: null,
@@ -83,25 +62,30 @@ export async function getWorkflow(
 ): Promise<Workflow> {
   if (isOlder) return (await orMissing(older.getWorkflow(id, options.signal))) ?? EMPTY;
   const { depth, changedSince, signal } = options;
-  const query = { view: "row", depth, changed_since: changedSince };
-  const body = await orMissing(request<WorkflowBody>(`${PATH}/${id}/workflow`, { query, signal }));
+  const body = await orMissing(
+    request("GET /api/v1/executions/{id}/workflow", {
+      path: { id },
+      query: { view: "row", depth, changed_since: changedSince },
+      signal,
+    }),
+  );
   return body ? workflowOf(body) : EMPTY;
 }
 
-function workflowOf(body: WorkflowBody): Workflow {
+function workflowOf(body: api.WorkflowView): Workflow {
   const tasks = body.tasks.map(task => taskOf(task, (task.executions ?? []).map(rowOf)));
-  return { graph: body.graph, tasks, truncated: body.truncated, asOf: body.as_of ?? null };
+  return { graph: body.graph ?? NO_GRAPH, tasks, truncated: body.truncated, asOf: body.as_of ?? null };
 }
 
-export function taskOf(body: TaskBody, executions: Row[]): WorkflowTask {
+export function taskOf(body: api.WorkflowTask, executions: Row[]): WorkflowTask {
   const time = (text: string | null): number | null => (text ? Date.parse(text) : null);
   const latest = executions.at(-1);
   const counts = Object.entries(body.item_counts ?? {}).filter(([status]) => isStatus(status));
-  const items = body.item_counts ? (Object.fromEntries(counts) as ItemCounts) : null;
+  const items = body.item_counts ? Object.fromEntries(counts) : null;
   // Workflows have statuses of their own between two tries.
   const own = isStatus(body.status) ? body.status : "running";
   return {
-    id: body.id,
+    id: body.id ?? body.task,
     seq: body.seq ?? null,
     name: body.task,
     status: items ? own : (latest?.status ?? own),
@@ -137,14 +121,17 @@ export async function listItems(
   signal?: AbortSignal,
 ): Promise<ItemPage> {
   const status = "failed,timeout,abandoned";
-  const query = {
-    task_execution: task,
-    view: "row",
-    sort_asc: "true",
-    limit: ITEMS_PAGE,
-    offset: options.offset,
-    ...(options.failed ? { status } : { "not.status": status }),
-  };
-  const { body, headers } = await send<RowBody[]>(PATH, { query, signal });
+  const { body, headers } = await send("GET /api/v1/executions", {
+    query: {
+      task_execution: task,
+      view: "row",
+      sort_asc: "true",
+      limit: ITEMS_PAGE,
+      offset: options.offset,
+      status: options.failed ? status : undefined,
+      "not.status": options.failed ? undefined : status,
+    },
+    signal,
+  });
   return { rows: body.map(rowOf), total: Number(headers.get("X-Total-Count")) };
 }

@@ -1,21 +1,12 @@
-import type { Schemas } from "../form/fields.ts";
 import { randomName } from "../platform.ts";
+import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
 import { readFile } from "./packs.ts";
 import type { RawExecution } from "./raw.ts";
-import { ApiError, request, send } from "./request.ts";
+import { ApiError, request, requestText, send } from "./request.ts";
 
-/** An action as the server stores it, with whatever it contains. */
-export interface StoredAction extends Record<string, unknown> {
-  ref: string;
-  pack: string;
-  name: string;
-  runner_type: string;
-  entry_point: string;
-  /** Path in the pack. */
-  metadata_file?: string;
-  parameters?: Schemas;
-}
+/** An action as the server stores it. */
+export type StoredAction = api.Action;
 
 /** The definition of a workflow, as it is saved. */
 export interface SavedWorkflow {
@@ -27,8 +18,8 @@ export interface SavedWorkflow {
 
 export async function getWorkflowDefinition(ref: string, signal?: AbortSignal): Promise<SavedWorkflow> {
   const [action, text] = await Promise.all([
-    send<StoredAction>(`/api/v1/actions/${ref}`, { signal }),
-    request<string>(`/api/v1/actions/views/entry_point/${ref}`, { isText: true, signal }),
+    send("GET /api/v1/actions/{ref}", { path: { ref }, signal }),
+    requestText("GET /api/v1/actions/views/entry_point/{ref}", { path: { ref }, signal }),
   ]);
   return { action: action.body, version: action.headers.get("ETag"), text };
 }
@@ -47,12 +38,11 @@ export async function saveWorkflow(saved: SavedWorkflow, text: string): Promise<
   const { action } = saved;
   const now = await getWorkflowDefinition(action.ref);
   if (now.text !== saved.text) throw new ChangedMeanwhile(now);
-  const body = { ...now.action, data_files: [{ file_path: action.entry_point, content: text }] };
   const headers: Record<string, string> = now.version ? { "If-Match": now.version } : {};
   try {
-    const answer = await send<StoredAction>(`/api/v1/actions/${action.ref}`, {
-      method: "PUT",
-      body,
+    const answer = await send("PUT /api/v1/actions/{ref}", {
+      path: { ref: action.ref },
+      body: { ...now.action, data_files: [{ file_path: action.entry_point, content: text }] },
       headers,
     });
     return { action: answer.body, version: answer.headers.get("ETag"), text };
@@ -69,19 +59,19 @@ export async function saveWorkflow(saved: SavedWorkflow, text: string): Promise<
  */
 export async function saveParameters(
   ref: string,
-  change: (parameters: Schemas) => Schemas,
+  change: (parameters: StoredAction["parameters"]) => StoredAction["parameters"],
   rewrite: (metadata: string) => string,
 ): Promise<void> {
-  const { body: action, headers } = await send<StoredAction>(`/api/v1/actions/${ref}`);
+  const { body: action, headers } = await send("GET /api/v1/actions/{ref}", { path: { ref } });
   const version = headers.get("ETag");
   const { pack, metadata_file: file, parameters } = action;
   const metadata = file ? await orMissing(readFile(pack, file)) : null;
-  await request(`/api/v1/actions/${ref}`, {
-    method: "PUT",
+  await request("PUT /api/v1/actions/{ref}", {
+    path: { ref },
     body: {
       ...action,
-      parameters: change(parameters ?? {}),
-      ...(file && metadata !== null ? { data_files: [{ file_path: file, content: rewrite(metadata) }] } : {}),
+      parameters: change(parameters),
+      data_files: metadata === null ? undefined : [{ file_path: file, content: rewrite(metadata) }],
     },
     headers: version ? { "If-Match": version } : {},
   });
@@ -102,8 +92,7 @@ export async function createWorkflow(pack: string, name: string): Promise<Stored
     { file_path: `${name}.yaml`, content: `---\n${metadata.join("")}` },
     { file_path: action.entry_point, content: FIRST_TEXT },
   ];
-  return request("/api/v1/actions", {
-    method: "POST",
+  return request("POST /api/v1/actions", {
     body: { ...action, metadata_file: `actions/${name}.yaml`, data_files: files },
   });
 }
@@ -116,22 +105,19 @@ tasks:
 
 /** Copies an action with its files. */
 export function cloneAction(ref: string, pack: string, name: string): Promise<StoredAction> {
-  const body = { dest_pack: pack, dest_action: name };
-  return request(`/api/v1/actions/${ref}/clone`, { method: "POST", body });
+  return request("POST /api/v1/actions/{ref}/clone", {
+    path: { ref },
+    body: { dest_pack: pack, dest_action: name },
+  });
 }
 
 /** A fault of a definition. */
-export interface InspectionFault {
-  type: string;
-  message: string;
-  /** Such as `tasks.deploy.next[0].do`; `null` for the whole definition. */
-  spec_path: string | null;
-}
+export type InspectionFault = Pick<api.WorkflowFault, "type" | "message" | "spec_path">;
 
 /** Returns the faults of an Orquesta definition. */
 export async function inspectWorkflow(text: string, signal?: AbortSignal): Promise<InspectionFault[]> {
   try {
-    return await request("/api/v1/workflows/inspect", { method: "POST", body: text, signal });
+    return await request("POST /api/v1/workflows/inspect", { body: text, signal });
   } catch (error) {
     // The text is too far from a definition to be inspected.
     if (!(error instanceof ApiError) || error.status !== 400) throw error;
@@ -147,11 +133,10 @@ export function tryWorkflow(
   key = randomName(),
 ): Promise<RawExecution> {
   const headers = { "Idempotency-Key": key };
-  const body = { action, definition, parameters };
-  return request("/api/v1/workflows/try", { method: "POST", body, headers });
+  return request("POST /api/v1/workflows/try", { body: { action, definition, parameters }, headers });
 }
 
-export type PastValue = { value: unknown } | { error: string };
+export type PastValue = api.Evaluation;
 
 /** Returns the values that expressions had for a task in an execution. */
 export function evaluateExpressions(
@@ -160,6 +145,5 @@ export function evaluateExpressions(
   expressions: string[],
   signal?: AbortSignal,
 ): Promise<PastValue[]> {
-  const body = { execution, task, expressions };
-  return request("/api/v1/expressions/evaluate", { method: "POST", body, signal });
+  return request("POST /api/v1/expressions/evaluate", { body: { execution, task, expressions }, signal });
 }

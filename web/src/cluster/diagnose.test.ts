@@ -9,8 +9,8 @@ const status: ClusterStatus = {
   node: "n1",
   members: [],
   sessions: [],
-  duties: [{ duty: "timers", holder: "n1", handing_to: null }],
-  partitions: [{ sensor: "linux.FileWatchSensor", node: "n2" }],
+  duties: [{ duty: "timers", epoch: 1, holder: "n1", handing_to: null }],
+  partitions: [{ sensor: "linux.FileWatchSensor", epoch: 1, node: "n2", moves: false }],
   trouble: null,
 };
 
@@ -23,11 +23,13 @@ function node(name: string, change: Partial<ClusterNode> = {}): ClusterNode {
     lag: 0,
     is_up: true,
     is_draining: false,
+    cordon: null,
     roles: [],
     state: {
       version: "1.0.0",
       running: 0,
       slots: 60,
+      cordoned_at: null,
       dependencies: [],
       reported_at: new Date(NOW).toISOString(),
     },
@@ -54,7 +56,10 @@ const reaching = (...names: string[]): ClusterStatus["members"] =>
   ["n1", "n2", "n3"].map(name => ({
     name,
     address: null,
+    id: name,
     voter: true,
+    last_contact_ms: null,
+    reads: { command: 1, snapshot: 1, wire: 1 },
     lag: 0,
     reachable: names.includes(name),
   }));
@@ -97,12 +102,12 @@ describe("the diagnosis", () => {
     ],
     [
       "a duty that nobody does",
-      { status: { ...status, duties: [{ duty: "timers", holder: null, handing_to: null }] } },
+      { status: { ...status, duties: [{ duty: "timers", epoch: 1, holder: null, handing_to: null }] } },
       "Unassigned duties: timers",
     ],
     [
       "a sensor without a node",
-      { status: { ...status, partitions: [{ sensor: "a.B", node: null }] } },
+      { status: { ...status, partitions: [{ sensor: "a.B", epoch: 1, node: null, moves: false }] } },
       "Sensor a.B is not assigned to a node",
     ],
     ["a node that is behind", { nodes: [node("n2", { lag: 5000 })] }, "n2 is 5,000 log entries behind"],

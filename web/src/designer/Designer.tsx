@@ -5,6 +5,7 @@ import type { ViewUpdate } from "@codemirror/view";
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useCallback, useEffect, useRef, useState } from "react";
+import { namedParameters } from "../api/raw.ts";
 import type { SavedWorkflow } from "../api/workflows.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { useActionPermissions } from "../permissions.ts";
@@ -204,7 +205,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
         <RunDialog
           action={ref}
           draft={saving.isChanged ? (view.current?.state.sliceDoc() ?? null) : null}
-          initial={typeof parameters === "object" ? parameters : {}}
+          initial={namedParameters(parameters)}
           isQuick={running === "quick"}
           onClose={() => setRunning(null)}
         />

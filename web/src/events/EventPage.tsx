@@ -135,7 +135,8 @@ function Enforced({ enforcement }: { enforcement: Enforcement }): ReactNode {
 /** What each rule that is on would do with the event now. */
 function Rules({ id }: { id: string }): ReactNode {
   const tried = useQuery({ queryKey: ["tried event", id], queryFn: ({ signal }) => tryEvent(id, signal) });
-  const { trials = [], hidden = 0 } = tried.data ?? {};
+  const trials = tried.data?.trials ?? [];
+  const hidden = tried.data?.hidden ?? 0;
   return (
     <section aria-label="Dry run with current rules">
       <h2>Dry run with current rules</h2>

@@ -1,5 +1,7 @@
 import type { ReactNode } from "react";
 import type { RawExecution } from "../api/raw.ts";
+import { namedParameters } from "../api/raw.ts";
+import { address } from "../api/routes.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { curlCommand, hasSecrets, st2Command } from "../ui/commands.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -25,11 +27,14 @@ export function CopyMenu(props: Props): ReactNode {
 }
 
 function Texts({ raw, action }: Props): ReactNode {
-  const parameters = typeof raw.parameters === "object" ? raw.parameters : {};
+  const parameters = namedParameters(raw.parameters);
   const texts = {
     Link: location.href,
     "st2 command": st2Command(action, parameters),
-    "curl command": curlCommand("POST", `${location.origin}/api/v1/executions`, { action, parameters }),
+    "curl command": curlCommand("POST", location.origin + address("POST /api/v1/executions"), {
+      action,
+      parameters,
+    }),
   };
   return (
     <>

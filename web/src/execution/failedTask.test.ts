@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
 import { taskOf, type WorkflowTask } from "../api/workflow.ts";
+import type { Status } from "../status/status.ts";
 import { findFailCaller, findFailedTask } from "./failedTask.ts";
 
 /** Returns task instances in the order in which they ended. `from` is the index of the one that led there. */
-function tasksOf(...tasks: [name: string, status: string, from?: number][]): WorkflowTask[] {
+function tasksOf(...tasks: [name: string, status: Status, from?: number][]): WorkflowTask[] {
   return tasks.map(([task, status, from], seq) => {
     const before = from === undefined ? null : { [`${tasks[from]?.[0]}__t0`]: from };
     const ended = new Date(1000 * (seq + 1)).toISOString();

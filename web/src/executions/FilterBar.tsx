@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate } from "@tanstack/react-router";
 import { type KeyboardEvent, memo, type ReactNode, useId, useRef, useState } from "react";
 import type { Histogram } from "../api/executions.ts";
-import { request } from "../api/request.ts";
+import { getFilterValues } from "../api/executions.ts";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
@@ -96,20 +96,13 @@ type Times = Pick<ListSearch, "since" | "until">;
 /** Value of the option for a range that isn't in the list. */
 const OTHER = "other";
 
-interface FiltersBody {
-  action: string[];
-  user: string[];
-  rule: (string | null)[];
-  trigger_type: (string | null)[];
-}
-
 async function readValues(signal: AbortSignal): Promise<Values> {
-  const query = { types: "action,user,rule,trigger_type" };
-  const found = await request<FiltersBody>("/api/v1/executions/views/filters", { query, signal });
-  const texts = (values: (string | null)[]): string[] => values.filter(value => value !== null);
+  const found = await getFilterValues(["action", "user", "rule", "trigger_type"], signal);
+  const texts = (values?: (string | null)[] | null): string[] =>
+    values?.filter(value => value !== null) ?? [];
   return {
-    action: found.action,
-    user: found.user,
+    action: texts(found.action),
+    user: texts(found.user),
     rule: texts(found.rule),
     trigger: texts(found.trigger_type),
   };

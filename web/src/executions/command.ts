@@ -1,5 +1,5 @@
 import { queryOf } from "../api/executions.ts";
-import { address } from "../api/request.ts";
+import { address } from "../api/routes.ts";
 import { quote } from "../ui/commands.ts";
 import { type ListSearch, statusesOf, toFilter } from "./search.ts";
 
@@ -24,8 +24,6 @@ export function commandFor(search: ListSearch, origin: string, now: number): str
     const options = conditions.map(([name, value]) => ` ${OPTIONS[name]} ${quote(value)}`);
     return `st2 execution list${options.join("")}`;
   }
-  const filter = toFilter(search, now);
-  const order = filter.longestFirst ? { sort: "-elapsed" } : { sort_desc: "true" };
-  const path = address("/api/v1/executions", { ...queryOf(filter), ...order, view: "row" });
+  const path = address("GET /api/v1/executions", { query: queryOf(toFilter(search, now)) });
   return `curl -H "X-Auth-Token: $ST2_AUTH_TOKEN" ${quote(origin + path)}`;
 }

@@ -26,3 +26,9 @@ it("offers what can be done with the statuses of the list", () => {
   expect(operationsFor(kindsIn({}))).toEqual(["cancel", "pause", "resume", "rerun"]);
   expect(operationsFor([{ status: "running", isWorkflow: false }])).toEqual(["cancel"]);
 });
+
+it("selects only the rows at hand if the server can't match the list", () => {
+  const row = { id: "a", started: 5000 } as Row;
+  expect(everythingIn({ text: "web1" }, [row], 9000)).toEqual({ ids: ["a"] });
+  expect(everythingIn({ over: "5m" }, [row], 9000)).toEqual({ ids: ["a"] });
+});

@@ -57,6 +57,8 @@ export function kindsIn(search: ListSearch): Kind[] {
 /** Returns everything that the list shows or would show further down. What begins from now on isn't meant. */
 export function everythingIn(search: ListSearch, rows: Row[], now: number): BulkSelection {
   const filter = toFilter(search, now);
+  // The server can't match by text or duration, and without these conditions it would change more.
+  if (filter.text || filter.over) return { ids: rows.map(row => row.id) };
   // The rows have the server's times, whatever the browser's clock says.
   const newest = search.sort === undefined ? (rows[0]?.started ?? now) : now;
   return { filter: { ...filter, before: Math.min(filter.before ?? Number.POSITIVE_INFINITY, newest + 1) } };

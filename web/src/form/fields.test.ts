@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { ApiError } from "../api/request.ts";
-import { fieldOf, fieldsOf, fixedOf, parseForm, type Schemas, textOf, withoutSecrets } from "./fields.ts";
+import type { Schemas } from "../api/schemas.ts";
+import { fieldOf, fieldsOf, fixedOf, parseForm, textOf, withoutSecrets } from "./fields.ts";
 
 const SCHEMAS: Schemas = {
   timeout: { type: "integer", default: 60 },

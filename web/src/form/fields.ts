@@ -1,20 +1,7 @@
 import { ApiError } from "../api/request.ts";
+import type { Schema, Schemas } from "../api/schemas.ts";
 import { MASK } from "../ui/commands.ts";
-
-/** The schema of a parameter, in StackStorm's form. */
-export interface Schema {
-  type?: string | string[];
-  description?: string;
-  default?: unknown;
-  required?: boolean;
-  enum?: unknown[];
-  position?: number;
-  secret?: boolean;
-  immutable?: boolean;
-  items?: { type?: string };
-}
-
-export type Schemas = Record<string, Schema>;
+import { isFields } from "../ui/values.ts";
 
 export type Kind = "text" | "long text" | "secret" | "number" | "switch" | "choice" | "list" | "object";
 
@@ -125,7 +112,8 @@ function parseJson(text: string): Parsed {
 
 function listOf(field: Field, text: string): unknown[] {
   const lines = text.split("\n").map(line => line.trim());
-  const isNumeric = ["integer", "number"].includes(field.schema.items?.type ?? "");
+  const { items } = field.schema;
+  const isNumeric = isFields(items) && (items.type === "integer" || items.type === "number");
   return lines.filter(line => line !== "").map(line => (isNumeric ? Number(line) : line));
 }
 

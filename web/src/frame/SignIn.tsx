@@ -1,6 +1,7 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type FormEvent, type ReactNode, use, useEffect, useRef } from "react";
 import { ApiError } from "../api/request.ts";
+import { address } from "../api/routes.ts";
 import { type Session, signIn } from "../api/session.ts";
 import { SessionContext, sessionQuery } from "../session.ts";
 import { Logo } from "./Logo.tsx";
@@ -29,7 +30,7 @@ export function SignIn({
       <h1>{isAbovePage ? "Your session has expired" : "Sign in to Squall"}</h1>
       {ways.password ? <PasswordForm /> : !ways.singleSignOn && <ProxySignIn />}
       {ways.singleSignOn && (
-        <a className="button" href="/auth/v1/sso/request?session_only=true">
+        <a className="button" href={address("GET /auth/v1/sso/request", { query: { session_only: true } })}>
           Sign in with SSO
         </a>
       )}

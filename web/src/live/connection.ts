@@ -1,8 +1,13 @@
-import { type Row, rowOfEvent } from "../api/executions.ts";
+import { type Row, rowOf } from "../api/executions.ts";
+import type * as api from "../api/generated.ts";
+import { address } from "../api/routes.ts";
+import { listen } from "../api/stream.ts";
 import { mayFollow } from "./mayFollow.ts";
 
+export type Collection = api.ChangedCollection;
+
 /** Lists of the API whose changes the stream tells of. */
-export const COLLECTIONS = [
+export const COLLECTIONS: readonly Collection[] = [
   "actions",
   "keys",
   "packs",
@@ -12,8 +17,7 @@ export const COLLECTIONS = [
   "sensor_states",
   "triggerinstances",
   "triggertypes",
-] as const;
-export type Collection = (typeof COLLECTIONS)[number];
+];
 
 /** What the pages learn from the event stream. */
 export type Message =
@@ -25,7 +29,7 @@ export type Message =
   | { kind: "lost" }
   | { kind: "state"; isLive: boolean };
 
-const EVENTS = ["st2.execution__create", "st2.execution__update"];
+const EVENTS = ["st2.execution__create", "st2.execution__update"] as const;
 const COLLECTION_EVENT = "st2.collection__change";
 /** The node sends events in batches, with only the latest one of each execution. */
 const EVERY = "40ms";
@@ -49,9 +53,9 @@ export function connect(onMessage: (message: Message) => void): () => void {
     onMessage({ kind: "rows", rows: [...changed.values()] });
     changed.clear();
   };
-  const take = (event: MessageEvent<string>): void => {
-    lastId = event.lastEventId || lastId;
-    const row = rowOfEvent(JSON.parse(event.data));
+  const take = (entry: api.ExecutionEntry, id: string): void => {
+    lastId = id || lastId;
+    const row = rowOf(entry);
     changed.set(row.id, row);
     batch ??= setTimeout(flush, BATCH_INTERVAL);
   };
@@ -68,13 +72,15 @@ export function connect(onMessage: (message: Message) => void): () => void {
     reconnect = setTimeout(() => void recover(), READ_INTERVAL);
   };
   const open = (): void => {
-    const events = [...EVENTS, COLLECTION_EVENT].join(",");
-    const query = new URLSearchParams({ events, ids: "true", view: "row", every: EVERY });
-    if (lastId) query.set("last_event_id", lastId);
-    source = new EventSource(`/stream/v1/stream?${query}`);
-    for (const name of EVENTS) source.addEventListener(name, take);
-    source.addEventListener(COLLECTION_EVENT, ({ data }) =>
-      onMessage({ kind: "collections", names: [JSON.parse(data).collection] }),
+    const events = [...EVENTS, COLLECTION_EVENT];
+    source = new EventSource(
+      address("GET /stream/v1/stream", {
+        query: { events, ids: true, view: "row", every: EVERY, last_event_id: lastId || undefined },
+      }),
+    );
+    for (const name of EVENTS) listen(source, name, take);
+    listen(source, COLLECTION_EVENT, ({ collection }) =>
+      onMessage({ kind: "collections", names: [collection] }),
     );
     source.addEventListener("st2.stream__lost", () => onMessage({ kind: "lost" }));
     source.onopen = () => {

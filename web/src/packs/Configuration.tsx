@@ -1,7 +1,9 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useMemo, useState } from "react";
 import { changeConfig, getConfig, type PackConfig } from "../api/packs.ts";
-import { fieldsOf, type Schemas, withKeptSecrets, withoutSecrets } from "../form/fields.ts";
+import { address } from "../api/routes.ts";
+import type { Schemas } from "../api/schemas.ts";
+import { fieldsOf, withKeptSecrets, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
@@ -73,7 +75,8 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
           <CopyButton
             text={() => {
               const body = { ...kept, ...withoutSecrets(fields, values) };
-              return curlCommand("PUT", `${location.origin}/api/v1/configs/${pack}`, body);
+              const path = address("PUT /api/v1/configs/{pack}", { path: { pack } });
+              return curlCommand("PUT", location.origin + path, body);
             }}
             name="Copy as command"
             word="Command"

@@ -2,6 +2,7 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
 import { faultOf } from "../api/fault.ts";
+import { namedParameters } from "../api/raw.ts";
 import { useLog } from "../execution/log/useLog.ts";
 import { executionQuery, resultQuery } from "../execution/queries.ts";
 import { useRunEvents } from "../execution/useRunEvents.ts";
@@ -38,7 +39,7 @@ export function InstallationPage(): ReactNode {
   if (fault) return <Failure error={fault} retry={execution.refetch} />;
   if (!execution.data) return <Skeleton />;
   const { parameters } = execution.data;
-  const asked = typeof parameters === "object" ? parameters.packs : undefined;
+  const asked = namedParameters(parameters).packs;
   const packs = installedPacks(result.data);
   return (
     <div className="page">

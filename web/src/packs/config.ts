@@ -1,4 +1,4 @@
-import type { Schemas } from "../form/fields.ts";
+import type { Schemas } from "../api/schemas.ts";
 
 /**
  * Returns the values that the form doesn't show, which have to be sent with the others: those that the schema doesn't

@@ -11,7 +11,9 @@ import {
   type StoredPolicy,
 } from "../api/policies.ts";
 import { ApiError } from "../api/request.ts";
-import { fieldsOf, type Schemas } from "../form/fields.ts";
+import { address } from "../api/routes.ts";
+import type { Schemas } from "../api/schemas.ts";
+import { fieldsOf } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useCan } from "../permissions.ts";
 import { randomName } from "../platform.ts";
@@ -122,8 +124,10 @@ export function PolicyForm({ type, stored, action, onSaved }: Props): ReactNode 
 
 /** Returns a call of the API that stores a policy. */
 function commandFor(old: Policy | undefined, input: PolicyInput): string {
-  const url = `${location.origin}/api/v1/policies`;
-  return old ? curlCommand("PUT", `${url}/${old.ref}`, input) : curlCommand("POST", url, input);
+  const path = old
+    ? address("PUT /api/v1/policies/{ref}", { path: { ref: old.ref } })
+    : address("POST /api/v1/policies");
+  return curlCommand(old ? "PUT" : "POST", location.origin + path, input);
 }
 
 /** Returns what the server fills in for parameters that the form leaves out. */

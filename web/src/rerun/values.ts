@@ -1,4 +1,5 @@
 import type { RawExecution } from "../api/raw.ts";
+import { namedParameters } from "../api/raw.ts";
 import type { Graph } from "../api/workflow.ts";
 import type { Field } from "../form/fields.ts";
 
@@ -6,7 +7,7 @@ type Values = Record<string, unknown>;
 
 /** Returns the parameters that can be shown: the server may mask them as a whole. */
 export function shownParameters({ parameters }: RawExecution): Values {
-  return typeof parameters === "object" ? parameters : {};
+  return namedParameters(parameters);
 }
 
 /** Returns the fields of a form in which masked values stay as they are unless somebody types others. */

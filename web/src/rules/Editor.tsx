@@ -2,6 +2,8 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useMemo, useRef, useState } from "react";
 import { useNamedAction } from "../actions/queries.ts";
+import { namedParameters } from "../api/raw.ts";
+import { address } from "../api/routes.ts";
 import type { Rule, Version } from "../api/rules.ts";
 import { fieldsOf } from "../form/fields.ts";
 import { WriteToFile } from "../packs/WriteToFile.tsx";
@@ -54,7 +56,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
     // What was typed while the rule was on its way stays.
     setDraft(now => ({ rule: now.rule === sent ? version.rule : now.rule, base: version }));
     // The fields of secrets are empty again, as the server has them now.
-    if (hasSecrets(version.rule.action.parameters ?? {})) setEpoch(epoch + 1);
+    if (hasSecrets(namedParameters(version.rule.action.parameters))) setEpoch(epoch + 1);
   });
 
   const setRule = (rule: Rule): void => {
@@ -194,10 +196,10 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
 
 /** Returns a call of the API that stores the rule. */
 function storeCommand(rule: Rule): string {
-  const url = `${location.origin}/api/v1/rules`;
-  return rule.id
-    ? curlCommand("PUT", `${url}/${rule.id}`, writtenPart(rule))
-    : curlCommand("POST", url, writtenPart(rule));
+  const path = rule.id
+    ? address("PUT /api/v1/rules/{ref}", { path: { ref: rule.id } })
+    : address("POST /api/v1/rules");
+  return curlCommand(rule.id ? "PUT" : "POST", location.origin + path, writtenPart(rule));
 }
 
 /** Returns what was typed before the page was loaded again, if it belongs to this rule. */

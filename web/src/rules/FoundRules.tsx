@@ -1,10 +1,10 @@
 import { useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { enableRule, type Rule } from "../api/rules.ts";
+import { enableRule, type RuleSummary } from "../api/rules.ts";
 import { ManyDialog } from "../ui/ManyDialog.tsx";
 
 /** Switches all rules that a search has found on or off. */
-export function FoundRules({ rules }: { rules: Rule[] }): ReactNode {
+export function FoundRules({ rules }: { rules: RuleSummary[] }): ReactNode {
   const client = useQueryClient();
   /** The state that the rules are to have; `null` while nobody asks. */
   const [wanted, setWanted] = useState<boolean | null>(null);
@@ -12,7 +12,7 @@ export function FoundRules({ rules }: { rules: Rule[] }): ReactNode {
     setWanted(null);
     void client.invalidateQueries({ queryKey: ["rules"] });
   };
-  const others = (isOn: boolean): Rule[] => rules.filter(rule => rule.enabled !== isOn);
+  const others = (isOn: boolean): RuleSummary[] => rules.filter(rule => rule.enabled !== isOn);
   const button = (isOn: boolean, name: string): ReactNode =>
     others(isOn).length > 0 && (
       <button type="button" className="button" onClick={() => setWanted(isOn)}>
@@ -28,8 +28,8 @@ export function FoundRules({ rules }: { rules: Rule[] }): ReactNode {
           name={wanted ? "Enable" : "Disable"}
           kind={["rule", "rules"]}
           items={others(wanted)}
-          change={({ ref = "" }) => enableRule(ref, wanted)}
-          nameOf={({ ref = "" }) => ref}
+          change={({ ref }) => enableRule(ref, wanted)}
+          nameOf={({ ref }) => ref}
           onClose={close}
         />
       )}

@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import { TIMERS } from "../api/events.ts";
-import { type Activity, enableRule, type Rule } from "../api/rules.ts";
+import { type Activity, enableRule, type RuleSummary } from "../api/rules.ts";
 import { useNextTimes } from "../events/useNextTimes.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { useCan, useChangeable } from "../permissions.ts";
@@ -35,7 +35,7 @@ export function RulesPage(): ReactNode {
   const groups = useMemo(() => groupRules(found, by ?? "pack"), [found, by]);
   const [limit, more] = useRowLimit(`rules ${by} ${text}`, found.length);
   const changeable = useChangeable("rule", rules.data?.map(rule => rule.ref ?? "") ?? []);
-  const nextTimes = useNextTimes(rules.data?.some(({ trigger }) => TIMERS.has(trigger?.type)) ?? false);
+  const nextTimes = useNextTimes(rules.data?.some(({ trigger }) => TIMERS.has(trigger?.type ?? "")) ?? false);
   const table = useRef<HTMLTableElement>(null);
   useRowKeys(table);
   return (
@@ -143,7 +143,7 @@ function Fired({ activity }: { activity: Activity | null }): ReactNode {
 }
 
 interface LineProps {
-  rule: Rule;
+  rule: RuleSummary;
   /** `null` if the rule did nothing lately, `undefined` while that isn't known. */
   activity: Activity | null | undefined;
   /** When the rule's timer fires next. */
@@ -152,7 +152,7 @@ interface LineProps {
 }
 
 function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
-  const { ref = "", name, description, enabled, trigger, action } = rule;
+  const { ref, name, description, enabled, trigger, action } = rule;
   const client = useQueryClient();
   const switching = useMutation({
     mutationFn: (isOn: boolean) => enableRule(ref, isOn),

@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useId, useMemo } from "react";
 import { useActions, useNamedAction } from "../actions/queries.ts";
 import type { Action } from "../api/actions.ts";
+import { namedParameters } from "../api/raw.ts";
 import type { Invocation } from "../api/rules.ts";
 import { fieldsOf, withKeptSecrets } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
@@ -57,7 +58,7 @@ export function Then({ action, onChange, paths }: Props): ReactNode {
 }
 
 function Parameters({ found, action, onChange, paths }: Props & { found: Action }): ReactNode {
-  const parameters = action.parameters ?? {};
+  const parameters = namedParameters(action.parameters);
   const fields = useMemo(() => fieldsOf(found.parameters, found.own), [found]);
   const kept = Object.keys(parameters).filter(name => parameters[name] === MASK);
   const foreign = Object.keys(parameters).filter(name => !(name in found.parameters));

@@ -1,15 +1,14 @@
 import { expect, it } from "vitest";
-import type { Rule } from "../api/rules.ts";
+import type { RuleSummary } from "../api/rules.ts";
 import { findRules, groupRules } from "./find.ts";
 
-const rule = (pack: string, name: string, trigger: string): Rule => ({
+const rule = (pack: string, name: string, trigger: string): RuleSummary => ({
   ref: `${pack}.${name}`,
   pack,
   name,
   enabled: true,
-  trigger: { type: trigger },
-  criteria: {},
-  action: { ref: "core.local" },
+  trigger: { type: trigger, ref: trigger, parameters: {} },
+  action: { ref: "core.local", parameters: {} },
 });
 const rules = [
   rule("web", "page", "acme.alarm"),

@@ -1,3 +1,4 @@
+import { namedParameters } from "../api/raw.ts";
 import type { Rule, Version } from "../api/rules.ts";
 import type { Field } from "../form/fields.ts";
 import { MASK } from "../ui/commands.ts";
@@ -13,8 +14,10 @@ const nameOf = (ref: string | undefined): string => `rule ${ref ?? "new"}`;
 
 /** Returns the rule without the secrets that were typed. Those that it had before stay, as they are masked. */
 function withoutSecrets({ rule, base }: Draft, fields: Field[]): Rule {
+  // The mask of all parameters.
+  if (typeof rule.action.parameters === "string") return rule;
   const secrets = new Set(fields.filter(field => field.kind === "secret").map(field => field.name));
-  const before = base.rule.action.parameters ?? {};
+  const before = namedParameters(base.rule.action.parameters);
   const parameters = Object.entries(rule.action.parameters ?? {}).flatMap(([name, value]) => {
     if (!secrets.has(name) || value === MASK) return [[name, value]];
     return before[name] === MASK ? [[name, MASK]] : [];

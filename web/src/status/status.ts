@@ -1,3 +1,7 @@
+import type { Status } from "../api/generated.ts";
+
+export type { Status };
+
 /** The statuses of an execution, in groups that share a colour. */
 export const GROUPS = {
   done: ["succeeded"],
@@ -6,10 +10,9 @@ export const GROUPS = {
   waiting: ["requested", "scheduled", "delayed"],
   asking: ["pending", "paused"],
   stopped: ["canceled"],
-} as const;
+} as const satisfies Record<string, Status[]>;
 
 export type Group = keyof typeof GROUPS;
-export type Status = (typeof GROUPS)[Group][number];
 
 const GROUP_OF = new Map<string, Group>(
   Object.entries(GROUPS).flatMap(([group, statuses]) =>

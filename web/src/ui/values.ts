@@ -41,7 +41,7 @@ export interface Table {
 
 const MAX_COLUMNS = 20;
 
-function isFields(value: unknown): value is Record<string, unknown> {
+export function isFields(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 

@@ -1,4 +1,5 @@
-import { type Field, fieldsOf, parseField, type Schema, textOf } from "../../form/fields.ts";
+import type { Schema } from "../../api/schemas.ts";
+import { type Field, fieldsOf, parseField, textOf } from "../../form/fields.ts";
 import { applyChanges, type Change } from "../text/changes.ts";
 import { Source } from "../text/source.ts";
 

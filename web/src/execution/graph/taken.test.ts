@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
-import { type Graph, type TaskBody, taskOf } from "../../api/workflow.ts";
+import type { WorkflowTask } from "../../api/generated.ts";
+import { type Graph, taskOf } from "../../api/workflow.ts";
 import { takenOf } from "./taken.ts";
 
-function taken(edges: Graph["edges"], tasks: Partial<TaskBody>[]): string[] {
-  const rest = { id: "", task: "", status: "succeeded", started: null, ended: null };
+function taken(edges: Graph["edges"], tasks: Partial<WorkflowTask>[]): string[] {
+  const rest: WorkflowTask = { id: "", task: "", status: "succeeded", started: null, ended: null };
   const graph = { starts: [], nodes: [], edges };
   return [...takenOf({ graph, tasks: tasks.map(task => taskOf({ ...rest, ...task }, [])) })];
 }

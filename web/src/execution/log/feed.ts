@@ -1,4 +1,6 @@
+import type { OutputBeginEvent } from "../../api/generated.ts";
 import { type Chunk, getOutputPage, type Output, outputStreamAddress } from "../../api/output.ts";
+import { listen } from "../../api/stream.ts";
 import { mayFollow } from "../../live/mayFollow.ts";
 import { type Line, LogBuffer } from "./buffer.ts";
 
@@ -73,12 +75,11 @@ export class LogFeed {
     if (this.source || this.isComplete || this.isStopped || this.hasLater) return;
     const source = new EventSource(outputStreamAddress(this.output));
     this.source = source;
-    let begin: { before: string | null } | undefined;
-    source.addEventListener("st2.execution.output__begin", (event: MessageEvent<string>) => {
-      begin = JSON.parse(event.data) as { before: string | null };
+    let begin: OutputBeginEvent | undefined;
+    listen(source, "st2.execution.output__begin", data => {
+      begin = data;
     });
-    source.addEventListener("st2.execution.output__create", (event: MessageEvent<string>) => {
-      const chunk = JSON.parse(event.data) as Chunk;
+    listen(source, "st2.execution.output__create", chunk => {
       // After a break, the stream begins with its last lines: if these are all new, others are missing before them.
       if (begin && !this.buffer.has(chunk)) this.restart(begin.before);
       begin = undefined;

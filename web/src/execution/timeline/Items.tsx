@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Row } from "../../api/executions.ts";
 import type { WorkflowTask } from "../../api/workflow.ts";
-import { isFailed, type Status } from "../../status/status.ts";
+import { isFailed, isStatus } from "../../status/status.ts";
 import { ExecutionRow, type Shared } from "./TaskRows.tsx";
 import { type ItemGroup, useItems } from "./useItems.ts";
 
@@ -13,7 +13,9 @@ interface Props {
 
 /** The items of a task, those that failed first. */
 export function Items({ task, depth, shared }: Props): ReactNode {
-  const hasFailed = Object.keys(task.items ?? {}).some(status => isFailed(status as Status));
+  const hasFailed = Object.keys(task.items ?? {})
+    .filter(isStatus)
+    .some(isFailed);
   const { failed, others, nameOf } = useItems(task.executions[0]?.parent, task.id, hasFailed);
   return (
     <>

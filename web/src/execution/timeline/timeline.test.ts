@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Row } from "../../api/executions.ts";
+import type { WorkflowStatus } from "../../api/generated.ts";
 import { mergeWorkflow, taskOf, type Workflow } from "../../api/workflow.ts";
 import { scaleFor } from "./scale.ts";
 import { rowsOf } from "./tasks.ts";
@@ -23,7 +24,7 @@ function row(id: string, status: Row["status"], task: string): Row {
   };
 }
 
-function task(name: string, status: string, executions: Row[] = [], counts?: Record<string, number>) {
+function task(name: string, status: WorkflowStatus, executions: Row[] = [], counts?: Record<string, number>) {
   const body = { id: `${name}-1`, task: name, status, started: null, ended: null };
   return taskOf({ ...body, item_counts: counts ?? null }, executions);
 }

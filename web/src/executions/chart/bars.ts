@@ -1,5 +1,5 @@
 import type { Histogram } from "../../api/executions.ts";
-import { type Group, groupOf, type Status } from "../../status/status.ts";
+import { type Group, groupOf, isStatus, type Status } from "../../status/status.ts";
 
 /** From the ground up: what failed is compared best there. */
 const ORDER: Group[] = ["failed", "asking", "waiting", "active", "stopped", "done"];
@@ -27,7 +27,7 @@ export function sumGroups(counts: Partial<Record<Status, number>>[]): Map<Group,
   const sums = new Map<Group, number>();
   for (const one of counts) {
     for (const [status, count] of Object.entries(one)) {
-      const group = groupOf(status as Status);
+      const group = isStatus(status) ? groupOf(status) : "waiting";
       sums.set(group, (sums.get(group) ?? 0) + count);
     }
   }
@@ -51,7 +51,8 @@ export function withRoom(histogram: Histogram): Histogram {
 
 /** Returns the bars with the executions of these statuses; all if there are none. */
 export function barsOf(histogram: Histogram, statuses: Status[]): Bar[] {
-  const isShown = (status: string): boolean => statuses.length === 0 || statuses.includes(status as Status);
+  const isShown = (status: string): boolean =>
+    statuses.length === 0 || statuses.some(shown => shown === status);
   const start = Date.parse(histogram.start);
   const sums = histogram.bars.map(bar => ({
     at: Date.parse(bar.start),

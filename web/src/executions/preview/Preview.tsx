@@ -2,7 +2,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Row } from "../../api/executions.ts";
-import { type RawExecution, rowOfExecution } from "../../api/raw.ts";
+import { namedParameters, type RawExecution, rowOfExecution } from "../../api/raw.ts";
 import { executionQuery } from "../../execution/queries.ts";
 import { useDecisive } from "../../execution/useDecisive.ts";
 import { useFault } from "../../execution/useFault.ts";
@@ -40,7 +40,7 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
   const row = rowOfExecution(raw);
   const { path, isKnown } = useDecisive(row);
   const decisive = path.at(-1) ?? row;
-  const parameters = typeof raw.parameters === "object" ? raw.parameters : {};
+  const parameters = namedParameters(raw.parameters);
   return (
     <>
       <header>

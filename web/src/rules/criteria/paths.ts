@@ -1,4 +1,4 @@
-import type { ObjectSchema } from "../../api/events.ts";
+import type { ObjectSchema } from "../../api/schemas.ts";
 
 /** Places of values that are offered. */
 const MAX_PATHS = 200;

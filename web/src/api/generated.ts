@@ -1,0 +1,11085 @@
+// Generated from the crate `api` by `make web-types`. Don't edit this file.
+
+export interface paths {
+    "/api/v1/": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the version.
+         * @description Needs: A login.
+         */
+        get: operations["get"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actionalias": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List action aliases.
+         * @description Needs: The permission `action_alias_list`.
+         */
+        get: operations["get_actionalias"];
+        put?: never;
+        /**
+         * Create an action alias.
+         * @description Needs: The permission `action_alias_create`.
+         */
+        post: operations["post_actionalias"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actionalias/help": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List chat commands with their descriptions.
+         * @description Needs: The permission `action_alias_help`.
+         */
+        get: operations["get_actionalias_help"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actionalias/match": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Find the action alias that matches a command.
+         * @description Needs: The permission `action_alias_match`.
+         */
+        post: operations["post_actionalias_match"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actionalias/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an action alias.
+         * @description Needs: The permission `action_alias_view`.
+         */
+        get: operations["get_actionalias_ref"];
+        /**
+         * Replace an action alias, by id or ref.
+         * @description Needs: The permission `action_alias_modify`.
+         */
+        put: operations["put_actionalias_id"];
+        post?: never;
+        /**
+         * Delete an action alias.
+         * @description Needs: The permission `action_alias_delete`.
+         */
+        delete: operations["delete_actionalias_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List actions.
+         * @description Needs: The permission `action_list`.
+         */
+        get: operations["get_actions"];
+        put?: never;
+        /**
+         * Create an action.
+         * @description Needs: The permission `action_create`.
+         */
+        post: operations["post_actions"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/views/entry_point/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an action's entry point file.
+         * @description Needs: The permission `action_view`.
+         */
+        get: operations["get_actions_views_entry_point_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/views/overview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List actions with their runners' parameters.
+         * @description Needs: The permission `action_list`.
+         */
+        get: operations["get_actions_views_overview"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/views/overview/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an action with its runner's parameters.
+         * @description Needs: The permission `action_view`.
+         */
+        get: operations["get_actions_views_overview_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/views/parameters/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the parameters of an action and its runner.
+         * @description Needs: The permission `action_view`.
+         */
+        get: operations["get_actions_views_parameters_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an action by ref or id.
+         * @description Needs: The permission `action_view`.
+         */
+        get: operations["get_actions_ref"];
+        /**
+         * Replace an action.
+         * @description Needs: The permission `action_modify`.
+         */
+        put: operations["put_actions_ref"];
+        post?: never;
+        /**
+         * Delete an action.
+         * @description Needs: The permission `action_delete`.
+         */
+        delete: operations["delete_actions_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/actions/{ref}/clone": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Clone an action.
+         * @description Needs: The permission `action_create`.
+         */
+        post: operations["post_actions_ref_clone"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/aliasexecution": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run a command with a given action alias.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_aliasexecution"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/aliasexecution/match_and_execute": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Match a command to an action alias and run it.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_aliasexecution_match_and_execute"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/apikeys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List API keys.
+         * @description Needs: The permission `api_key_list`.
+         */
+        get: operations["get_apikeys"];
+        put?: never;
+        /**
+         * Create an API key.
+         * @description Needs: The permission `api_key_create`.
+         */
+        post: operations["post_apikeys"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/apikeys/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an API key.
+         * @description Needs: The permission `api_key_view`.
+         */
+        get: operations["get_apikeys_id"];
+        /**
+         * Update an API key.
+         * @description Needs: The permission `api_key_modify`.
+         */
+        put: operations["put_apikeys_id"];
+        post?: never;
+        /**
+         * Delete an API key.
+         * @description Needs: The permission `api_key_delete`.
+         */
+        delete: operations["delete_apikeys_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/audit": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List audit log entries.
+         * @description Needs: The permission `audit_view`.
+         */
+        get: operations["get_audit"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/audit/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an audit log entry.
+         * @description Needs: The permission `audit_view`.
+         */
+        get: operations["get_audit_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/chat": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Receive a signed message from the chat service.
+         * @description Needs: No authentication required.
+         */
+        post: operations["post_chat"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/members/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove a node.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_cluster_members_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/members/{name}/cordon": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Cordon a node so that it gets no new work.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_cluster_members_name_cordon"];
+        post?: never;
+        /**
+         * Uncordon a node.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_cluster_members_name_cordon"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/nodes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get node health.
+         * @description Needs: A login.
+         */
+        get: operations["get_cluster_nodes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/status": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the cluster's status.
+         * @description Needs: A login.
+         */
+        get: operations["get_cluster_status"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/transfer": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Transfer leadership to another node.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_cluster_transfer"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/cluster/work": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Count waiting and running executions.
+         * @description Needs: The permission `execution_list`.
+         */
+        get: operations["get_cluster_work"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/config_schemas": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List configuration schemas.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_config_schemas"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/config_schemas/{pack}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a pack's configuration schema.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_config_schemas_pack"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/configs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List pack configurations.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_configs"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/configs/{pack}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a pack's configuration.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_configs_pack"];
+        /**
+         * Replace a pack's configuration.
+         * @description Needs: The permission `pack_config`.
+         */
+        put: operations["put_configs_pack"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List executions.
+         * @description Needs: The permission `execution_list`.
+         */
+        get: operations["get_executions"];
+        put?: never;
+        /**
+         * Run an action.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_executions"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/bulk": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Cancel, pause, resume or re-run executions in bulk.
+         * @description Needs: The permission `execution_list`.
+         */
+        post: operations["post_executions_bulk"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/bulk/count": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Count the executions that a bulk change would affect.
+         * @description Needs: The permission `execution_list`.
+         */
+        post: operations["post_executions_bulk_count"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/bulk/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the progress of a bulk change.
+         * @description Needs: The permission `execution_list`.
+         */
+        get: operations["get_executions_bulk_id"];
+        put?: never;
+        post?: never;
+        /**
+         * Stop a bulk change.
+         * @description Needs: The permission `execution_list`.
+         */
+        delete: operations["delete_executions_bulk_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/views/filters": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the values that executions can be filtered by.
+         * @description Needs: The permission `execution_views_filters_list`.
+         */
+        get: operations["get_executions_views_filters"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/views/histogram": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Count executions by time and status, or with by=action by time and action.
+         * @description Needs: The permission `execution_list`.
+         */
+        get: operations["get_executions_views_histogram"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/views/waits": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Explain why several executions are waiting.
+         * @description Needs: The permission `execution_list`.
+         */
+        get: operations["get_executions_views_waits"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an execution; `last` is the newest.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id"];
+        /**
+         * Pause, resume or cancel an execution.
+         * @description Needs: The permission `execution_stop`.
+         */
+        put: operations["put_executions_id"];
+        post?: never;
+        /**
+         * Cancel an execution.
+         * @description Needs: The permission `execution_stop`.
+         */
+        delete: operations["delete_executions_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/attribute/{attribute}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an execution's result, status or trigger instance.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_attribute_attribute"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/children": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List an execution's children.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_children"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/definition": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the script or workflow that an execution ran.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_definition"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/output": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an execution's output so far.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_output"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/output/lines": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get lines of an execution's output, starting from the end.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_output_lines"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/re_run": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Re-run an execution.
+         * @description Needs: The permission `execution_view`.
+         */
+        post: operations["post_executions_id_re_run"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/result": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an execution's result.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_result"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/wait": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Explain why an execution is waiting.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_wait"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/workflow": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a workflow's graph and task timeline.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_workflow"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/expressions/evaluate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Evaluate expressions in the context of a past workflow execution.
+         * @description Needs: The permission `execution_view`.
+         */
+        post: operations["post_expressions_evaluate"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/inquiries": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List pending inquiries.
+         * @description Needs: The permission `inquiry_list`.
+         */
+        get: operations["get_inquiries"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/inquiries/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an inquiry.
+         * @description Needs: The permission `inquiry_view`.
+         */
+        get: operations["get_inquiries_id"];
+        /**
+         * Respond to an inquiry.
+         * @description Needs: The permission `inquiry_respond`.
+         */
+        put: operations["put_inquiries_id"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List datastore keys.
+         * @description Needs: The permission `key_value_pair_list`.
+         */
+        get: operations["get_keys"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/keys/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a key.
+         * @description Needs: The permission `key_value_pair_view`.
+         */
+        get: operations["get_keys_name"];
+        /**
+         * Set a key.
+         * @description Needs: The permission `key_value_pair_set`.
+         */
+        put: operations["put_keys_name"];
+        post?: never;
+        /**
+         * Delete a key.
+         * @description Needs: The permission `key_value_pair_delete`.
+         */
+        delete: operations["delete_keys_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/openapi.json": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get this OpenAPI document.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_openapi_json"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List packs.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_packs"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/index": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the contents of the pack indexes.
+         * @description Needs: The permission `pack_search`.
+         */
+        get: operations["get_packs_index"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/index/health": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check the health of the pack indexes.
+         * @description Needs: The permission `pack_views_index_health`.
+         */
+        get: operations["get_packs_index_health"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/index/search": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Search the pack indexes.
+         * @description Needs: The permission `pack_search`.
+         */
+        post: operations["post_packs_index_search"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/install": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Install packs.
+         * @description Needs: The permission `pack_install`.
+         */
+        post: operations["post_packs_install"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/register": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Register pack content.
+         * @description Needs: The permission `pack_register`.
+         */
+        post: operations["post_packs_register"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/uninstall": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Uninstall packs.
+         * @description Needs: The permission `pack_uninstall`.
+         */
+        post: operations["post_packs_uninstall"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/views/file/{ref}/{path}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a file of a pack.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_views_file_ref_path"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/views/files/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a pack's files.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_views_files_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/views/states": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether all nodes have the installed packs.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_packs_views_states"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a pack.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/dependents": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the resources that depend on a pack.
+         * @description Needs: The permission `pack_uninstall`.
+         */
+        get: operations["get_packs_ref_dependents"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Change a pack's files, or restore a previous revision.
+         * @description Needs: The permission `pack_install`.
+         */
+        put: operations["put_packs_ref_files"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/nodes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the nodes on which a pack is active.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_nodes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/revisions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List a pack's stored revisions.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_revisions"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/revisions/{id}/diff": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the files that differ between a revision and the current one.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_revisions_id_diff"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/tree": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the names and sizes of a pack's files.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_tree"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/policies": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List policies.
+         * @description Needs: The permission `policy_list`.
+         */
+        get: operations["get_policies"];
+        put?: never;
+        /**
+         * Create a policy.
+         * @description Needs: The permission `policy_create`.
+         */
+        post: operations["post_policies"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/policies/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a policy.
+         * @description Needs: The permission `policy_view`.
+         */
+        get: operations["get_policies_ref"];
+        /**
+         * Replace a policy.
+         * @description Needs: The permission `policy_modify`.
+         */
+        put: operations["put_policies_ref"];
+        post?: never;
+        /**
+         * Delete a policy.
+         * @description Needs: The permission `policy_delete`.
+         */
+        delete: operations["delete_policies_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/policies/{ref}/permits": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the executions that hold or wait for a policy's permits.
+         * @description Needs: The permission `policy_view`.
+         */
+        get: operations["get_policies_ref_permits"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/policytypes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List policy types.
+         * @description Needs: The permission `policy_type_list`.
+         */
+        get: operations["get_policytypes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/policytypes/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a policy type.
+         * @description Needs: The permission `policy_type_view`.
+         */
+        get: operations["get_policytypes_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/purge": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Delete old history.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_purge"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/definitions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Export role definitions.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_definitions"];
+        /**
+         * Replace role definitions.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_rbac_definitions"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/definitions/check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Preview the changes that role definitions would make.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_rbac_definitions_check"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/permission_types": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List permission types.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_permission_types"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/permission_types/{type}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the permission types of a resource type.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_permission_types_type"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/role_assignments": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List role assignments.
+         * @description Needs: A login.
+         */
+        get: operations["get_rbac_role_assignments"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/role_assignments/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a role assignment.
+         * @description Needs: A login.
+         */
+        get: operations["get_rbac_role_assignments_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/roles": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List roles.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_roles"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rbac/roles/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a role.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_rbac_roles_name"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruleenforcements": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List rule enforcements.
+         * @description Needs: The permission `rule_enforcement_list`.
+         */
+        get: operations["get_ruleenforcements"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruleenforcements/views": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List rule enforcements with their executions and trigger instances.
+         * @description Needs: The permission `rule_enforcement_list`.
+         */
+        get: operations["get_ruleenforcements_views"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruleenforcements/views/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a rule enforcement with its execution and trigger instance.
+         * @description Needs: The permission `rule_enforcement_view`.
+         */
+        get: operations["get_ruleenforcements_views_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruleenforcements/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a rule enforcement.
+         * @description Needs: The permission `rule_enforcement_view`.
+         */
+        get: operations["get_ruleenforcements_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List rules.
+         * @description Needs: The permission `rule_list`.
+         */
+        get: operations["get_rules"];
+        put?: never;
+        /**
+         * Create a rule.
+         * @description Needs: The permission `rule_create`.
+         */
+        post: operations["post_rules"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/try": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Test a rule against recent events, or all rules against one event, without running anything.
+         * @description Needs: The permission `trigger_list`.
+         */
+        post: operations["post_rules_try"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/views": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List rules with descriptions of their triggers and actions.
+         * @description Needs: The permission `rule_list`.
+         */
+        get: operations["get_rules_views"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/views/activity": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Count how often rules fired and failed in the last seven days.
+         * @description Needs: The permission `rule_enforcement_list`.
+         */
+        get: operations["get_rules_views_activity"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/views/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a rule with descriptions of its trigger and action.
+         * @description Needs: The permission `rule_view`.
+         */
+        get: operations["get_rules_views_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a rule by ref or id.
+         * @description Needs: The permission `rule_view`.
+         */
+        get: operations["get_rules_ref"];
+        /**
+         * Replace a rule, by id or ref.
+         * @description Needs: The permission `rule_modify`.
+         */
+        put: operations["put_rules_id"];
+        post?: never;
+        /**
+         * Delete a rule.
+         * @description Needs: The permission `rule_delete`.
+         */
+        delete: operations["delete_rules_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruletypes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List rule types.
+         * @description Needs: A login.
+         */
+        get: operations["get_ruletypes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/ruletypes/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a rule type.
+         * @description Needs: A login.
+         */
+        get: operations["get_ruletypes_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/runnertypes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List runner types.
+         * @description Needs: The permission `runner_type_list`.
+         */
+        get: operations["get_runnertypes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/runnertypes/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a runner type.
+         * @description Needs: The permission `runner_type_view`.
+         */
+        get: operations["get_runnertypes_name"];
+        /**
+         * Enable or disable a runner type.
+         * @description Needs: The permission `runner_type_modify`.
+         */
+        put: operations["put_runnertypes_name"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/secrets/rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run the next step of the datastore key rotation.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_secrets_rotate"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensor_states": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the states of all sensors.
+         * @description Needs: The permission `sensor_type_list`.
+         */
+        get: operations["get_sensor_states"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensortypes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List sensors.
+         * @description Needs: The permission `sensor_type_list`.
+         */
+        get: operations["get_sensortypes"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensortypes/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a sensor.
+         * @description Needs: The permission `sensor_type_view`.
+         */
+        get: operations["get_sensortypes_ref"];
+        /**
+         * Enable or disable a sensor.
+         * @description Needs: The permission `sensor_type_modify`.
+         */
+        put: operations["put_sensortypes_ref"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensortypes/{ref}/output": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a sensor's recent output.
+         * @description Needs: The permission `sensor_type_view`.
+         */
+        get: operations["get_sensortypes_ref_output"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensortypes/{ref}/restart": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Restart a sensor.
+         * @description Needs: The permission `sensor_type_modify`.
+         */
+        post: operations["post_sensortypes_ref_restart"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/sensortypes/{ref}/state": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a sensor's state, node and last error.
+         * @description Needs: The permission `sensor_type_view`.
+         */
+        get: operations["get_sensortypes_ref_state"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/service_registry/groups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List services.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_service_registry_groups"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/service_registry/groups/{id}/members": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the members of a service.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_service_registry_groups_id_members"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/timers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List timers.
+         * @description Needs: The permission `timer_list`.
+         */
+        get: operations["get_timers"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/timers/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a timer.
+         * @description Needs: The permission `timer_view`.
+         */
+        get: operations["get_timers_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/traces": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List traces.
+         * @description Needs: The permission `trace_list`.
+         */
+        get: operations["get_traces"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/traces/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a trace.
+         * @description Needs: The permission `trace_view`.
+         */
+        get: operations["get_traces_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggerinstances": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List trigger instances.
+         * @description Needs: The permission `trigger_list`.
+         */
+        get: operations["get_triggerinstances"];
+        put?: never;
+        /**
+         * Send a test event.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_triggerinstances"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggerinstances/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a trigger instance.
+         * @description Needs: The permission `trigger_list`.
+         */
+        get: operations["get_triggerinstances_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggerinstances/{id}/re_emit": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Re-emit a trigger instance.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_triggerinstances_id_re_emit"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List all triggers.
+         * @description Needs: A login.
+         */
+        get: operations["get_triggers"];
+        put?: never;
+        /**
+         * Create a trigger.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_triggers"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggers/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a trigger.
+         * @description Needs: A login.
+         */
+        get: operations["get_triggers_id"];
+        /**
+         * Replace a trigger.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_triggers_id"];
+        post?: never;
+        /**
+         * Delete a trigger.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_triggers_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggertypes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List trigger types.
+         * @description Needs: A login.
+         */
+        get: operations["get_triggertypes"];
+        put?: never;
+        /**
+         * Create a trigger type.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_triggertypes"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/triggertypes/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a trigger type.
+         * @description Needs: A login.
+         */
+        get: operations["get_triggertypes_ref"];
+        /**
+         * Replace a trigger type.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_triggertypes_ref"];
+        post?: never;
+        /**
+         * Delete a trigger type.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_triggertypes_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/user": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the current user.
+         * @description Needs: A login.
+         */
+        get: operations["get_user"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/user/may": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check the current user's permissions.
+         * @description Needs: A login.
+         */
+        post: operations["post_user_may"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List users with their roles.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_users"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/may": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a user's permissions and the roles that grant them.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_users_name_may"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/sessions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List a user's sessions.
+         * @description Needs: A login.
+         */
+        get: operations["get_users_name_sessions"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/users/{name}/sessions/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * End a session.
+         * @description Needs: A login.
+         */
+        delete: operations["delete_users_name_sessions_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/webhooks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List webhooks.
+         * @description Needs: The permission `webhook_list`.
+         */
+        get: operations["get_webhooks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/webhooks/{url}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a webhook.
+         * @description Needs: The permission `webhook_view`.
+         */
+        get: operations["get_webhooks_url"];
+        put?: never;
+        /**
+         * Send an event to a webhook.
+         * @description Needs: The permission `webhook_send`.
+         */
+        post: operations["post_webhooks_hook"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/workflows/inspect": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a workflow definition for errors.
+         * @description Needs: A login.
+         */
+        post: operations["post_workflows_inspect"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/workflows/try": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run an unsaved workflow.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_workflows_try"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/session": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the browser's session and the available sign-in methods.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_auth_session"];
+        /**
+         * Extend a browser's session.
+         * @description Needs: A login.
+         */
+        put: operations["put_auth_session"];
+        /**
+         * Sign a browser in with a password.
+         * @description Needs: No authentication required.
+         */
+        post: operations["post_auth_session"];
+        /**
+         * End a browser's session.
+         * @description Needs: A login.
+         */
+        delete: operations["delete_auth_session"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/sso": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether single sign-on is enabled.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_auth_sso"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/sso/callback": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * OpenID Connect callback.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_auth_sso_callback"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/sso/request": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Redirect a browser to the identity provider.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_auth_sso_request"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/tokens": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Log in and get a token.
+         * @description Needs: A password.
+         */
+        post: operations["post_auth_tokens"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/tokens/validate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Validate a token.
+         * @description Needs: A login.
+         */
+        post: operations["post_auth_tokens_validate"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/tokens/{token}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Revoke a token.
+         * @description Needs: A login.
+         */
+        delete: operations["delete_auth_tokens_token"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/auth/v1/users/{name}/tokens": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * End all sessions of a user.
+         * @description Needs: A login.
+         */
+        delete: operations["delete_auth_users_name_tokens"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/stream/v1/executions/{id}/output": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Stream an execution's output.
+         * @description Needs: The permission `stream_view`.
+         */
+        get: operations["get_stream_executions_id_output"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/stream/v1/stream": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Stream events.
+         * @description Needs: The permission `stream_view`.
+         */
+        get: operations["get_stream_stream"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+}
+export type webhooks = Record<string, never>;
+export interface components {
+    schemas: {
+        /** @description A registered action; its ref is `<pack>.<name>`. */
+        Action: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @default true */
+            enabled: boolean;
+            runner_type: string;
+            /**
+             * @description Relative to `<pack>/actions/`.
+             * @default
+             */
+            entry_point: string;
+            /**
+             * @description Maps parameter names to schemas.
+             * @default {}
+             */
+            parameters: {
+                [key: string]: unknown;
+            };
+            /** @default {} */
+            output_schema: {
+                [key: string]: unknown;
+            };
+            /** @default [] */
+            tags: components["schemas"]["Tag"][];
+            /**
+             * @description Maps `on-complete`, `on-success` and `on-failure` to `{message, data, routes, channels}`.
+             * @default {}
+             */
+            notify: {
+                [key: string]: unknown;
+            };
+            /**
+             * @description Relative to the pack's directory.
+             * @default
+             */
+            metadata_file: string;
+        };
+        /** @description A chat command that runs an action. */
+        ActionAlias: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @default true */
+            enabled: boolean;
+            action_ref: string;
+            /**
+             * @description Strings or `{display, representation, match_multiple}`.
+             * @default []
+             */
+            formats: (string | {
+                display?: string;
+                representation?: string | string[];
+                match_multiple?: boolean;
+            })[];
+            /**
+             * @description Settings of the message that acknowledges a command.
+             * @default {}
+             */
+            ack: {
+                [key: string]: unknown;
+            };
+            /**
+             * @description Settings of the message with the result.
+             * @default {}
+             */
+            result: {
+                [key: string]: unknown;
+            };
+            /** @default {} */
+            extra: {
+                [key: string]: unknown;
+            };
+            /**
+             * @description Parameters of the action that a command can't set.
+             * @default {}
+             */
+            immutable_parameters: {
+                [key: string]: unknown;
+            };
+            /** @default  */
+            metadata_file: string;
+        };
+        ActionParameters: {
+            /** @description Schemas by name: those of the runner's parameters, updated by the action's. */
+            parameters: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description An action as it was when the execution was requested. */
+        ActionSnapshot: {
+            id?: string | null;
+            uid?: string | null;
+            ref: string;
+            pack?: string | null;
+            name?: string | null;
+            description?: string | null;
+            enabled?: boolean | null;
+            runner_type?: string | null;
+            entry_point?: string | null;
+            /** @description Schemas of the parameters, by name. */
+            parameters?: {
+                [key: string]: unknown;
+            } | null;
+            output_schema?: {
+                [key: string]: unknown;
+            } | null;
+            notify?: {
+                [key: string]: unknown;
+            } | null;
+            metadata_file?: string | null;
+            /** @description `true` if the workflow ran with a definition that wasn't saved. */
+            draft?: boolean | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description The acknowledgement of a command. */
+        AliasExecution: {
+            execution: components["schemas"]["Execution"];
+            actionalias: components["schemas"]["ActionAlias"];
+            /** @description The alias's rendered `ack.format`, or the reason why it can't be rendered. */
+            message?: string | null;
+            /** @description The alias's rendered `ack.extra`, or the reason why it can't be rendered. */
+            extra?: unknown;
+        };
+        AliasExecutions: {
+            /** @description One for each match in the command. */
+            results: components["schemas"]["AliasExecution"][];
+        };
+        AliasHelp: {
+            /**
+             * Format: uint
+             * @description Number of commands on all pages.
+             */
+            available: number;
+            helpstrings: components["schemas"]["AliasHelpEntry"][];
+        };
+        /** @description A command of an enabled alias. */
+        AliasHelpEntry: {
+            pack: string;
+            display: string;
+            description: string | null;
+        };
+        /** @description The alias and the format that a command matches. */
+        AliasMatch: {
+            actionalias: components["schemas"]["ActionAlias"];
+            /** @description The format as the help shows it; empty if it is hidden there. */
+            display: string;
+            /** @description The pattern that matched. */
+            representation: string;
+        };
+        /** @description A message from an action of the announcement runner. */
+        AnnouncementEvent: {
+            payload: unknown;
+            trace_context: unknown;
+        };
+        /** @description An API key, without the key itself. */
+        ApiKey: {
+            id: string;
+            /** @description Masked unless an administrator asks for secrets. */
+            uid: string;
+            user: string;
+            /** @description Masked unless an administrator asks for secrets. */
+            key_hash: string;
+            /** @description Any notes of the key's creator. */
+            metadata: {
+                [key: string]: unknown;
+            };
+            created_at: string;
+            enabled: boolean;
+            /** @description The only webhooks that the key may send to. Without any, it has all rights of its user. */
+            webhooks?: string[];
+        };
+        ApiVersion: {
+            /** @description The StackStorm release that the API is compatible with. */
+            version: string;
+            docs_url: string;
+        };
+        AssignmentFile: {
+            username: string;
+            description: string | null;
+            /** @default true */
+            enabled: boolean;
+            roles: string[];
+            /**
+             * @description `assignments/<file>.yaml`: the source of the assignments.
+             * @default
+             */
+            file_path: string;
+        };
+        /** @description An entry of the audit log: a request, or several equal ones that followed each other at once. */
+        AuditEntry: {
+            id: string;
+            /** @description Time at which the first of the requests was answered. */
+            timestamp: string;
+            /**
+             * Format: uint64
+             * @description Number of requests.
+             */
+            count: number;
+            /** @description `X-Request-ID` of the first request. */
+            request_id: string | null;
+            event: components["schemas"]["AuditEvent"];
+            outcome: components["schemas"]["AuditOutcome"];
+            /** @description Caller; null if nobody was authenticated. */
+            user: string | null;
+            /** @description Address of the client; null for actions and sensors on the node's own host. */
+            address: string | null;
+            method: string;
+            /** @description Pattern of the route, such as `/rules/{ref}`. */
+            route: string;
+            /** @description Kind of the resource, as in permissions: `rule`. */
+            resource_type: string;
+            /** @description Name, id or uid of the resource; null if the request names none. */
+            resource: string | null;
+            /**
+             * Format: uint16
+             * @description HTTP status of the response.
+             */
+            status: number;
+        };
+        /** @enum {string} */
+        AuditEvent: "sign_in" | "change" | "read";
+        /** @enum {string} */
+        AuditOutcome: "succeeded" | "failed" | "refused";
+        Authentication: {
+            method: components["schemas"]["AuthenticationMethod"];
+            location: components["schemas"]["CredentialLocation"];
+            /** @description Time at which the token expires, in whole seconds. */
+            token_expire?: string | null;
+        };
+        /** @enum {string} */
+        AuthenticationMethod: "authentication token" | "API key" | "none";
+        /** @description An execution that holds a permit for which another one waits. */
+        BlockingExecution: {
+            id: string;
+            /** @description Ref of the action. */
+            action: string;
+            start_timestamp: string;
+        };
+        BrowserSession: {
+            /** @description Null without a valid credential. */
+            user: components["schemas"]["SessionUser"] | null;
+            ways: components["schemas"]["SignInMethods"];
+        };
+        /** @enum {string} */
+        BulkChange: "cancel" | "pause" | "resume" | "rerun";
+        BulkCount: {
+            /**
+             * Format: uint64
+             * @description Number of executions that would be changed.
+             */
+            count: number;
+            /**
+             * Format: uint64
+             * @description Number of others that match, but that the caller may not change.
+             */
+            not_permitted: number;
+            /**
+             * Format: uint64
+             * @description Maximum number of executions that one request can change.
+             */
+            max: number;
+        };
+        /** @description An execution that could not be changed. */
+        BulkFailure: {
+            execution: string;
+            reason: string;
+        };
+        /** @description A change of many executions, which continues after the request. */
+        BulkOperation: {
+            id: string;
+            change: components["schemas"]["BulkChange"];
+            user: string;
+            created_at: string;
+            /** @description Null until all executions are done, or a user stops the operation. */
+            ended_at: string | null;
+            /** Format: uint64 */
+            total: number;
+            /** Format: uint64 */
+            changed: number;
+            /** Format: uint64 */
+            failed: number;
+            /** @description The first 100 failures. */
+            failures: components["schemas"]["BulkFailure"][];
+        };
+        /** @enum {string} */
+        ChangedCollection: "actions" | "keys" | "packs" | "policies" | "rules" | "sensor_states" | "sensortypes" | "triggerinstances" | "triggertypes";
+        ClusterMember: {
+            /** @default  */
+            name: string;
+            /** @default  */
+            id: string;
+            /** @default null */
+            address: string | null;
+            /**
+             * @description `false` for a learner.
+             * @default false
+             */
+            voter: boolean;
+            /**
+             * @description The node had contact with the member recently. Followers have contact with each other only now and then.
+             * @default false
+             */
+            reachable: boolean;
+            /**
+             * Format: uint64
+             * @description Number of log entries that the member lacks, if the node that answers leads.
+             * @default null
+             */
+            lag: number | null;
+            /**
+             * Format: uint64
+             * @description Milliseconds since the last contact.
+             * @default null
+             */
+            last_contact_ms: number | null;
+            /**
+             * @default {
+             *       "command": 1,
+             *       "snapshot": 1,
+             *       "wire": 1
+             *     }
+             */
+            reads: components["schemas"]["FormatVersions"];
+        };
+        /** @description A member of the group, with what it has reported about itself. */
+        ClusterNode: {
+            name: string;
+            address: string | null;
+            is_leader: boolean;
+            is_voter: boolean;
+            /**
+             * Format: uint64
+             * @description Number of log entries that the node lacks, if the node that answers leads.
+             */
+            lag: number | null;
+            /** @description The node has a session that isn't suspended. */
+            is_up: boolean;
+            is_draining: boolean;
+            /** @description Null unless the node is cordoned. */
+            cordon: components["schemas"]["NodeCordon"] | null;
+            /** @description Null for a node without a session. */
+            roles: string[] | null;
+            /** @description Null if the node has reported nothing: earlier releases don't. */
+            state: components["schemas"]["ReportedNodeState"] | null;
+        };
+        /** @description The group of nodes, as the node that answers sees it. It may be out of date unless that node leads. */
+        ClusterStatus: {
+            /**
+             * @description Id of the cluster.
+             * @default
+             */
+            cluster: string;
+            /**
+             * @description Name of the node that answers.
+             * @default
+             */
+            node: string;
+            /** @default  */
+            node_id: string;
+            /**
+             * @description Name of the leader, or its id if the name isn't known.
+             * @default null
+             */
+            leader: string | null;
+            /**
+             * @description The node leads, and has committed an entry in its term.
+             * @default false
+             */
+            is_leader: boolean;
+            /**
+             * Format: uint64
+             * @default 0
+             */
+            term: number;
+            /**
+             * Format: uint64
+             * @description Index of the last entry in the log.
+             * @default null
+             */
+            last_index: number | null;
+            /**
+             * Format: uint64
+             * @default null
+             */
+            committed: number | null;
+            /**
+             * Format: uint64
+             * @default null
+             */
+            applied: number | null;
+            /**
+             * Format: uint64
+             * @description Last index in the snapshot.
+             * @default null
+             */
+            snapshot: number | null;
+            /**
+             * @description The same on all nodes with the same `applied`.
+             * @default
+             */
+            state_hash: string;
+            /**
+             * @description Pairs of an earlier index and its hash, oldest first.
+             * @default []
+             */
+            past_hashes: [
+                number,
+                string
+            ][];
+            /**
+             * Format: uint16
+             * @description The version of commands that all members agreed on.
+             * @default 0
+             */
+            version: number;
+            /** @default [] */
+            members: components["schemas"]["ClusterMember"][];
+            /** @default [] */
+            sessions: components["schemas"]["NodeSession"][];
+            /** @default [] */
+            duties: components["schemas"]["DutyAssignment"][];
+            /**
+             * @description Sensors, each with its node.
+             * @default []
+             */
+            partitions: components["schemas"]["SensorAssignment"][];
+            /**
+             * @description Duties and sensors that the node itself may use at this moment.
+             * @default []
+             */
+            leases: components["schemas"]["NodeLease"][];
+            /**
+             * @description Number of log entries that each member lacks, by name. Only the leader knows it.
+             * @default {}
+             */
+            lag: {
+                [key: string]: number;
+            };
+            /**
+             * @description Always null.
+             * @default null
+             */
+            content: null;
+            /**
+             * @description Lengths in bytes of the values that the members agreed on, by name.
+             * @default {}
+             */
+            agreed: {
+                [key: string]: number;
+            };
+            /**
+             * Format: uint
+             * @description Number of policy keys with a holder or waiter.
+             * @default 0
+             */
+            permit_keys: number;
+            /**
+             * @description Reason why the group doesn't work on this node at the moment.
+             * @default null
+             */
+            trouble: string | null;
+        };
+        /** @description Executions that haven't completed. */
+        ClusterWork: {
+            /** @description Number of executions by status, up to 100,000 each. */
+            counts: {
+                /** Format: uint64 */
+                abandoned?: number;
+                /** Format: uint64 */
+                canceled?: number;
+                /** Format: uint64 */
+                canceling?: number;
+                /** Format: uint64 */
+                delayed?: number;
+                /** Format: uint64 */
+                failed?: number;
+                /** Format: uint64 */
+                paused?: number;
+                /** Format: uint64 */
+                pausing?: number;
+                /** Format: uint64 */
+                pending?: number;
+                /** Format: uint64 */
+                requested?: number;
+                /** Format: uint64 */
+                resuming?: number;
+                /** Format: uint64 */
+                running?: number;
+                /** Format: uint64 */
+                scheduled?: number;
+                /** Format: uint64 */
+                succeeded?: number;
+                /** Format: uint64 */
+                timeout?: number;
+            };
+            /** @description The execution that has waited longest for its start. */
+            oldest: components["schemas"]["OldestWaitingExecution"] | null;
+        };
+        /** @description Notice that a list has changed. Only clients that use `every` can receive it. */
+        CollectionChangeEvent: {
+            collection: components["schemas"]["ChangedCollection"];
+        };
+        /** @description Configured values of a pack. May contain Jinja expressions that refer to the datastore. */
+        Config: {
+            id: string;
+            pack: string;
+            /** @default {} */
+            values: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description Content of a pack's `config.schema.yaml`. */
+        ConfigSchema: {
+            id: string;
+            pack: string;
+            /** @default {} */
+            attributes: {
+                [key: string]: unknown;
+            };
+        };
+        ContextChainTask: {
+            name?: string | null;
+        };
+        /** @description A resource that led to an execution. */
+        ContextLink: {
+            id?: string | null;
+            name?: string | null;
+        };
+        ContextParent: {
+            execution_id?: string | null;
+            user?: string | null;
+        };
+        /** @description The execution that was re-run. */
+        ContextRerun: {
+            /** @description Id of the original execution. */
+            ref?: string | null;
+            tasks?: string[] | null;
+            reset?: string[] | null;
+        };
+        ContextTask: {
+            task_name?: string | null;
+            /** @description The same for all items and retries of one task instance. */
+            task_execution_id?: string | null;
+            /** Format: uint64 */
+            item_id?: number | null;
+        };
+        /** @description The trace that an execution belongs to. */
+        ContextTrace: {
+            id_?: string | null;
+            trace_tag?: string | null;
+        };
+        /** @description A new API key. No later response contains the key. */
+        CreatedApiKey: {
+            id: string;
+            uid: string;
+            user: string;
+            metadata: {
+                [key: string]: unknown;
+            };
+            created_at: string;
+            enabled: boolean;
+            webhooks?: string[];
+            /** @description Null for a key that was imported by its hash. */
+            key: string | null;
+        };
+        /**
+         * @description The part of the request that contained the credential. A cookie counts as a header.
+         * @enum {string}
+         */
+        CredentialLocation: "header" | "query" | "none";
+        CurrentUser: {
+            username: string;
+            authentication: components["schemas"]["Authentication"];
+            rbac: components["schemas"]["CurrentUserRoles"];
+        };
+        CurrentUserRoles: {
+            /** @description Role-based access control is enabled. */
+            enabled: boolean;
+            roles: string[];
+            is_admin: boolean;
+        };
+        /** @description State of something that a node depends on. */
+        Dependency: {
+            name: string;
+            ready: boolean;
+            /** @description Why it isn't ready, or a short fact about it. */
+            detail: string;
+        };
+        /**
+         * @description Work that exactly one node does at a time.
+         * @enum {string}
+         */
+        Duty: "timers" | "garbage-collector" | "backup-scheduler" | "chatops";
+        DutyAssignment: {
+            duty: components["schemas"]["Duty"];
+            /** Format: uint64 */
+            epoch: number;
+            /** @description Name of the node that holds the duty. */
+            holder: string | null;
+            /** @description Name of the node that takes the duty over. */
+            handing_to: string | null;
+        };
+        EnforcedAction: {
+            ref?: string | null;
+            /** @description Schemas of the action's parameters. */
+            parameters?: {
+                [key: string]: unknown;
+            } | null;
+        };
+        /** @description Some attributes of the execution; none if there is no execution, or if the caller may not view it. */
+        EnforcedExecution: {
+            id?: string | null;
+            status?: components["schemas"]["Status"] | null;
+            start_timestamp?: string | null;
+            action?: components["schemas"]["EnforcedAction"] | null;
+            runner?: components["schemas"]["EnforcedRunner"] | null;
+            /** @description Secrets are masked. */
+            parameters?: components["schemas"]["ExecutionParameters"] | null;
+        };
+        /** @description The trigger instance; an empty object if it has been deleted, or if the caller may not view it. */
+        EnforcedInstance: components["schemas"]["TriggerInstance"] | Record<string, unknown>;
+        /** @description Names of the enforced rule. */
+        EnforcedRule: {
+            ref: string;
+            id: string;
+            uid: string;
+        };
+        EnforcedRunner: {
+            name?: string | null;
+            /** @description Schemas of the runner's parameters. */
+            runner_parameters?: {
+                [key: string]: unknown;
+            } | null;
+        };
+        /** @description Outcome of a rule enforcement. */
+        EnforcementStatus: "failed" | "succeeded" | string;
+        /** @description The reason why a request failed. */
+        Error: {
+            /** @description Id of the existing resource that caused a 409; null if it is unknown. */
+            "conflict-id"?: string | null;
+            faultstring: string;
+            /** @description Name of the invalid field or parameter. */
+            field?: string | null;
+            /** @description The missing permission that caused a 403, such as `action_execute`. */
+            permission?: string | null;
+        };
+        /** @description The value of an expression, or the reason why it has none. */
+        Evaluation: {
+            value: unknown;
+        } | {
+            error: string;
+        };
+        /** @description One requested run of an action. Attributes that are empty, zero or `false` are absent. */
+        Execution: {
+            id: string;
+            status: components["schemas"]["Status"];
+            /** @description Time of the request. */
+            start_timestamp: string;
+            end_timestamp?: string | null;
+            /** Format: double */
+            elapsed_seconds?: number | null;
+            /** @description Absent only if its snapshot is lost; `liveaction.action` always has the ref. */
+            action?: components["schemas"]["ActionSnapshot"] | null;
+            runner?: components["schemas"]["RunnerSnapshot"] | null;
+            liveaction: components["schemas"]["LiveAction"];
+            parameters?: components["schemas"]["ExecutionParameters"] | null;
+            context?: components["schemas"]["ExecutionContext"] | null;
+            /** @description Every status that the execution has had, oldest first. */
+            log?: components["schemas"]["StatusChange"][];
+            /**
+             * Format: uint64
+             * @description Size of the result as JSON, in bytes.
+             */
+            result_size?: number | null;
+            /**
+             * Format: uint64
+             * @description Milliseconds between the request and the earliest start.
+             */
+            delay?: number | null;
+            /** @description The workflow execution of which this one is a task. */
+            parent?: string | null;
+            workflow_execution?: string | null;
+            task_execution?: string | null;
+            /** @description The execution's page in the web UI. */
+            web_url: string;
+            /** @description The rule that started the execution. */
+            rule?: components["schemas"]["RuleSnapshot"] | null;
+            trigger?: components["schemas"]["TriggerSnapshot"] | null;
+            trigger_type?: components["schemas"]["TriggerTypeSnapshot"] | null;
+            trigger_instance?: components["schemas"]["TriggerInstanceSnapshot"] | null;
+            /** @description Any value. Lists contain a large one only if `include_attributes` names it. */
+            result?: unknown;
+            /** @description Executions of a workflow's tasks, oldest first. */
+            children?: string[];
+        };
+        /** @description Origin of an execution, and who changed its status. A request may add any other keys. */
+        ExecutionContext: {
+            /** @description The user for whom the execution runs. */
+            user?: string | null;
+            /** @description The author of the chat command that started it. */
+            api_user?: string | null;
+            /** @description The channel of that command. */
+            source_channel?: string | null;
+            /** @description The action alias of that command. */
+            action_alias_ref?: components["schemas"]["ContextLink"] | null;
+            /** @description The action's pack. */
+            pack?: string | null;
+            rule?: components["schemas"]["ContextLink"] | null;
+            trigger_instance?: components["schemas"]["ContextLink"] | null;
+            trace_context?: components["schemas"]["ContextTrace"] | null;
+            /** @description Context of the parent workflow. */
+            parent?: components["schemas"]["ContextParent"] | null;
+            /** @description Place of the execution in an Orquesta workflow. */
+            orquesta?: components["schemas"]["ContextTask"] | null;
+            /** @description Place of the execution in a Mistral workflow. */
+            mistral?: components["schemas"]["ContextTask"] | null;
+            /** @description The execution's task in an action chain, as the chain defines it. */
+            chain?: components["schemas"]["ContextChainTask"] | null;
+            /** @description Id of the workflow that the execution runs. */
+            workflow_execution?: string | null;
+            "re-run"?: components["schemas"]["ContextRerun"] | null;
+            /** @description State of policies, such as the number of retries. */
+            policies?: {
+                [key: string]: unknown;
+            } | null;
+            /** @description The user and the roles whose permissions were checked. */
+            rbac?: {
+                [key: string]: unknown;
+            } | null;
+            paused_by?: string | null;
+            /** @description The user who resumed the workflow or responded to the inquiry. */
+            resumed_by?: string | null;
+            cancelled_by?: string | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description The script or workflow that an execution ran, as it was then. */
+        ExecutionDefinition: {
+            /** @description Path within the pack, or `draft` for a definition that wasn't saved. */
+            path: string;
+            /** @description Null if the file is too large or not text. */
+            text: string | null;
+            /** @description The pack's revision at that time; null for a draft, and if the pack has no revisions. */
+            revision: string | null;
+            /** @description The pack still has that revision. */
+            is_current: boolean;
+        };
+        /** @description An entry of a list of executions: with `view=row` a row. */
+        ExecutionEntry: components["schemas"]["Execution"] | components["schemas"]["ExecutionRow"];
+        /** @description Up to 1,000 values of each requested filter. Null stands for executions that no rule started. */
+        ExecutionFilterValues: {
+            action?: string[] | null;
+            status?: string[] | null;
+            rule?: (string | null)[] | null;
+            runner?: string[] | null;
+            trigger?: (string | null)[] | null;
+            trigger_type?: (string | null)[] | null;
+            user?: string[] | null;
+        };
+        /** @description Parameters of an execution. Secret ones are masked unless an administrator asks for secrets. */
+        ExecutionParameters: {
+            [key: string]: unknown;
+        } | string;
+        /** @description An execution as lists and timelines show it, without its result and the resources that it ran with. */
+        ExecutionRow: {
+            id: string;
+            status: components["schemas"]["Status"];
+            /** @description Ref of the action. */
+            action: string;
+            is_workflow: boolean;
+            /** @description The first parameters as one line, or an inquiry's question. */
+            about: string;
+            /** @description The line of a failed execution's result that best explains the failure. */
+            error: string | null;
+            start_timestamp: string;
+            end_timestamp: string | null;
+            user: string;
+            /** @description Ref of the rule that started the execution. */
+            rule: string | null;
+            parent: string | null;
+            task: components["schemas"]["ExecutionTask"] | null;
+            /** @description Every status that the execution has had, oldest first. */
+            log: components["schemas"]["StatusChange"][];
+        };
+        /** @description Place of an execution in its parent workflow. */
+        ExecutionTask: {
+            name: string | null;
+            /** @description The same for all items and retries of one task instance. */
+            instance: string | null;
+            /**
+             * Format: uint64
+             * @description Index of the item, in a task with items.
+             */
+            item: number | null;
+        };
+        /** @enum {string} */
+        ExpressionLanguage: "yaql" | "jinja";
+        /** @description A file that differs between a revision and the current one. */
+        FileDifference: {
+            path: string;
+            /** @description `false` if the file is binary or too long to show; both texts are null then. */
+            text: boolean;
+            /** @description Null if the revision doesn't have the file. */
+            before: string | null;
+            /** @description Null if the current revision doesn't have the file. */
+            after: string | null;
+        };
+        /** @description Highest versions of the consensus group's formats that a node can read. */
+        FormatVersions: {
+            /** Format: uint16 */
+            command: number;
+            /** Format: uint16 */
+            snapshot: number;
+            /** Format: uint16 */
+            wire: number;
+        };
+        /** @description Number of executions by start time. */
+        Histogram: {
+            start: string;
+            end: string;
+            /**
+             * Format: int64
+             * @description Length of a bar.
+             */
+            seconds: number;
+            /** @description In the order of time, without empty ones. */
+            bars: components["schemas"]["HistogramBar"][];
+        };
+        HistogramBar: {
+            start: string;
+            /** @description Number of executions by status or by action ref. */
+            counts: {
+                [key: string]: number;
+            };
+        };
+        IndexCounts: {
+            /** Format: uint */
+            count: number;
+            /** Format: uint */
+            valid: number;
+            /** Format: uint */
+            invalid: number;
+            /** @description Number of indexes for each kind of error that has occurred. */
+            errors: {
+                /** Format: uint */
+                empty?: number;
+                /** Format: uint */
+                malformed?: number;
+                /** Format: uint */
+                "other errors"?: number;
+                /** Format: uint */
+                unresponsive?: number;
+            };
+            status: components["schemas"]["IndexStatus"][];
+        };
+        /** @enum {string} */
+        IndexErrorKind: "unresponsive" | "malformed" | "empty" | "other errors";
+        /** @description Outcome of reading one index. */
+        IndexStatus: {
+            /** @description Without credentials. */
+            url: string;
+            /**
+             * Format: uint
+             * @description Number of packs in the index.
+             */
+            packs: number;
+            message: string;
+            error: components["schemas"]["IndexErrorKind"] | null;
+        };
+        /** @description An entry of an index, unchecked and unchanged. These are its usual fields. */
+        IndexedPack: {
+            ref?: string;
+            name?: string;
+            description?: string;
+            version?: string;
+            author?: string;
+            email?: string;
+            repo_url?: string;
+            keywords?: string[];
+        } & {
+            [key: string]: unknown;
+        };
+        IndexedPackCount: {
+            /**
+             * Format: uint
+             * @description Number of different packs in all indexes.
+             */
+            count: number;
+        };
+        /** @description The workflow that waits for an inquiry. */
+        InquiringWorkflow: {
+            /** @description Id of the workflow's execution. */
+            id: string;
+            /** @description Ref of the workflow's action. */
+            action: string;
+            /** @description Name of the task that asks. */
+            task: string | null;
+        };
+        /** @description An execution that waits for a person's response. */
+        Inquiry: {
+            /** @description Id of the execution. */
+            id: string;
+            /** @description Any text by which rules can tell inquiries apart. */
+            route: string;
+            /** @description Minutes until the inquiry expires. It doesn't expire unless the number is positive. */
+            ttl: number | null;
+            /** @description The users who may respond; if empty, all. */
+            users: string[];
+            /** @description The roles of which a user needs one to respond; if empty, none is needed. */
+            roles: string[];
+            /** @description JSON Schema of the response. */
+            schema: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
+        InquiryEntry: components["schemas"]["InquiryRow"] | components["schemas"]["Inquiry"];
+        InquiryResponse: {
+            /** @description Id of the inquiry. In a request, the id in the path takes precedence. */
+            id: string;
+            /** @description Has to fit the inquiry's schema. */
+            response: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description An inquiry with what people need to know before they respond. */
+        InquiryRow: {
+            /** @description Id of the execution. */
+            id: string;
+            /** @description Any text by which rules can tell inquiries apart. */
+            route: string;
+            /** @description Minutes until the inquiry expires. It doesn't expire unless the number is positive. */
+            ttl: number | null;
+            /** @description The users who may respond; if empty, all. */
+            users: string[];
+            /** @description The roles of which a user needs one to respond; if empty, none is needed. */
+            roles: string[];
+            /** @description JSON Schema of the response. */
+            schema: {
+                [key: string]: unknown;
+            };
+            asked_at: string;
+            expires_at: string | null;
+            asked_by: string | null;
+            workflow: components["schemas"]["InquiringWorkflow"] | null;
+            /** @description `true` if the caller may respond. */
+            may_answer: boolean;
+        };
+        /**
+         * @description Progress of a trigger instance through the rules engine.
+         * @enum {string}
+         */
+        InstanceStatus: "pending" | "processing" | "processed" | "processing_failed";
+        /** @description A rule's type or its action, with parameters. */
+        Invocation: {
+            ref: string;
+            /** @default {} */
+            parameters: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description Progress of a key rotation. Send an empty object to begin, and then each response until `done` is `true`. */
+        KeyRotation: {
+            /** @default false */
+            done: boolean;
+            /**
+             * Format: uint64
+             * @description Number of documents that were encrypted again.
+             * @default 0
+             */
+            changed: number;
+            /**
+             * @description Nodes that have to take over the key file before the rotation goes on.
+             * @default []
+             */
+            waits_for: string[];
+            /** @default false */
+            has_begun: boolean;
+            /** @default null */
+            walk: components["schemas"]["RotationWalk"] | null;
+        };
+        KeyValuePair: {
+            id: string;
+            uid: string;
+            name: string;
+            description?: string | null;
+            value: string;
+            /** @description The value is stored encrypted. */
+            secret: boolean;
+            scope: components["schemas"]["Scope"];
+            expire_timestamp?: string | null;
+            /** @description `value` is the ciphertext. */
+            encrypted: boolean;
+            /** @description Owner of a key in the user scope. */
+            user?: string | null;
+        };
+        ListedFile: {
+            /** @description Relative to the pack. */
+            path: string;
+            /**
+             * Format: uint64
+             * @description In bytes.
+             */
+            size: number;
+        };
+        /** @description The request of an execution. */
+        LiveAction: {
+            id: string;
+            /** @description Ref of the action. */
+            action: string;
+            action_is_workflow: boolean;
+            parameters: components["schemas"]["ExecutionParameters"];
+            callback: {
+                [key: string]: unknown;
+            };
+            runner_info: components["schemas"]["RunnerInfo"];
+            /** @description Notifications, as in the definition of an action. */
+            notify?: unknown;
+        };
+        /** @description A live action as the stream shows it. */
+        LiveActionEvent: {
+            status: components["schemas"]["Status"];
+            start_timestamp: string;
+            end_timestamp?: string | null;
+            id: string;
+            /** @description Ref of the action. */
+            action: string;
+            action_is_workflow: boolean;
+            parameters: components["schemas"]["ExecutionParameters"];
+            callback: {
+                [key: string]: unknown;
+            };
+            runner_info: components["schemas"]["RunnerInfo"];
+            /** @description Notifications, as in the definition of an action. */
+            notify?: unknown;
+            context: components["schemas"]["ExecutionContext"];
+            /**
+             * Format: uint64
+             * @description Milliseconds between the request and the earliest start.
+             */
+            delay?: number | null;
+            workflow_execution?: string | null;
+            task_execution?: string | null;
+            /** @description The result as JSON text; of a large one only its beginning, as `preview`. */
+            result: string;
+        };
+        MappingFile: {
+            group: string;
+            description: string | null;
+            /** @default true */
+            enabled: boolean;
+            roles: string[];
+            /**
+             * @description `mappings/<file>.yaml`: the source of the assignments.
+             * @default
+             */
+            file_path: string;
+        };
+        NewLeader: {
+            leader: string;
+        };
+        /** @description The user who cordoned a node, and when. */
+        NodeCordon: {
+            user: string;
+            at: string;
+        };
+        NodeLease: {
+            /** @description Name of the duty, or ref of the sensor. */
+            name: string;
+            /** Format: uint64 */
+            epoch: number;
+            /**
+             * Format: uint64
+             * @description Milliseconds that are left unless the lease is renewed.
+             */
+            valid_ms: number;
+        };
+        /** @description The JSON of `/healthz/ready`. */
+        NodeReadiness: {
+            /** @description All dependencies are ready. */
+            ready: boolean;
+            dependencies: components["schemas"]["Dependency"][];
+        };
+        /** @description Proof that a node is alive. */
+        NodeSession: {
+            /** @default  */
+            node: string;
+            /** @default  */
+            node_id: string;
+            /**
+             * Format: uint64
+             * @default 0
+             */
+            epoch: number;
+            /** @default [] */
+            roles: string[];
+            /**
+             * @description The session wasn't renewed in time, and its duties and sensors were given to other nodes.
+             * @default false
+             */
+            suspended: boolean;
+            /**
+             * @description The node hands over its duties and sensors before it stops.
+             * @default false
+             */
+            draining: boolean;
+        };
+        OldestWaitingExecution: {
+            id: string;
+            /** @description Ref of the action. */
+            action: string;
+            status: components["schemas"]["Status"];
+            start_timestamp: string;
+        };
+        /** @description The first event of an output stream that begins with the last lines. */
+        OutputBeginEvent: {
+            /** @description Cursor for the page of lines before them; null if there are none. */
+            before: string | null;
+        };
+        /** @description A part of an execution's output. It may begin and end within a line. */
+        OutputChunk: {
+            id: string;
+            execution: string;
+            /** @description Name of the execution's task in its workflow. */
+            task: string | null;
+            timestamp: string;
+            output_type: components["schemas"]["OutputType"];
+            /**
+             * Format: uint64
+             * @description Number of the chunk's first line in the execution's output, from 1; null if it wasn't recorded.
+             */
+            line: number | null;
+            data: string;
+        };
+        /** @description A chunk of output in StackStorm's form. */
+        OutputEvent: {
+            id: string;
+            execution_id: string;
+            action_ref: string;
+            runner_ref: string;
+            timestamp: string;
+            output_type: components["schemas"]["OutputType"];
+            data: string;
+        };
+        /** @description A page of output. */
+        OutputLines: {
+            /** @description Oldest first. */
+            chunks: components["schemas"]["OutputChunk"][];
+            /** @description Cursor for earlier lines; null if there are none, or if the request had `after`. */
+            before: string | null;
+            /** @description Cursor for later lines; null for a search, and while there is no output. */
+            after: string | null;
+        };
+        /**
+         * @description Stream that a chunk of output came from.
+         * @enum {string}
+         */
+        OutputType: "stdout" | "stderr" | "output";
+        OwnPermissions: {
+            /** @description The result of each check, in their order. */
+            allowed: boolean[];
+        };
+        /** @description A registered pack. */
+        Pack: {
+            id: string;
+            uid: string;
+            ref: string;
+            name: string;
+            description: string;
+            version: string;
+            author: string;
+            email?: string | null;
+            /** @default [] */
+            keywords: string[];
+            /** @default [] */
+            contributors: string[];
+            /** @default [] */
+            files: string[];
+            /** @default [] */
+            dependencies: string[];
+            stackstorm_version?: string | null;
+            python_versions?: string[] | null;
+            /** @default {} */
+            system: {
+                [key: string]: unknown;
+            };
+            /** @description Directory on the server. */
+            path?: string | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description Refs of the resources outside a pack that would fail without it. */
+        PackDependents: {
+            /** @description Packs that declare it as a dependency. */
+            packs: string[];
+            /** @description Rules with its actions or triggers. */
+            rules: string[];
+            /** @description Workflows with its actions. */
+            workflows: string[];
+        };
+        /** @description The execution that installs or uninstalls packs. */
+        PackExecution: {
+            execution_id: string;
+        };
+        PackFile: {
+            /** @description Relative to the pack. */
+            file_path: string;
+            content: string;
+        };
+        PackIndex: {
+            status: components["schemas"]["IndexStatus"][];
+            /** @description The packs of all indexes by name. If several contain the same pack, the first one counts. */
+            index: {
+                [key: string]: components["schemas"]["IndexedPack"];
+            };
+        };
+        PackIndexHealth: {
+            indexes: components["schemas"]["IndexCounts"];
+            packs: components["schemas"]["IndexedPackCount"];
+        };
+        /** @description A node's last report on a pack. */
+        PackNode: {
+            node: string;
+            up: boolean;
+            state: components["schemas"]["PackState"];
+            /** @description Id of the revision that the report is about. */
+            content: string | null;
+            /** @description Why the node can't use that revision. */
+            error: string | null;
+            /** @description When the revision or the error last changed. */
+            since: string | null;
+        };
+        /** @description A pack's desired revision, and the nodes' reports on it. A pack in a directory of the node has neither. */
+        PackNodes: {
+            pack: string;
+            /** @description Id of the desired revision. */
+            content: string | null;
+            /**
+             * Format: uint64
+             * @description In bytes.
+             */
+            size?: number | null;
+            /** @description Where the pack was installed from, without passwords. */
+            source: string | null;
+            installed_at?: string | null;
+            nodes: components["schemas"]["PackNode"][];
+        };
+        /** @description The current revision of a pack, or a former one that is still stored. */
+        PackRevision: {
+            /** @description Hash of the content. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description In bytes.
+             */
+            size: number;
+            /** @description Where the pack was installed from, without passwords. */
+            source: string;
+            installed_at: string;
+            /** @description Files were changed after the installation. */
+            changed: boolean;
+            active_since: string;
+            /** @description Null for the current revision. */
+            replaced_at: string | null;
+        };
+        /** @description For `query`, the packs that mention it, best first. For `pack`, that pack, or an empty list if there is none. */
+        PackSearchResult: components["schemas"]["IndexedPack"][] | components["schemas"]["IndexedPack"];
+        /**
+         * @description State of a pack's desired revision on a node: `behind` until the node reports on it, `failed` if it can't be used.
+         * @enum {string}
+         */
+        PackState: "ready" | "behind" | "failed";
+        /** @description The worst state of each installed pack on the nodes that are up, by ref. */
+        PackStates: {
+            [key: string]: components["schemas"]["PackState"];
+        };
+        PackTree: {
+            pack: string;
+            /** @description Sorted by path, without compiled Python and the files of git. */
+            files: components["schemas"]["ListedFile"][];
+        };
+        PermissionDecision: {
+            allowed: boolean;
+            /** @description Null if no role gives the permission. */
+            reason: components["schemas"]["PermissionReason"] | null;
+        };
+        /** @description Permissions on one resource, or global permissions. */
+        PermissionGrant: {
+            /** @description `pack:acme`, `action:acme:deploy`, …; absent for global permissions. */
+            resource_uid?: string | null;
+            permission_types: string[];
+        };
+        /** @description A role that gives a permission. */
+        PermissionReason: {
+            role: string;
+            /** @description The grant that suffices; null if the role gives the permission because it is a system role. */
+            grant: components["schemas"]["PermissionGrant"] | null;
+        };
+        /** @description Descriptions of the permissions that can be granted on a resource type, by name. */
+        PermissionTypes: {
+            [key: string]: string;
+        };
+        /** @description The permission types of each resource type. */
+        PermissionTypesByResource: {
+            [key: string]: components["schemas"]["PermissionTypes"];
+        };
+        /** @description An execution that holds a permit or waits for one. */
+        PermitExecution: {
+            id: string;
+            action: string;
+            user: string | null;
+            /**
+             * @description Executions with the same key share a threshold. A policy with attributes has a key for each combination of their
+             *     values.
+             */
+            key: string;
+            /** @description When it got the permit, or began to wait. */
+            since: string;
+        };
+        /** @description A policy on an action. */
+        Policy: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @default true */
+            enabled: boolean;
+            /** @description Ref of the action, which need not exist. */
+            resource_ref: string;
+            policy_type: string;
+            /** @default {} */
+            parameters: {
+                [key: string]: unknown;
+            };
+            /** @default  */
+            metadata_file: string;
+        };
+        /** @description The executions that run under a concurrency policy, and those that wait for it. */
+        PolicyPermits: {
+            /**
+             * Format: int64
+             * @description Null for other kinds of policies.
+             */
+            threshold: number | null;
+            /**
+             * Format: uint
+             * @description Number of permits in use, counted up to 100.
+             */
+            held: number;
+            /** @description The holders that the caller may view, oldest first. */
+            holders: components["schemas"]["PermitExecution"][];
+            /**
+             * Format: uint
+             * @description Number of waiting executions, counted up to 1000.
+             */
+            waiting: number;
+            /** @description The oldest 100 waiters that the caller may view. */
+            waiters: components["schemas"]["PermitExecution"][];
+        };
+        /** @description A built-in kind of policy. */
+        PolicyType: {
+            name: string;
+            description: string;
+            /** @description Kind of resource that its policies apply to. */
+            resource_type: string;
+            enabled: boolean;
+            /** @description StackStorm's Python module for this type. */
+            module: string;
+            /** @description Maps parameter names to schemas. */
+            parameters: {
+                [key: string]: unknown;
+            };
+            id: string;
+            ref: string;
+            uid: string;
+        };
+        /** @description A concurrency policy that an execution waits for. */
+        PolicyWait: {
+            /** @description Null if the policy has been deleted. */
+            ref: string | null;
+            /** Format: int64 */
+            threshold: number | null;
+            /** @description Up to 20 of the executions that hold the permits. */
+            holders: components["schemas"]["BlockingExecution"][];
+            /**
+             * Format: uint64
+             * @description Number of executions that have waited longer.
+             */
+            ahead: number;
+        };
+        PurgeOutcome: {
+            /**
+             * Format: uint64
+             * @description Number of records that match.
+             */
+            found: number;
+        };
+        /** @description Number of changes made by applying definitions. */
+        RbacChanges: {
+            /**
+             * Format: uint
+             * @default 0
+             */
+            roles_changed: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            roles_removed: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            assignments_added: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            assignments_removed: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            mappings_changed: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            mappings_removed: number;
+            /**
+             * Format: uint
+             * @default 0
+             */
+            users_changed: number;
+        };
+        /** @description The content of all files in `roles/`, `assignments/`, `mappings/` and `users/`. */
+        RbacDefinitions: {
+            /** @default [] */
+            roles: components["schemas"]["RoleFile"][];
+            /** @default [] */
+            assignments: components["schemas"]["AssignmentFile"][];
+            /** @default [] */
+            mappings: components["schemas"]["MappingFile"][];
+            /** @default [] */
+            users: components["schemas"]["UserFile"][];
+        };
+        /** @description The effect that definitions would have. */
+        RbacPreview: {
+            changes: components["schemas"]["RbacChanges"];
+            /** @description The caller would still be an administrator. */
+            keeps_admin: boolean;
+        };
+        ReEmittedTriggerInstance: {
+            message: string;
+            /** @description Payload of the new instance. Its `__context.original_id` names the original. */
+            payload: unknown;
+        };
+        /** @description Number of registered resources of each kind that was processed. */
+        RegisteredCounts: {
+            /** Format: uint */
+            runners?: number | null;
+            /** Format: uint */
+            rule_types?: number | null;
+            /** Format: uint */
+            policy_types?: number | null;
+            /** Format: uint */
+            triggers?: number | null;
+            /** Format: uint */
+            sensors?: number | null;
+            /** Format: uint */
+            actions?: number | null;
+            /** Format: uint */
+            rules?: number | null;
+            /** Format: uint */
+            aliases?: number | null;
+            /** Format: uint */
+            policies?: number | null;
+            /** Format: uint */
+            configs?: number | null;
+        };
+        /** @description A node's own report. That of another node than the one that answers may be a minute old. */
+        ReportedNodeState: {
+            /** @description Release that the node runs. */
+            version: string;
+            /**
+             * Format: uint64
+             * @description Number of actions that run on the node.
+             */
+            running: number;
+            /**
+             * Format: uint64
+             * @description Maximum number of actions that run on the node at a time; 0 if it runs none.
+             */
+            slots: number;
+            /** @description Time of the cordon that the node respects. */
+            cordoned_at: string | null;
+            dependencies: components["schemas"]["Dependency"][];
+            reported_at: string;
+        };
+        RevokedTokens: {
+            user: string;
+            /**
+             * Format: uint64
+             * @description Number of tokens that were still valid.
+             */
+            ended: number;
+        };
+        /** @description A named set of grants. */
+        Role: {
+            name: string;
+            description: string;
+            /** @description The role is built in and can't be edited. */
+            system: boolean;
+            /** @description The same as `permission_grant_ids`. */
+            permission_grants: string[];
+            id: string;
+            permission_grant_ids: string[];
+            permission_grant_objects: components["schemas"]["RoleGrant"][];
+        };
+        RoleAssignment: {
+            id: string;
+            user: string;
+            role: string;
+            /** @description `assignments/<file>.yaml`, `mappings/<file>.yaml`, or `API`. */
+            source: string;
+            /** @default  */
+            description: string;
+            /**
+             * @description Assigned through a group at the user's last login.
+             * @default false
+             */
+            is_remote: boolean;
+        };
+        RoleFile: {
+            name: string;
+            description: string | null;
+            /** @default true */
+            enabled: boolean;
+            /** @default [] */
+            permission_grants: components["schemas"]["PermissionGrant"][];
+        };
+        /** @description Permissions on one resource, or global permissions. */
+        RoleGrant: {
+            id: string;
+            /** @description Null for global permissions. */
+            resource_uid: string | null;
+            resource_type: string | null;
+            permission_types: string[];
+        };
+        /** @description A walk over all secrets. */
+        RotationWalk: {
+            /** @description Fingerprint of the key file with which the walk began. With another one, it has to begin again. */
+            keys: string;
+            at: components["schemas"]["SecretsCursor"];
+            /**
+             * Format: uint64
+             * @description Number of documents that this walk has encrypted again.
+             */
+            changed: number;
+        };
+        /** @description A rule, which runs an action for each matching trigger instance. */
+        Rule: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @description Its `ref` is `standard` or `backstop`. */
+            type: components["schemas"]["Invocation"];
+            /** @description Absent if the trigger has been deleted. */
+            trigger?: components["schemas"]["RuleTrigger"] | null;
+            /** @description Maps a field such as `trigger.name` to `{type, pattern}`. */
+            criteria: {
+                [key: string]: unknown;
+            };
+            action: components["schemas"]["RuleAction"];
+            enabled: boolean;
+            /** @description Its `user` is the one who last wrote the rule through the API. */
+            context: {
+                [key: string]: unknown;
+            };
+            tags: components["schemas"]["Tag"][];
+            /** @description Path of the rule's file in its pack; empty if it has none. */
+            metadata_file: string;
+        };
+        RuleAction: {
+            ref: string;
+            /** @description Secrets are masked unless an administrator asks for them. */
+            parameters: components["schemas"]["ExecutionParameters"];
+            /** @description Description of the action; only in views. */
+            description?: string | null;
+        };
+        RuleActivity: {
+            /** @description Number of executions that the rule started on each day, the earliest first. */
+            fired: number[];
+            /** @description Number of its failures on each day. */
+            failed: number[];
+            /** @description Time of its latest enforcement. */
+            last: string | null;
+        };
+        /** @description Record of a trigger instance that matched a rule, and of the result. */
+        RuleEnforcement: {
+            id: string;
+            trigger_instance_id: string;
+            execution_id?: string | null;
+            failure_reason?: string | null;
+            rule: components["schemas"]["EnforcedRule"];
+            enforced_at: string;
+            status: components["schemas"]["EnforcementStatus"];
+        };
+        /** @description A rule enforcement with its trigger instance and its execution. */
+        RuleEnforcementView: {
+            id: string;
+            trigger_instance_id: string;
+            execution_id?: string | null;
+            failure_reason?: string | null;
+            rule: components["schemas"]["EnforcedRule"];
+            enforced_at: string;
+            status: components["schemas"]["EnforcementStatus"];
+            trigger_instance: components["schemas"]["EnforcedInstance"];
+            execution: components["schemas"]["EnforcedExecution"];
+        };
+        /** @description A rule as it was when it started the execution. */
+        RuleSnapshot: {
+            id?: string | null;
+            uid?: string | null;
+            ref: string;
+            pack?: string | null;
+            name: string;
+            description?: string | null;
+            enabled?: boolean | null;
+            trigger?: {
+                [key: string]: unknown;
+            } | null;
+            criteria?: {
+                [key: string]: unknown;
+            } | null;
+            action?: {
+                [key: string]: unknown;
+            } | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description Dry run of a rule on one trigger instance. */
+        RuleTrial: {
+            result: components["schemas"]["TrialResult"];
+            /** @description Why the rule fails. */
+            reason: string | null;
+            /** @description Null if the response would be too large. */
+            criteria: components["schemas"]["TriedCriterion"][] | null;
+            /**
+             * @description The action's parameters, with secrets masked. Null if there would be no execution, if the caller may not view it,
+             *     or if the response would be too large.
+             */
+            parameters: {
+                [key: string]: unknown;
+            } | null;
+            /** @description Ref of the rule. */
+            rule: string;
+            trigger_instance: string;
+            occurrence_time: string;
+        };
+        RuleTrials: {
+            trials: components["schemas"]["RuleTrial"][];
+            /** @description The next times at which the rule's timer fires; only if one rule was tried. */
+            next_times?: string[] | null;
+            /**
+             * Format: uint64
+             * @description Number of rules that the caller may not view; only if all rules were tried.
+             */
+            hidden?: number | null;
+        };
+        RuleTrigger: {
+            /** @description Ref of the trigger type. */
+            type: string;
+            parameters: {
+                [key: string]: unknown;
+            };
+            ref: string;
+            /** @description Description of the trigger type; only in views. */
+            description?: string | null;
+        };
+        RuleType: {
+            id: string;
+            name: string;
+            description: string;
+            enabled: boolean;
+            parameters: {
+                [key: string]: unknown;
+            };
+        };
+        RulesActivity: {
+            /**
+             * Format: uint32
+             * @description Number of days that are counted. The last one ends now.
+             */
+            days: number;
+            /** @description The rules that were enforced in that time, by their refs. */
+            rules: {
+                [key: string]: components["schemas"]["RuleActivity"];
+            };
+        };
+        /** @description The process that runs an execution; empty until one has claimed it. */
+        RunnerInfo: {
+            hostname?: string | null;
+            /** Format: uint32 */
+            pid?: number | null;
+        };
+        /** @description A runner type as it was when the execution was requested. */
+        RunnerSnapshot: {
+            id?: string | null;
+            uid?: string | null;
+            name: string;
+            description?: string | null;
+            enabled?: boolean | null;
+            runner_module?: string | null;
+            /** @description Schemas of the parameters, by name. */
+            runner_parameters?: {
+                [key: string]: unknown;
+            } | null;
+            /** @description Key of the result that the action's `output_schema` describes. */
+            output_key?: string | null;
+            output_schema?: {
+                [key: string]: unknown;
+            } | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description A runner: its name, StackStorm's module for it, and the parameters that it takes. */
+        RunnerType: {
+            id: string;
+            uid: string;
+            name: string;
+            description?: string | null;
+            /** @default true */
+            enabled: boolean;
+            runner_package?: string | null;
+            runner_module: string;
+            query_module?: string | null;
+            /**
+             * @description Maps parameter names to schemas.
+             * @default {}
+             */
+            runner_parameters: {
+                [key: string]: unknown;
+            };
+            /** @description Key of the result that an action's `output_schema` describes. */
+            output_key?: string | null;
+            /** @default {} */
+            output_schema: {
+                [key: string]: unknown;
+            };
+        };
+        /**
+         * @description `st2kv.system` or `st2kv.user`.
+         * @enum {string}
+         */
+        Scope: "st2kv.system" | "st2kv.user";
+        /** @description Place from which a walk over all secrets goes on. */
+        SecretsCursor: {
+            kind: components["schemas"]["SecretsKind"];
+            /** @description The last document that was read. */
+            after: string | null;
+        };
+        /**
+         * @description A kind of documents that contain secrets.
+         * @enum {string}
+         */
+        SecretsKind: "tokens" | "keys" | "users" | "executions";
+        SensorAssignment: {
+            /** @default  */
+            sensor: string;
+            /**
+             * Format: uint64
+             * @default 0
+             */
+            epoch: number;
+            /**
+             * @description Name of the node that runs the sensor.
+             * @default null
+             */
+            node: string | null;
+            /**
+             * @description The node should stop the sensor.
+             * @default false
+             */
+            moves: boolean;
+            /** @description Names of the only nodes that may run the sensor. Without any, all nodes may. */
+            pinned_to?: string[];
+        };
+        /** @description Line that a sensor has printed or logged. */
+        SensorLine: {
+            at: string;
+            level: components["schemas"]["SensorLogLevel"];
+            text: string;
+        };
+        /**
+         * @description Severity of a line. Standard output counts as information, standard error as a warning.
+         * @enum {string}
+         */
+        SensorLogLevel: "info" | "warning" | "error";
+        SensorOutput: {
+            ref: string;
+            /** @description The last lines that the sensor has printed or logged, oldest first. */
+            lines: components["schemas"]["SensorLine"][];
+        };
+        /** @description The last report of the node that runs a sensor. */
+        SensorReport: {
+            ref: string;
+            node: string;
+            /**
+             * Format: uint64
+             * @description Epoch of the lease under which the sensor runs.
+             */
+            epoch: number;
+            state: components["schemas"]["SensorState"];
+            /** @description When the sensor entered this state. */
+            since: string;
+            /** Format: int32 */
+            pid: number | null;
+            /**
+             * Format: uint64
+             * @description Number of restarts under this epoch.
+             */
+            restarts: number;
+            last_error: string | null;
+        };
+        /** @enum {string} */
+        SensorState: "starting" | "running" | "stopping" | "idle" | "backing-off" | "exited" | "deposed" | "stopped";
+        /** @description The last report on a sensor, if there is one. */
+        SensorStatus: components["schemas"]["SensorReport"] | components["schemas"]["UnreportedSensor"];
+        /** @description A sensor class of a pack. */
+        SensorType: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            artifact_uri: string;
+            entry_point: string;
+            /** @default true */
+            enabled: boolean;
+            /** @default [] */
+            trigger_types: string[];
+            /**
+             * Format: uint64
+             * @description In seconds; absent for passive sensors.
+             */
+            poll_interval?: number | null;
+            /** @default  */
+            metadata_file: string;
+            /** @description When a user last asked for a restart. */
+            restarted_at?: string | null;
+        };
+        ServiceCapabilities: {
+            name: string;
+            type: components["schemas"]["ServiceKind"];
+            hostname: string;
+            /**
+             * Format: uint32
+             * @description Absent while the node starts.
+             */
+            pid?: number | null;
+            listen_host?: string | null;
+            /** Format: uint16 */
+            listen_port?: number | null;
+            /** @description Only for the service `auth`. */
+            listen_ssl?: boolean | null;
+        };
+        ServiceGroups: {
+            /** @description Names of the services that at least one node provides. */
+            groups: string[];
+        };
+        /**
+         * @description An active service answers requests, and a passive one works in the background.
+         * @enum {string}
+         */
+        ServiceKind: "active" | "passive";
+        /** @description A node that provides a service. */
+        ServiceMember: {
+            group_id: string;
+            member_id: string;
+            capabilities: components["schemas"]["ServiceCapabilities"];
+        };
+        ServiceMembers: {
+            members: components["schemas"]["ServiceMember"][];
+        };
+        SessionUser: {
+            name: string;
+            roles: string[];
+            is_admin: boolean;
+            /** @description Null unless the credential is a token. */
+            expires: string | null;
+        };
+        SignInMethods: {
+            password: boolean;
+            sso: boolean;
+        };
+        SsoStatus: {
+            enabled: boolean;
+        };
+        /**
+         * @description Status of an execution, in the order in which StackStorm's error messages list them.
+         * @enum {string}
+         */
+        Status: "requested" | "scheduled" | "delayed" | "running" | "succeeded" | "failed" | "timeout" | "abandoned" | "canceling" | "canceled" | "pending" | "pausing" | "paused" | "resuming";
+        /** @description A status of an execution, and the time at which it began. */
+        StatusChange: {
+            timestamp: string;
+            status: components["schemas"]["Status"];
+        };
+        Tag: {
+            name: string;
+            value: string;
+        };
+        /** @description A trigger that fires on a schedule. */
+        Timer: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @description Ref of the trigger type. */
+            type: string;
+            parameters: {
+                [key: string]: unknown;
+            };
+            /** @description Null if the timer won't fire again. */
+            next_time: string | null;
+        };
+        /** @description An access token. */
+        Token: {
+            id: string;
+            user: string;
+            token: string;
+            expiry: string;
+            /** @default {} */
+            metadata: {
+                [key: string]: unknown;
+            };
+            /**
+             * @description Created by the system for a sensor or an action.
+             * @default false
+             */
+            service: boolean;
+        };
+        TokenValidation: {
+            valid: boolean;
+        };
+        /** @description Everything that followed from one trigger instance or request. */
+        Trace: {
+            /** @description Id of the execution or trigger instance with which the trace starts. */
+            id: string;
+            uid: string;
+            trace_tag: string;
+            start_timestamp: string;
+            trigger_instances: components["schemas"]["TraceComponent"][];
+            rules: components["schemas"]["TraceComponent"][];
+            action_executions: components["schemas"]["TraceComponent"][];
+        };
+        /** @description The component that caused another one; an empty object if there is none. */
+        TraceCause: {
+            type?: components["schemas"]["TraceCauseKind"] | null;
+            /** @description For a rule, its id and that of the trigger instance, with a colon between them. */
+            id?: string | null;
+        };
+        /** @enum {string} */
+        TraceCauseKind: "trigger_instance" | "rule" | "action_execution";
+        /** @description A trigger instance, rule or execution in a trace. */
+        TraceComponent: {
+            object_id: string;
+            /** @description Ref of the trigger, rule or action. */
+            ref: string;
+            updated_at: string;
+            caused_by: components["schemas"]["TraceCause"];
+        };
+        /**
+         * @description Outcome of a rule for one trigger instance: it `fires`; it `fails`, because it can't be matched or its action can't be
+         *     run; it `refuses`, because its criteria don't match; or, as a backstop rule, it `yields` to a standard rule.
+         * @enum {string}
+         */
+        TrialResult: "fires" | "fails" | "refuses" | "yields";
+        TriedCriterion: {
+            /** @description The field, as the rule names it. */
+            field: string;
+            matched: boolean;
+            /** @description The value that the criterion saw, with credentials masked. */
+            value: unknown;
+            error: string | null;
+        };
+        /** @description A trigger type with parameters. Rules refer to it. */
+        Trigger: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /** @description Ref of the trigger type. */
+            type: string;
+            parameters: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description A stored event of a trigger. */
+        TriggerInstance: {
+            id: string;
+            /** @description Ref of the trigger. */
+            trigger: string;
+            /** @description Credentials in a webhook's headers are masked unless an administrator asks for secrets. */
+            payload: unknown;
+            occurrence_time: string;
+            status: components["schemas"]["InstanceStatus"];
+            /** @description Reason for the status `processing_failed`. */
+            failure_reason?: string | null;
+        };
+        /** @description An entry of a list: a row with `view=row`, otherwise the whole trigger instance. */
+        TriggerInstanceEntry: components["schemas"]["TriggerInstance"] | components["schemas"]["TriggerInstanceRow"];
+        /** @description Short form of a trigger instance, with what rules made of it. */
+        TriggerInstanceRow: {
+            id: string;
+            /** @description Ref of the trigger. */
+            trigger: string;
+            status: components["schemas"]["InstanceStatus"];
+            occurrence_time: string;
+            /** @description Reason for the status `processing_failed`. */
+            failure_reason?: string | null;
+            /** @description The payload, as one line. */
+            about: string;
+            /**
+             * Format: uint64
+             * @description Number of rules that started an execution.
+             */
+            fired: number;
+            /**
+             * Format: uint64
+             * @description Number of rules that failed.
+             */
+            failed: number;
+        };
+        /** @description The trigger instance that a rule matched, with secrets masked. */
+        TriggerInstanceSnapshot: {
+            id: string;
+            /** @description Ref of the trigger. */
+            trigger?: string | null;
+            payload?: unknown;
+            occurrence_time?: string | null;
+            status?: string | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description A trigger as it was when its rule started the execution. */
+        TriggerSnapshot: {
+            id?: string | null;
+            uid?: string | null;
+            ref?: string | null;
+            pack?: string | null;
+            name?: string | null;
+            /** @description Ref of the trigger type. */
+            type?: string | null;
+            parameters?: {
+                [key: string]: unknown;
+            } | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description A kind of event, with the schemas of its parameters and payload. */
+        TriggerType: {
+            id: string;
+            uid: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            payload_schema: {
+                [key: string]: unknown;
+            };
+            parameters_schema: {
+                [key: string]: unknown;
+            };
+            tags: components["schemas"]["Tag"][];
+            /** @description Path of the file in the pack that defines the trigger type. */
+            metadata_file?: string | null;
+        };
+        /** @description A trigger type as it was when a rule started the execution. */
+        TriggerTypeSnapshot: {
+            id?: string | null;
+            uid?: string | null;
+            ref?: string | null;
+            pack?: string | null;
+            name?: string | null;
+            description?: string | null;
+            payload_schema?: {
+                [key: string]: unknown;
+            } | null;
+            parameters_schema?: {
+                [key: string]: unknown;
+            } | null;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description A sensor on which no node has reported. */
+        UnreportedSensor: {
+            ref: string;
+            /** @enum {string} */
+            state: "unknown";
+        };
+        /** @description Outcome of a request to change an execution's status. Both have status 200, as StackStorm's clients expect. */
+        UpdateOutcome: components["schemas"]["Execution"] | {
+            faultstring: string;
+        };
+        /** @description Outcome of the registration that follows a change of files. */
+        UpdatedPack: {
+            pack: string;
+            registered: components["schemas"]["RegisteredCounts"];
+            /** @description Reasons why files weren't registered. */
+            skipped: string[];
+        };
+        /** @description A user who has logged in at least once, or has a role. */
+        User: {
+            name: string;
+            /** @description The user is a program that may request tokens for other users. */
+            is_service: boolean;
+            /** @description The user was removed where passwords are checked, so no credential is valid. */
+            is_locked_out: boolean;
+            roles: string[];
+            has_sessions: boolean;
+            has_api_keys: boolean;
+            /** @description Null if it isn't among the latest sign-ins. */
+            last_sign_in: string | null;
+        };
+        /** @description Properties of a user that StackStorm stores but offers no way to set. */
+        UserFile: {
+            username: string;
+            description: string | null;
+            /**
+             * @description The user is a program that may request tokens for other users.
+             * @default false
+             */
+            is_service: boolean;
+            /**
+             * @description Names on other services, such as `slack: bobby`.
+             * @default {}
+             */
+            nicknames: {
+                [key: string]: string;
+            };
+        };
+        /** @description A valid token of a browser or a program, without the token itself. */
+        UserSession: {
+            id: string;
+            is_browser: boolean;
+            /** @description The request's cookie belongs to this session. */
+            is_current: boolean;
+            signed_in_at: string;
+            expires_at: string;
+        };
+        /** @description The reason why an execution makes no progress. */
+        Wait: {
+            /** @description Null if the execution is running or completed. */
+            reason: components["schemas"]["WaitReason"] | null;
+            /** @description Explanation of an outage. */
+            message: string | null;
+            /**
+             * Format: uint64
+             * @description Number of earlier executions that also wait for a runner.
+             */
+            ahead: number | null;
+            /** @description The inquiry for which a workflow has paused. */
+            inquiry: string | null;
+            /** @description The earliest start of a delayed execution. */
+            until: string | null;
+            paused_by: string | null;
+            /** @description The concurrency policies whose permits the execution waits for. */
+            policies: components["schemas"]["PolicyWait"][];
+        };
+        /**
+         * @description The thing that an execution waits for, or from `no_majority` on the outage that holds it up.
+         * @enum {string}
+         */
+        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner";
+        WorkflowEdge: {
+            from: string;
+            to: string;
+            /**
+             * Format: uint
+             * @description Position among the task's transitions; absent in action chains.
+             */
+            transition?: number | null;
+            /** @description The condition: an expression in Orquesta, a clause such as `on-success` in Mistral, and a status in action chains. */
+            when: string | null;
+        };
+        /** @enum {string} */
+        WorkflowEngine: "orquesta" | "action-chain" | "mistral";
+        /** @description A fault of a workflow's definition. */
+        WorkflowFault: {
+            type: components["schemas"]["WorkflowFaultKind"];
+            message: string;
+            /** @description Path in the definition; null for its root. */
+            spec_path: string | null;
+            /** @description Path in the schema of Orquesta's definitions. */
+            schema_path: string | null;
+            /** @description Only for faults of expressions and variables; null if the language is unclear. */
+            language?: components["schemas"]["ExpressionLanguage"] | null;
+            expression?: string | null;
+            /** @description Only for faults that don't keep the workflow from starting. */
+            severity?: components["schemas"]["WorkflowFaultSeverity"] | null;
+        };
+        /**
+         * @description `content` concerns the use of actions, and `context` that of variables.
+         * @enum {string}
+         */
+        WorkflowFaultKind: "content" | "context" | "expression" | "semantic" | "syntax";
+        /** @enum {string} */
+        WorkflowFaultSeverity: "warning";
+        WorkflowGraph: {
+            /** @description Names of the tasks with which the workflow starts. */
+            starts: string[];
+            nodes: components["schemas"]["WorkflowNode"][];
+            edges: components["schemas"]["WorkflowEdge"][];
+        };
+        /** @description The preceding tasks that a join waits for: `all`, or a number of them. */
+        WorkflowJoin: "all" | number;
+        /** @description A task or an engine command. Those of action chains, and Mistral's commands, only have a name, a kind and an action. */
+        WorkflowNode: {
+            name: string;
+            kind: components["schemas"]["WorkflowNodeKind"];
+            action: string | null;
+            with_items?: boolean | null;
+            join?: components["schemas"]["WorkflowJoin"] | null;
+            /** @description `true` if the task runs once for each of several transitions that lead to it. */
+            split?: boolean | null;
+            /** @description `true` if transitions lead from the task back to it. */
+            cyclic?: boolean | null;
+            /** @description `true` if the task can be retried. */
+            retries?: boolean | null;
+        };
+        /** @enum {string} */
+        WorkflowNodeKind: "task" | "command";
+        /** @description Status of a workflow or a task instance: that of an execution, `retrying`, or the text `null` before it has started. */
+        WorkflowStatus: ("null" | "retrying") | components["schemas"]["Status"];
+        /**
+         * @description A task instance: there is one for each time that the workflow reaches a task. In action chains it only has an id, a
+         *     name, a status, a start and an end.
+         */
+        WorkflowTask: {
+            /** @description In action chains the id of the execution, or null if that could not be requested. */
+            id: string | null;
+            /**
+             * Format: uint32
+             * @description Number of the instance in the workflow.
+             */
+            seq?: number | null;
+            /** @description Name of the task. */
+            task: string;
+            /** Format: uint32 */
+            route?: number | null;
+            status: components["schemas"]["WorkflowStatus"];
+            created?: string | null;
+            updated?: string | null;
+            started: string | null;
+            ended: string | null;
+            /**
+             * @description The transitions that led here, with the numbers of the instances that they came from. Orquesta names them
+             *     `TASK__tNUMBER`, and Mistral `TASK`.
+             */
+            before?: {
+                [key: string]: number;
+            } | null;
+            /**
+             * Format: uint
+             * @description Number of items, once the task has completed.
+             */
+            items?: number | null;
+            /** @description Number of items by status. Without `view=row`, only completed tasks have it. */
+            item_counts?: {
+                [key: string]: number;
+            } | null;
+            /** @description With `view=row` and `depth`, the workflow that the task runs. */
+            workflow?: components["schemas"]["WorkflowView"] | null;
+            /** @description With `view=row`, the task's tries, oldest first. A task with items has the one that explains its status. */
+            executions?: components["schemas"]["ExecutionRow"][] | null;
+        };
+        /** @description A workflow's graph, and its task instances with their times. */
+        WorkflowView: {
+            id: string;
+            engine: components["schemas"]["WorkflowEngine"];
+            /** @description The execution that represents the workflow. */
+            execution: string;
+            status: components["schemas"]["WorkflowStatus"];
+            created: string;
+            updated: string;
+            finished: string | null;
+            /** @description Null if the definition has no valid graph. */
+            graph: components["schemas"]["WorkflowGraph"] | null;
+            /** @description Task instances, in the order in which they started. */
+            tasks: components["schemas"]["WorkflowTask"][];
+            /** @description `true` if there are more task instances. */
+            truncated: boolean;
+            /** @description The re-run that has continued the workflow since. */
+            continued_by?: string | null;
+            /** @description With `view=row`, the value of `changed_since` for the next request. */
+            as_of?: string | null;
+        };
+    };
+    responses: never;
+    parameters: never;
+    requestBodies: never;
+    headers: never;
+    pathItems: never;
+}
+export type Action = components['schemas']['Action'];
+export type ActionAlias = components['schemas']['ActionAlias'];
+export type ActionParameters = components['schemas']['ActionParameters'];
+export type ActionSnapshot = components['schemas']['ActionSnapshot'];
+export type AliasExecution = components['schemas']['AliasExecution'];
+export type AliasExecutions = components['schemas']['AliasExecutions'];
+export type AliasHelp = components['schemas']['AliasHelp'];
+export type AliasHelpEntry = components['schemas']['AliasHelpEntry'];
+export type AliasMatch = components['schemas']['AliasMatch'];
+export type AnnouncementEvent = components['schemas']['AnnouncementEvent'];
+export type ApiKey = components['schemas']['ApiKey'];
+export type ApiVersion = components['schemas']['ApiVersion'];
+export type AssignmentFile = components['schemas']['AssignmentFile'];
+export type AuditEntry = components['schemas']['AuditEntry'];
+export type AuditEvent = components['schemas']['AuditEvent'];
+export type AuditOutcome = components['schemas']['AuditOutcome'];
+export type Authentication = components['schemas']['Authentication'];
+export type AuthenticationMethod = components['schemas']['AuthenticationMethod'];
+export type BlockingExecution = components['schemas']['BlockingExecution'];
+export type BrowserSession = components['schemas']['BrowserSession'];
+export type BulkChange = components['schemas']['BulkChange'];
+export type BulkCount = components['schemas']['BulkCount'];
+export type BulkFailure = components['schemas']['BulkFailure'];
+export type BulkOperation = components['schemas']['BulkOperation'];
+export type ChangedCollection = components['schemas']['ChangedCollection'];
+export type ClusterMember = components['schemas']['ClusterMember'];
+export type ClusterNode = components['schemas']['ClusterNode'];
+export type ClusterStatus = components['schemas']['ClusterStatus'];
+export type ClusterWork = components['schemas']['ClusterWork'];
+export type CollectionChangeEvent = components['schemas']['CollectionChangeEvent'];
+export type Config = components['schemas']['Config'];
+export type ConfigSchema = components['schemas']['ConfigSchema'];
+export type ContextChainTask = components['schemas']['ContextChainTask'];
+export type ContextLink = components['schemas']['ContextLink'];
+export type ContextParent = components['schemas']['ContextParent'];
+export type ContextRerun = components['schemas']['ContextRerun'];
+export type ContextTask = components['schemas']['ContextTask'];
+export type ContextTrace = components['schemas']['ContextTrace'];
+export type CreatedApiKey = components['schemas']['CreatedApiKey'];
+export type CredentialLocation = components['schemas']['CredentialLocation'];
+export type CurrentUser = components['schemas']['CurrentUser'];
+export type CurrentUserRoles = components['schemas']['CurrentUserRoles'];
+export type Dependency = components['schemas']['Dependency'];
+export type Duty = components['schemas']['Duty'];
+export type DutyAssignment = components['schemas']['DutyAssignment'];
+export type EnforcedAction = components['schemas']['EnforcedAction'];
+export type EnforcedExecution = components['schemas']['EnforcedExecution'];
+export type EnforcedInstance = components['schemas']['EnforcedInstance'];
+export type EnforcedRule = components['schemas']['EnforcedRule'];
+export type EnforcedRunner = components['schemas']['EnforcedRunner'];
+export type EnforcementStatus = components['schemas']['EnforcementStatus'];
+export type Error = components['schemas']['Error'];
+export type Evaluation = components['schemas']['Evaluation'];
+export type Execution = components['schemas']['Execution'];
+export type ExecutionContext = components['schemas']['ExecutionContext'];
+export type ExecutionDefinition = components['schemas']['ExecutionDefinition'];
+export type ExecutionEntry = components['schemas']['ExecutionEntry'];
+export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues'];
+export type ExecutionParameters = components['schemas']['ExecutionParameters'];
+export type ExecutionRow = components['schemas']['ExecutionRow'];
+export type ExecutionTask = components['schemas']['ExecutionTask'];
+export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
+export type FileDifference = components['schemas']['FileDifference'];
+export type FormatVersions = components['schemas']['FormatVersions'];
+export type Histogram = components['schemas']['Histogram'];
+export type HistogramBar = components['schemas']['HistogramBar'];
+export type IndexCounts = components['schemas']['IndexCounts'];
+export type IndexErrorKind = components['schemas']['IndexErrorKind'];
+export type IndexStatus = components['schemas']['IndexStatus'];
+export type IndexedPack = components['schemas']['IndexedPack'];
+export type IndexedPackCount = components['schemas']['IndexedPackCount'];
+export type InquiringWorkflow = components['schemas']['InquiringWorkflow'];
+export type Inquiry = components['schemas']['Inquiry'];
+export type InquiryEntry = components['schemas']['InquiryEntry'];
+export type InquiryResponse = components['schemas']['InquiryResponse'];
+export type InquiryRow = components['schemas']['InquiryRow'];
+export type InstanceStatus = components['schemas']['InstanceStatus'];
+export type Invocation = components['schemas']['Invocation'];
+export type KeyRotation = components['schemas']['KeyRotation'];
+export type KeyValuePair = components['schemas']['KeyValuePair'];
+export type ListedFile = components['schemas']['ListedFile'];
+export type LiveAction = components['schemas']['LiveAction'];
+export type LiveActionEvent = components['schemas']['LiveActionEvent'];
+export type MappingFile = components['schemas']['MappingFile'];
+export type NewLeader = components['schemas']['NewLeader'];
+export type NodeCordon = components['schemas']['NodeCordon'];
+export type NodeLease = components['schemas']['NodeLease'];
+export type NodeReadiness = components['schemas']['NodeReadiness'];
+export type NodeSession = components['schemas']['NodeSession'];
+export type OldestWaitingExecution = components['schemas']['OldestWaitingExecution'];
+export type OutputBeginEvent = components['schemas']['OutputBeginEvent'];
+export type OutputChunk = components['schemas']['OutputChunk'];
+export type OutputEvent = components['schemas']['OutputEvent'];
+export type OutputLines = components['schemas']['OutputLines'];
+export type OutputType = components['schemas']['OutputType'];
+export type OwnPermissions = components['schemas']['OwnPermissions'];
+export type Pack = components['schemas']['Pack'];
+export type PackDependents = components['schemas']['PackDependents'];
+export type PackExecution = components['schemas']['PackExecution'];
+export type PackFile = components['schemas']['PackFile'];
+export type PackIndex = components['schemas']['PackIndex'];
+export type PackIndexHealth = components['schemas']['PackIndexHealth'];
+export type PackNode = components['schemas']['PackNode'];
+export type PackNodes = components['schemas']['PackNodes'];
+export type PackRevision = components['schemas']['PackRevision'];
+export type PackSearchResult = components['schemas']['PackSearchResult'];
+export type PackState = components['schemas']['PackState'];
+export type PackStates = components['schemas']['PackStates'];
+export type PackTree = components['schemas']['PackTree'];
+export type PermissionDecision = components['schemas']['PermissionDecision'];
+export type PermissionGrant = components['schemas']['PermissionGrant'];
+export type PermissionReason = components['schemas']['PermissionReason'];
+export type PermissionTypes = components['schemas']['PermissionTypes'];
+export type PermissionTypesByResource = components['schemas']['PermissionTypesByResource'];
+export type PermitExecution = components['schemas']['PermitExecution'];
+export type Policy = components['schemas']['Policy'];
+export type PolicyPermits = components['schemas']['PolicyPermits'];
+export type PolicyType = components['schemas']['PolicyType'];
+export type PolicyWait = components['schemas']['PolicyWait'];
+export type PurgeOutcome = components['schemas']['PurgeOutcome'];
+export type RbacChanges = components['schemas']['RbacChanges'];
+export type RbacDefinitions = components['schemas']['RbacDefinitions'];
+export type RbacPreview = components['schemas']['RbacPreview'];
+export type ReEmittedTriggerInstance = components['schemas']['ReEmittedTriggerInstance'];
+export type RegisteredCounts = components['schemas']['RegisteredCounts'];
+export type ReportedNodeState = components['schemas']['ReportedNodeState'];
+export type RevokedTokens = components['schemas']['RevokedTokens'];
+export type Role = components['schemas']['Role'];
+export type RoleAssignment = components['schemas']['RoleAssignment'];
+export type RoleFile = components['schemas']['RoleFile'];
+export type RoleGrant = components['schemas']['RoleGrant'];
+export type RotationWalk = components['schemas']['RotationWalk'];
+export type Rule = components['schemas']['Rule'];
+export type RuleAction = components['schemas']['RuleAction'];
+export type RuleActivity = components['schemas']['RuleActivity'];
+export type RuleEnforcement = components['schemas']['RuleEnforcement'];
+export type RuleEnforcementView = components['schemas']['RuleEnforcementView'];
+export type RuleSnapshot = components['schemas']['RuleSnapshot'];
+export type RuleTrial = components['schemas']['RuleTrial'];
+export type RuleTrials = components['schemas']['RuleTrials'];
+export type RuleTrigger = components['schemas']['RuleTrigger'];
+export type RuleType = components['schemas']['RuleType'];
+export type RulesActivity = components['schemas']['RulesActivity'];
+export type RunnerInfo = components['schemas']['RunnerInfo'];
+export type RunnerSnapshot = components['schemas']['RunnerSnapshot'];
+export type RunnerType = components['schemas']['RunnerType'];
+export type Scope = components['schemas']['Scope'];
+export type SecretsCursor = components['schemas']['SecretsCursor'];
+export type SecretsKind = components['schemas']['SecretsKind'];
+export type SensorAssignment = components['schemas']['SensorAssignment'];
+export type SensorLine = components['schemas']['SensorLine'];
+export type SensorLogLevel = components['schemas']['SensorLogLevel'];
+export type SensorOutput = components['schemas']['SensorOutput'];
+export type SensorReport = components['schemas']['SensorReport'];
+export type SensorState = components['schemas']['SensorState'];
+export type SensorStatus = components['schemas']['SensorStatus'];
+export type SensorType = components['schemas']['SensorType'];
+export type ServiceCapabilities = components['schemas']['ServiceCapabilities'];
+export type ServiceGroups = components['schemas']['ServiceGroups'];
+export type ServiceKind = components['schemas']['ServiceKind'];
+export type ServiceMember = components['schemas']['ServiceMember'];
+export type ServiceMembers = components['schemas']['ServiceMembers'];
+export type SessionUser = components['schemas']['SessionUser'];
+export type SignInMethods = components['schemas']['SignInMethods'];
+export type SsoStatus = components['schemas']['SsoStatus'];
+export type Status = components['schemas']['Status'];
+export type StatusChange = components['schemas']['StatusChange'];
+export type Tag = components['schemas']['Tag'];
+export type Timer = components['schemas']['Timer'];
+export type Token = components['schemas']['Token'];
+export type TokenValidation = components['schemas']['TokenValidation'];
+export type Trace = components['schemas']['Trace'];
+export type TraceCause = components['schemas']['TraceCause'];
+export type TraceCauseKind = components['schemas']['TraceCauseKind'];
+export type TraceComponent = components['schemas']['TraceComponent'];
+export type TrialResult = components['schemas']['TrialResult'];
+export type TriedCriterion = components['schemas']['TriedCriterion'];
+export type Trigger = components['schemas']['Trigger'];
+export type TriggerInstance = components['schemas']['TriggerInstance'];
+export type TriggerInstanceEntry = components['schemas']['TriggerInstanceEntry'];
+export type TriggerInstanceRow = components['schemas']['TriggerInstanceRow'];
+export type TriggerInstanceSnapshot = components['schemas']['TriggerInstanceSnapshot'];
+export type TriggerSnapshot = components['schemas']['TriggerSnapshot'];
+export type TriggerType = components['schemas']['TriggerType'];
+export type TriggerTypeSnapshot = components['schemas']['TriggerTypeSnapshot'];
+export type UnreportedSensor = components['schemas']['UnreportedSensor'];
+export type UpdateOutcome = components['schemas']['UpdateOutcome'];
+export type UpdatedPack = components['schemas']['UpdatedPack'];
+export type User = components['schemas']['User'];
+export type UserFile = components['schemas']['UserFile'];
+export type UserSession = components['schemas']['UserSession'];
+export type Wait = components['schemas']['Wait'];
+export type WaitReason = components['schemas']['WaitReason'];
+export type WorkflowEdge = components['schemas']['WorkflowEdge'];
+export type WorkflowEngine = components['schemas']['WorkflowEngine'];
+export type WorkflowFault = components['schemas']['WorkflowFault'];
+export type WorkflowFaultKind = components['schemas']['WorkflowFaultKind'];
+export type WorkflowFaultSeverity = components['schemas']['WorkflowFaultSeverity'];
+export type WorkflowGraph = components['schemas']['WorkflowGraph'];
+export type WorkflowJoin = components['schemas']['WorkflowJoin'];
+export type WorkflowNode = components['schemas']['WorkflowNode'];
+export type WorkflowNodeKind = components['schemas']['WorkflowNodeKind'];
+export type WorkflowStatus = components['schemas']['WorkflowStatus'];
+export type WorkflowTask = components['schemas']['WorkflowTask'];
+export type WorkflowView = components['schemas']['WorkflowView'];
+export type $defs = Record<string, never>;
+export interface operations {
+    get: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the version. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApiVersion"];
+                };
+            };
+        };
+    };
+    get_actionalias: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by name, pack. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                name?: string;
+                pack?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List action aliases. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionAlias"][];
+                };
+            };
+        };
+    };
+    post_actionalias: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack: string;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    action_ref: string;
+                    formats?: (string | {
+                        display?: string | null;
+                        representation?: string[] | null;
+                        match_multiple?: boolean | null;
+                    })[] | null;
+                    ack?: Record<string, unknown> | null;
+                    result?: Record<string, unknown> | null;
+                    extra?: Record<string, unknown> | null;
+                    immutable_parameters?: Record<string, unknown> | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create an action alias. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionAlias"];
+                };
+            };
+        };
+    };
+    get_actionalias_help: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                pack?: string;
+                /** @description Only commands in which this regular expression finds a match, ignoring case. */
+                filter?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List chat commands with their descriptions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AliasHelp"];
+                };
+            };
+        };
+    };
+    post_actionalias_match: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    command: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Find the action alias that matches a command. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AliasMatch"];
+                };
+            };
+        };
+    };
+    get_actionalias_ref: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an action alias. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionAlias"];
+                };
+            };
+        };
+    };
+    put_actionalias_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                /** @description Here: id. */
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack: string;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    action_ref: string;
+                    formats?: (string | {
+                        display?: string | null;
+                        representation?: string[] | null;
+                        match_multiple?: boolean | null;
+                    })[] | null;
+                    ack?: Record<string, unknown> | null;
+                    result?: Record<string, unknown> | null;
+                    extra?: Record<string, unknown> | null;
+                    immutable_parameters?: Record<string, unknown> | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace an action alias, by id or ref. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionAlias"];
+                };
+            };
+        };
+    };
+    delete_actionalias_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete an action alias. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_actions: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                name?: string;
+                pack?: string;
+                /** @description Only actions that have a tag of this name. */
+                tags?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List actions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"][];
+                };
+            };
+        };
+    };
+    post_actions: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    runner_type: string;
+                    /** @default  */
+                    entry_point?: string | null;
+                    parameters?: Record<string, unknown> | null;
+                    output_schema?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    notify?: {
+                        "on-complete"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                        "on-success"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                        "on-failure"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                    } | null;
+                    data_files?: {
+                        file_path: string;
+                        content: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create an action. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    get_actions_views_entry_point_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an action's entry point file. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "*/*": unknown;
+                };
+            };
+        };
+    };
+    get_actions_views_overview: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                name?: string;
+                pack?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List actions with their runners' parameters. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"][];
+                };
+            };
+        };
+    };
+    get_actions_views_overview_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an action with its runner's parameters. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    get_actions_views_parameters_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the parameters of an action and its runner. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ActionParameters"];
+                };
+            };
+        };
+    };
+    get_actions_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an action by ref or id. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    put_actions_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    runner_type: string;
+                    /** @default  */
+                    entry_point?: string | null;
+                    parameters?: Record<string, unknown> | null;
+                    output_schema?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    notify?: {
+                        "on-complete"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                        "on-success"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                        "on-failure"?: {
+                            message?: string | null;
+                            data?: Record<string, unknown> | null;
+                            routes?: unknown[] | null;
+                            channels?: unknown[] | null;
+                        } | null;
+                    } | null;
+                    data_files?: {
+                        file_path: string;
+                        content: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace an action. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    delete_actions_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Also delete the action's entry point and metadata file, unless other actions use them. */
+                    remove_files?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Delete an action. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    post_actions_ref_clone: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Pack of the clone. */
+                    dest_pack: string;
+                    /** @description Name of the clone. */
+                    dest_action: string;
+                    /** @description Replace an existing action of that name. */
+                    overwrite?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Clone an action. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Action"];
+                };
+            };
+        };
+    };
+    post_aliasexecution: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Name of the alias, without its pack. */
+                    name: string;
+                    /** @description One of the alias's formats. */
+                    format: string;
+                    command: string;
+                    /** @description The command's sender in the chat. */
+                    user?: string | null;
+                    source_channel: string;
+                    /** @description Any data, which the notification passes back. */
+                    source_context?: unknown;
+                    /** @description Former name of `notification_route`. */
+                    notification_channel?: string | null;
+                    /** @description Route of the notification that is sent when the execution completes. */
+                    notification_route?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Run a command with a given action alias. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AliasExecution"];
+                };
+            };
+        };
+    };
+    post_aliasexecution_match_and_execute: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    command: string;
+                    source_channel: string;
+                    /** @description The command's sender in the chat. */
+                    user: string;
+                    /** @description Any data, which the notification passes back. */
+                    source_context?: unknown;
+                    /** @description Former name of `notification_route`. */
+                    notification_channel?: string | null;
+                    /** @description Route of the notification that is sent when the execution completes. */
+                    notification_route?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Match a command to an action alias and run it. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AliasExecutions"];
+                };
+            };
+        };
+    };
+    get_apikeys: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                /** @description Only this user's keys. */
+                user?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List API keys. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApiKey"][];
+                };
+            };
+        };
+    };
+    post_apikeys: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                    metadata?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description `true` by default. */
+                    enabled?: boolean | null;
+                    /** @description Id of an imported key, so that a second import is recognized. */
+                    id?: string | null;
+                    /** @description Ignored. */
+                    uid?: string | null;
+                    /** @description Hash of an existing key to import, as an export with `show_secrets` contains it. */
+                    key_hash?: string | null;
+                    /** @description Ignored. */
+                    created_at?: string | null;
+                    /**
+                     * @description The only webhooks that the key may send to: the part of each URL after `/webhooks/`. An update without this field
+                     *     keeps them.
+                     */
+                    webhooks?: string[] | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create an API key. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CreatedApiKey"];
+                };
+            };
+        };
+    };
+    get_apikeys_id: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an API key. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApiKey"];
+                };
+            };
+        };
+    };
+    put_apikeys_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                    metadata?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description `true` by default. */
+                    enabled?: boolean | null;
+                    /** @description Id of an imported key, so that a second import is recognized. */
+                    id?: string | null;
+                    /** @description Ignored. */
+                    uid?: string | null;
+                    /** @description Hash of an existing key to import, as an export with `show_secrets` contains it. */
+                    key_hash?: string | null;
+                    /** @description Ignored. */
+                    created_at?: string | null;
+                    /**
+                     * @description The only webhooks that the key may send to: the part of each URL after `/webhooks/`. An update without this field
+                     *     keeps them.
+                     */
+                    webhooks?: string[] | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Update an API key. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApiKey"];
+                };
+            };
+        };
+    };
+    delete_apikeys_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete an API key. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_audit: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by timestamp. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Id of the entry after which the list continues. */
+                after?: string;
+                /** @description Comma-separated events: `change`, `sign_in` or `read`. */
+                event?: string;
+                /** @description Comma-separated outcomes: `succeeded`, `refused` or `failed`. */
+                outcome?: string;
+                user?: string;
+                address?: string;
+                resource_type?: string;
+                /** @description A resource, or a prefix followed by `*`. */
+                resource?: string;
+                /** @description Only entries after this time. */
+                timestamp_gt?: string;
+                /** @description Only entries before this time. */
+                timestamp_lt?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List audit log entries. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AuditEntry"][];
+                };
+            };
+        };
+    };
+    get_audit_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an audit log entry. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AuditEntry"];
+                };
+            };
+        };
+    };
+    post_chat: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    [key: string]: unknown;
+                };
+            };
+        };
+        responses: {
+            /** @description Receive a signed message from the chat service. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": unknown;
+                };
+            };
+        };
+    };
+    delete_cluster_members_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Remove a node. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    put_cluster_members_name_cordon: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Cordon a node so that it gets no new work. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    delete_cluster_members_name_cordon: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Uncordon a node. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_cluster_nodes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get node health. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterNode"][];
+                };
+            };
+        };
+    };
+    get_cluster_status: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the cluster's status. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterStatus"];
+                };
+            };
+        };
+    };
+    post_cluster_transfer: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Name of the next leader; by default the voter that lags least. */
+                    to?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Transfer leadership to another node. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["NewLeader"];
+                };
+            };
+        };
+    };
+    get_cluster_work: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Count waiting and running executions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterWork"];
+                };
+            };
+        };
+    };
+    get_config_schemas: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by pack. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List configuration schemas. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ConfigSchema"][];
+                };
+            };
+        };
+    };
+    get_config_schemas_pack: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                pack: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a pack's configuration schema. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ConfigSchema"];
+                };
+            };
+        };
+    };
+    get_configs: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by pack. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List pack configurations. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Config"][];
+                };
+            };
+        };
+    };
+    get_configs_pack: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                pack: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a pack's configuration. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Config"];
+                };
+            };
+        };
+    };
+    put_configs_pack: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                pack: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    [key: string]: unknown;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a pack's configuration. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Config"];
+                };
+            };
+        };
+    };
+    get_executions: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by action, elapsed, parent, rule, runner, status, timestamp, trigger, trigger_instance, trigger_type, user. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Ref of the action, or a prefix followed by `*`. */
+                action?: string;
+                /** @description Comma-separated statuses. */
+                status?: string;
+                /** @description Id of the live action. */
+                liveaction?: string;
+                /** @description Id of a workflow's task instance. */
+                task_execution?: string;
+                /** @description Id of the parent execution; `null` for executions without one. */
+                parent?: string;
+                /** @description Name of the rule. */
+                rule?: string;
+                /** @description Name of the runner type. */
+                runner?: string;
+                /** @description Name of the trigger. */
+                trigger?: string;
+                /** @description Name of the trigger type. */
+                trigger_type?: string;
+                /** @description Id of the trigger instance. */
+                trigger_instance?: string;
+                user?: string;
+                /** @description Comma-separated refs of actions to leave out. */
+                "not.action"?: string;
+                /** @description Comma-separated statuses to leave out. */
+                "not.status"?: string;
+                /** @description Comma-separated names of rules to leave out. */
+                "not.rule"?: string;
+                /** @description Comma-separated names of trigger types to leave out. */
+                "not.trigger_type"?: string;
+                /** @description Comma-separated users to leave out. */
+                "not.user"?: string;
+                /** @description Start time, or a range of them: `FROM..TO`. */
+                timestamp?: string;
+                /** @description Started after this time. */
+                timestamp_gt?: string;
+                /** @description Started before this time. */
+                timestamp_lt?: string;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                /** @description With any value: oldest first. */
+                sort_asc?: string;
+                /** @description With any value: newest first. */
+                sort_desc?: string;
+                /** @description Id of the execution after which the list continues. */
+                after?: string;
+                /** @description `row` for short rows instead of executions. */
+                view?: string;
+                /** @description With `view=row`: text in the parameters or the error. The header `X-Next` then has the next page's `after`. */
+                contains?: string;
+                /** @description With `view=row`: minimum duration. The header `X-Next` then has the next page's `after`. */
+                min_seconds?: number;
+                /** @description Terms such as `parameters.host:web1`, separated by spaces. */
+                filter?: string[];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List executions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionEntry"][];
+                };
+            };
+        };
+    };
+    post_executions: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the action. */
+                    action: string;
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Keys to add to the execution's context, such as `trace_context`. */
+                    context?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Notifications, as in the definition of an action. */
+                    notify?: {
+                        [key: string]: unknown;
+                    } | null;
+                    callback?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /**
+                     * Format: uint64
+                     * @description Milliseconds before the earliest start.
+                     */
+                    delay?: number | null;
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Run an action. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    post_executions_bulk: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @enum {string} */
+                    change: "cancel" | "pause" | "resume" | "rerun";
+                    /** @description Conditions as the list of executions takes them. Unknown and empty ones are rejected. */
+                    match?: {
+                        /** @description An id, or its first eight or more digits. */
+                        id?: string | null;
+                        /** @description Ref of the action, or a prefix followed by `*`. */
+                        action?: string | null;
+                        /** @description Comma-separated statuses. */
+                        status?: string | null;
+                        /** @description Id of the live action. */
+                        liveaction?: string | null;
+                        /** @description Id of a workflow's task instance. */
+                        task_execution?: string | null;
+                        /** @description Id of the parent execution; `null` for executions without one. */
+                        parent?: string | null;
+                        /** @description Name of the rule. */
+                        rule?: string | null;
+                        /** @description Name of the runner type. */
+                        runner?: string | null;
+                        /** @description Name of the trigger. */
+                        trigger?: string | null;
+                        /** @description Name of the trigger type. */
+                        trigger_type?: string | null;
+                        /** @description Id of the trigger instance. */
+                        trigger_instance?: string | null;
+                        user?: string | null;
+                        /** @description Comma-separated refs of actions to leave out. */
+                        "not.action"?: string | null;
+                        /** @description Comma-separated statuses to leave out. */
+                        "not.status"?: string | null;
+                        /** @description Comma-separated names of rules to leave out. */
+                        "not.rule"?: string | null;
+                        /** @description Comma-separated names of trigger types to leave out. */
+                        "not.trigger_type"?: string | null;
+                        /** @description Comma-separated users to leave out. */
+                        "not.user"?: string | null;
+                        /** @description Start time, or a range of them: `FROM..TO`. */
+                        timestamp?: string | null;
+                        /** @description Started after this time. */
+                        timestamp_gt?: string | null;
+                        /** @description Started before this time. */
+                        timestamp_lt?: string | null;
+                    } | null;
+                    ids?: string[] | null;
+                    /**
+                     * Format: uint64
+                     * @description Change nothing if more executions than this match.
+                     */
+                    at_most?: number | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Cancel, pause, resume or re-run executions in bulk. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BulkOperation"];
+                };
+            };
+        };
+    };
+    post_executions_bulk_count: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @enum {string} */
+                    change: "cancel" | "pause" | "resume" | "rerun";
+                    /** @description Conditions as the list of executions takes them. Unknown and empty ones are rejected. */
+                    match?: {
+                        /** @description An id, or its first eight or more digits. */
+                        id?: string | null;
+                        /** @description Ref of the action, or a prefix followed by `*`. */
+                        action?: string | null;
+                        /** @description Comma-separated statuses. */
+                        status?: string | null;
+                        /** @description Id of the live action. */
+                        liveaction?: string | null;
+                        /** @description Id of a workflow's task instance. */
+                        task_execution?: string | null;
+                        /** @description Id of the parent execution; `null` for executions without one. */
+                        parent?: string | null;
+                        /** @description Name of the rule. */
+                        rule?: string | null;
+                        /** @description Name of the runner type. */
+                        runner?: string | null;
+                        /** @description Name of the trigger. */
+                        trigger?: string | null;
+                        /** @description Name of the trigger type. */
+                        trigger_type?: string | null;
+                        /** @description Id of the trigger instance. */
+                        trigger_instance?: string | null;
+                        user?: string | null;
+                        /** @description Comma-separated refs of actions to leave out. */
+                        "not.action"?: string | null;
+                        /** @description Comma-separated statuses to leave out. */
+                        "not.status"?: string | null;
+                        /** @description Comma-separated names of rules to leave out. */
+                        "not.rule"?: string | null;
+                        /** @description Comma-separated names of trigger types to leave out. */
+                        "not.trigger_type"?: string | null;
+                        /** @description Comma-separated users to leave out. */
+                        "not.user"?: string | null;
+                        /** @description Start time, or a range of them: `FROM..TO`. */
+                        timestamp?: string | null;
+                        /** @description Started after this time. */
+                        timestamp_gt?: string | null;
+                        /** @description Started before this time. */
+                        timestamp_lt?: string | null;
+                    } | null;
+                    ids?: string[] | null;
+                    /**
+                     * Format: uint64
+                     * @description Change nothing if more executions than this match.
+                     */
+                    at_most?: number | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Count the executions that a bulk change would affect. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BulkCount"];
+                };
+            };
+        };
+    };
+    get_executions_bulk_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the progress of a bulk change. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BulkOperation"];
+                };
+            };
+        };
+    };
+    delete_executions_bulk_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Stop a bulk change. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BulkOperation"];
+                };
+            };
+        };
+    };
+    get_executions_views_filters: {
+        parameters: {
+            query?: {
+                /** @description Names of the filters to return; all by default. */
+                types?: string[];
+                /** @description Only values that begin with this text. */
+                q?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the values that executions can be filtered by. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionFilterValues"];
+                };
+            };
+        };
+    };
+    get_executions_views_histogram: {
+        parameters: {
+            query?: {
+                /** @description Count by `status`, which is the default, or by `action`. */
+                by?: string;
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Ref of the action, or a prefix followed by `*`. */
+                action?: string;
+                /** @description Comma-separated statuses. */
+                status?: string;
+                /** @description Id of the live action. */
+                liveaction?: string;
+                /** @description Id of a workflow's task instance. */
+                task_execution?: string;
+                /** @description Id of the parent execution; `null` for executions without one. */
+                parent?: string;
+                /** @description Name of the rule. */
+                rule?: string;
+                /** @description Name of the runner type. */
+                runner?: string;
+                /** @description Name of the trigger. */
+                trigger?: string;
+                /** @description Name of the trigger type. */
+                trigger_type?: string;
+                /** @description Id of the trigger instance. */
+                trigger_instance?: string;
+                user?: string;
+                /** @description Comma-separated refs of actions to leave out. */
+                "not.action"?: string;
+                /** @description Comma-separated statuses to leave out. */
+                "not.status"?: string;
+                /** @description Comma-separated names of rules to leave out. */
+                "not.rule"?: string;
+                /** @description Comma-separated names of trigger types to leave out. */
+                "not.trigger_type"?: string;
+                /** @description Comma-separated users to leave out. */
+                "not.user"?: string;
+                /** @description Start time, or a range of them: `FROM..TO`. */
+                timestamp?: string;
+                /** @description Started after this time. */
+                timestamp_gt?: string;
+                /** @description Started before this time. */
+                timestamp_lt?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Count executions by time and status, or with by=action by time and action. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Histogram"];
+                };
+            };
+        };
+    };
+    get_executions_views_waits: {
+        parameters: {
+            query?: {
+                /** @description Up to 100 comma-separated ids. */
+                id?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Explain why several executions are waiting. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": {
+                        [key: string]: components["schemas"]["Wait"];
+                    };
+                };
+            };
+        };
+    };
+    get_executions_id: {
+        parameters: {
+            query?: {
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                /** @description Leave out a result that has more bytes than this, which can be at most 14 MiB. */
+                max_result_size?: number;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an execution; `last` is the newest. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    put_executions_id: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /**
+                     * @description The new status; a request without it is rejected.
+                     * @enum {string|null}
+                     */
+                    status?: "requested" | "scheduled" | "delayed" | "running" | "succeeded" | "failed" | "timeout" | "abandoned" | "canceling" | "canceled" | "pending" | "pausing" | "paused" | "resuming" | null;
+                    result?: {
+                        [key: string]: unknown;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Pause, resume or cancel an execution. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UpdateOutcome"];
+                };
+            };
+        };
+    };
+    delete_executions_id: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Cancel an execution. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UpdateOutcome"];
+                };
+            };
+        };
+    };
+    get_executions_id_attribute_attribute: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+                attribute: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an execution's result, status or trigger instance. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": unknown;
+                };
+            };
+        };
+    };
+    get_executions_id_children: {
+        parameters: {
+            query?: {
+                /** @description Number of levels below the execution; all by default. */
+                depth?: number;
+                /** @description `sorted` orders the executions by start time instead of depth first. */
+                result_fmt?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List an execution's children. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"][];
+                };
+            };
+        };
+    };
+    get_executions_id_definition: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the script or workflow that an execution ran. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionDefinition"];
+                };
+            };
+        };
+    };
+    get_executions_id_output: {
+        parameters: {
+            query?: {
+                /** @description `stdout`, `stderr`, `output`, or by default `all`. */
+                output_type?: string;
+                /** @description Merge the output of all descendants with the execution's own, by time. */
+                below?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an execution's output so far. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/plain": string;
+                };
+            };
+        };
+    };
+    get_executions_id_output_lines: {
+        parameters: {
+            query?: {
+                /** @description Number of lines from which a page takes no more chunks: 500 by default, at most 100,000. */
+                limit?: number;
+                /** @description The `before` of another page, for the lines that precede it. */
+                before?: string;
+                /** @description The `after` of another page, for the lines that follow it. */
+                after?: string;
+                /** @description Only lines that contain this text, in any case. */
+                q?: string;
+                /** @description `stdout`, `stderr`, `output`, or by default `all`. */
+                output_type?: string;
+                /** @description Merge the output of all descendants with the execution's own, by time. */
+                below?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get lines of an execution's output, starting from the end. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OutputLines"];
+                };
+            };
+        };
+    };
+    post_executions_id_re_run: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Values that replace those of the original's parameters. Can't be combined with `tasks`. */
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description Tasks from which a workflow continues. */
+                    tasks?: string[] | null;
+                    /** @description Those of `tasks` whose succeeded items run again too. */
+                    reset?: string[] | null;
+                    /** @description Values that replace those of the tasks' inputs, by task. */
+                    input?: {
+                        [key: string]: unknown;
+                    } | null;
+                    /** @description The caller by default. Only administrators may name another user. */
+                    user?: string | null;
+                    /**
+                     * Format: uint64
+                     * @description Milliseconds before the earliest start.
+                     */
+                    delay?: number | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Re-run an execution. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    get_executions_id_result: {
+        parameters: {
+            query?: {
+                /** @description Make browsers save the result as a file. */
+                download?: boolean;
+                /** @description Compress it with gzip. */
+                compress?: boolean;
+                /** @description Indent the JSON. */
+                pretty_format?: boolean;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an execution's result. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "*/*": unknown;
+                };
+            };
+        };
+    };
+    get_executions_id_wait: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Explain why an execution is waiting. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Wait"];
+                };
+            };
+        };
+    };
+    get_executions_id_workflow: {
+        parameters: {
+            query?: {
+                /** @description `row` adds the rows of each task's executions. */
+                view?: string;
+                /** @description With `view=row`, the number of levels of child workflows to include; at most 20. */
+                depth?: number;
+                /**
+                 * @description With `view=row`, leaves out the completed tasks that haven't changed since this time: the `as_of` of an earlier
+                 *     response.
+                 */
+                changed_since?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a workflow's graph and task timeline. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkflowView"];
+                };
+            };
+        };
+    };
+    post_expressions_evaluate: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Id of an Orquesta workflow's execution. */
+                    execution: string;
+                    /** @description Name of the task whose data the expressions read. By default they read those of the whole workflow. */
+                    task?: string | null;
+                    /** @description At most 100. */
+                    expressions: string[];
+                };
+            };
+        };
+        responses: {
+            /** @description Evaluate expressions in the context of a past workflow execution. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Evaluation"][];
+                };
+            };
+        };
+    };
+    get_inquiries: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description `row` adds who asks, for which workflow, and whether the caller may respond. */
+                view?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List pending inquiries. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InquiryEntry"][];
+                };
+            };
+        };
+    };
+    get_inquiries_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get an inquiry. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Inquiry"];
+                };
+            };
+        };
+    };
+    put_inquiries_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Id of the inquiry. In a request, the id in the path takes precedence. */
+                    id: string;
+                    /** @description Has to fit the inquiry's schema. */
+                    response: {
+                        [key: string]: unknown;
+                    };
+                };
+            };
+        };
+        responses: {
+            /** @description Respond to an inquiry. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InquiryResponse"];
+                };
+            };
+        };
+    };
+    get_keys: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description `st2kv.system`, which is the default, or `st2kv.user`; `st2kv.` is optional. Lists also accept `all`. */
+                scope?: string;
+                /** @description Owner of the keys in the user scope; by default the caller. */
+                user?: string;
+                /** @description Show secrets in plaintext. In the system scope, only administrators may. */
+                decrypt?: boolean;
+                /** @description Only keys whose names begin with this text. */
+                prefix?: string;
+                name?: string;
+                /** @description Up to 100 comma-separated ids. */
+                id?: string;
+                /** @description `-name` reverses the order. */
+                sort?: string[];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List datastore keys. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["KeyValuePair"][];
+                };
+            };
+        };
+    };
+    get_keys_name: {
+        parameters: {
+            query?: {
+                /** @description `st2kv.system`, which is the default, or `st2kv.user`; `st2kv.` is optional. Lists also accept `all`. */
+                scope?: string;
+                /** @description Owner of the keys in the user scope; by default the caller. */
+                user?: string;
+                /** @description Show secrets in plaintext. */
+                decrypt?: boolean;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a key. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["KeyValuePair"];
+                };
+            };
+        };
+    };
+    put_keys_name: {
+        parameters: {
+            query?: {
+                /** @description `st2kv.system`, which is the default, or `st2kv.user`; `st2kv.` is optional. Lists also accept `all`. */
+                scope?: string;
+                /** @description Owner of the keys in the user scope; by default the caller. */
+                user?: string;
+            };
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ignored: the path names the key. */
+                    name: string;
+                    value: string;
+                    description?: string | null;
+                    /** @description Encrypt the value. */
+                    secret?: boolean | null;
+                    /** @description `value` is already encrypted. Only for administrators. */
+                    encrypted?: boolean | null;
+                    /**
+                     * Format: uint64
+                     * @description Seconds until the key expires; 0 for never.
+                     */
+                    ttl?: number | null;
+                    /** @description Overrides the query parameter. */
+                    scope?: string | null;
+                    /** @description Overrides the query parameter. */
+                    user?: string | null;
+                    /** @description Ignored. */
+                    id?: string | null;
+                    /** @description Ignored. */
+                    uid?: string | null;
+                    /** @description Ignored. */
+                    expire_timestamp?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Set a key. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["KeyValuePair"];
+                };
+            };
+        };
+    };
+    delete_keys_name: {
+        parameters: {
+            query?: {
+                /** @description `st2kv.system`, which is the default, or `st2kv.user`; `st2kv.` is optional. Lists also accept `all`. */
+                scope?: string;
+                /** @description Owner of the keys in the user scope; by default the caller. */
+                user?: string;
+            };
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a key. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_openapi_json: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get this OpenAPI document. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": {
+                        [key: string]: unknown;
+                    };
+                };
+            };
+        };
+    };
+    get_packs: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by name, ref. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                name?: string;
+                ref?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List packs. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Pack"][];
+                };
+            };
+        };
+    };
+    get_packs_index: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the contents of the pack indexes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackIndex"];
+                };
+            };
+        };
+    };
+    get_packs_index_health: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Check the health of the pack indexes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackIndexHealth"];
+                };
+            };
+        };
+    };
+    post_packs_index_search: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Text that the packs should mention. */
+                    query?: string | null;
+                    /** @description Name of one pack. */
+                    pack?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Search the pack indexes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackSearchResult"];
+                };
+            };
+        };
+    };
+    post_packs_install: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Names in the index or addresses, each optionally followed by `=version`. */
+                    packs: string[];
+                    /** @description Accept packs that declare themselves incompatible, and skip files that can't be registered. */
+                    force?: boolean | null;
+                    /** @description Don't install the packs that these depend on. */
+                    skip_dependencies?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Install packs. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackExecution"];
+                };
+            };
+        };
+    };
+    post_packs_register: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Kinds of resources; all by default. */
+                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs")[] | null;
+                    /** @description Names of packs; all by default. */
+                    packs?: string[] | null;
+                    /** @description Fail at the first invalid file instead of skipping it; `true` by default. */
+                    fail_on_failure?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Register pack content. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RegisteredCounts"];
+                };
+            };
+        };
+    };
+    post_packs_uninstall: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Refs of the packs. */
+                    packs: string[];
+                };
+            };
+        };
+        responses: {
+            /** @description Uninstall packs. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackExecution"];
+                };
+            };
+        };
+    };
+    get_packs_views_file_ref_path: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+                path: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a file of a pack. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "*/*": unknown;
+                };
+            };
+        };
+    };
+    get_packs_views_files_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a pack's files. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackFile"][];
+                };
+            };
+        };
+    };
+    get_packs_views_states: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Check whether all nodes have the installed packs. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackStates"];
+                };
+            };
+        };
+    };
+    get_packs_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a pack. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Pack"];
+                };
+            };
+        };
+    };
+    get_packs_ref_dependents: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the resources that depend on a pack. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackDependents"];
+                };
+            };
+        };
+    };
+    put_packs_ref_files: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description The new text of each changed file by path, or null for one to delete. */
+                    files?: {
+                        [key: string]: string | null;
+                    } | null;
+                    /** @description Id of a former revision, whose files first replace all others. */
+                    revision?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Change a pack's files, or restore a previous revision. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UpdatedPack"];
+                };
+            };
+        };
+    };
+    get_packs_ref_nodes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the nodes on which a pack is active. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackNodes"];
+                };
+            };
+        };
+    };
+    get_packs_ref_revisions: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List a pack's stored revisions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackRevision"][];
+                };
+            };
+        };
+    };
+    get_packs_ref_revisions_id_diff: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the files that differ between a revision and the current one. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FileDifference"][];
+                };
+            };
+        };
+    };
+    get_packs_ref_tree: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the names and sizes of a pack's files. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackTree"];
+                };
+            };
+        };
+    };
+    get_policies: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                name?: string;
+                pack?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List policies. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Policy"][];
+                };
+            };
+        };
+    };
+    post_policies: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    resource_ref: string;
+                    policy_type: string;
+                    parameters?: Record<string, unknown> | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create a policy. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Policy"];
+                };
+            };
+        };
+    };
+    get_policies_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a policy. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Policy"];
+                };
+            };
+        };
+    };
+    put_policies_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    /** @default true */
+                    enabled?: boolean | null;
+                    resource_ref: string;
+                    policy_type: string;
+                    parameters?: Record<string, unknown> | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a policy. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Policy"];
+                };
+            };
+        };
+    };
+    delete_policies_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a policy. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_policies_ref_permits: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the executions that hold or wait for a policy's permits. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PolicyPermits"];
+                };
+            };
+        };
+    };
+    get_policytypes: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by name, resource_type. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Only types with one of these names. */
+                name?: string[];
+                resource_type?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List policy types. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PolicyType"][];
+                };
+            };
+        };
+    };
+    get_policytypes_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a policy type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PolicyType"];
+                };
+            };
+        };
+    };
+    post_purge: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @enum {string} */
+                    kind: "executions" | "trigger-instances" | "rule-enforcements" | "tokens";
+                    before: string;
+                    /**
+                     * @description Only count the records.
+                     * @default false
+                     */
+                    dry_run?: boolean;
+                } | {
+                    collection: string;
+                    id: string;
+                    /**
+                     * @description Only check that the document exists and can't be read.
+                     * @default false
+                     */
+                    dry_run?: boolean;
+                };
+            };
+        };
+        responses: {
+            /** @description Delete old history. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PurgeOutcome"];
+                };
+            };
+        };
+    };
+    get_rbac_definitions: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Export role definitions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RbacDefinitions"];
+                };
+            };
+        };
+    };
+    put_rbac_definitions: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @default [] */
+                    roles?: {
+                        name: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        /** @default [] */
+                        permission_grants?: {
+                            /** @description `pack:acme`, `action:acme:deploy`, …; absent for global permissions. */
+                            resource_uid?: string | null;
+                            permission_types: string[];
+                        }[];
+                    }[];
+                    /** @default [] */
+                    assignments?: {
+                        username: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        roles: string[];
+                        /**
+                         * @description `assignments/<file>.yaml`: the source of the assignments.
+                         * @default
+                         */
+                        file_path?: string;
+                    }[];
+                    /** @default [] */
+                    mappings?: {
+                        group: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        roles: string[];
+                        /**
+                         * @description `mappings/<file>.yaml`: the source of the assignments.
+                         * @default
+                         */
+                        file_path?: string;
+                    }[];
+                    /** @default [] */
+                    users?: {
+                        username: string;
+                        description?: string | null;
+                        /**
+                         * @description The user is a program that may request tokens for other users.
+                         * @default false
+                         */
+                        is_service?: boolean;
+                        /**
+                         * @description Names on other services, such as `slack: bobby`.
+                         * @default {}
+                         */
+                        nicknames?: {
+                            [key: string]: string;
+                        };
+                    }[];
+                };
+            };
+        };
+        responses: {
+            /** @description Replace role definitions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RbacChanges"];
+                };
+            };
+        };
+    };
+    post_rbac_definitions_check: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @default [] */
+                    roles?: {
+                        name: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        /** @default [] */
+                        permission_grants?: {
+                            /** @description `pack:acme`, `action:acme:deploy`, …; absent for global permissions. */
+                            resource_uid?: string | null;
+                            permission_types: string[];
+                        }[];
+                    }[];
+                    /** @default [] */
+                    assignments?: {
+                        username: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        roles: string[];
+                        /**
+                         * @description `assignments/<file>.yaml`: the source of the assignments.
+                         * @default
+                         */
+                        file_path?: string;
+                    }[];
+                    /** @default [] */
+                    mappings?: {
+                        group: string;
+                        description?: string | null;
+                        /** @default true */
+                        enabled?: boolean;
+                        roles: string[];
+                        /**
+                         * @description `mappings/<file>.yaml`: the source of the assignments.
+                         * @default
+                         */
+                        file_path?: string;
+                    }[];
+                    /** @default [] */
+                    users?: {
+                        username: string;
+                        description?: string | null;
+                        /**
+                         * @description The user is a program that may request tokens for other users.
+                         * @default false
+                         */
+                        is_service?: boolean;
+                        /**
+                         * @description Names on other services, such as `slack: bobby`.
+                         * @default {}
+                         */
+                        nicknames?: {
+                            [key: string]: string;
+                        };
+                    }[];
+                };
+            };
+        };
+        responses: {
+            /** @description Preview the changes that role definitions would make. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RbacPreview"];
+                };
+            };
+        };
+    };
+    get_rbac_permission_types: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List permission types. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PermissionTypesByResource"];
+                };
+            };
+        };
+    };
+    get_rbac_permission_types_type: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                type: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the permission types of a resource type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PermissionTypes"];
+                };
+            };
+        };
+    };
+    get_rbac_role_assignments: {
+        parameters: {
+            query?: {
+                user?: string;
+                role?: string;
+                source?: string;
+                /** @description Only assignments that come from groups, or only the others. */
+                remote?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List role assignments. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RoleAssignment"][];
+                };
+            };
+        };
+    };
+    get_rbac_role_assignments_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a role assignment. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RoleAssignment"];
+                };
+            };
+        };
+    };
+    get_rbac_roles: {
+        parameters: {
+            query?: {
+                /** @description Only built-in roles, or only the others. */
+                system?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List roles. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Role"][];
+                };
+            };
+        };
+    };
+    get_rbac_roles_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a role. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Role"];
+                };
+            };
+        };
+    };
+    get_ruleenforcements: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by rule_ref, rule_id, execution, trigger_instance, enforced_at, enforced_at_gt, enforced_at_lt. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Id of the execution. */
+                execution?: string;
+                rule_ref?: string;
+                rule_id?: string;
+                /** @description Id of the trigger instance. */
+                trigger_instance?: string;
+                /** @description Only those after this time. */
+                enforced_at_gt?: string;
+                /** @description Only those before this time. */
+                enforced_at_lt?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List rule enforcements. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleEnforcement"][];
+                };
+            };
+        };
+    };
+    get_ruleenforcements_views: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by rule_ref, rule_id, execution, trigger_instance, enforced_at, enforced_at_gt, enforced_at_lt. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Id of the execution. */
+                execution?: string;
+                rule_ref?: string;
+                rule_id?: string;
+                /** @description Id of the trigger instance. */
+                trigger_instance?: string;
+                /** @description Only those after this time. */
+                enforced_at_gt?: string;
+                /** @description Only those before this time. */
+                enforced_at_lt?: string;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List rule enforcements with their executions and trigger instances. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleEnforcementView"][];
+                };
+            };
+        };
+    };
+    get_ruleenforcements_views_id: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a rule enforcement with its execution and trigger instance. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleEnforcementView"];
+                };
+            };
+        };
+    };
+    get_ruleenforcements_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a rule enforcement. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleEnforcement"];
+                };
+            };
+        };
+    };
+    get_rules: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                name?: string;
+                pack?: string;
+                /** @description Ref of the rule's action. */
+                action?: string;
+                /** @description Ref of the rule's trigger. */
+                trigger?: string;
+                /** @description `true` or `false`. */
+                enabled?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List rules. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"][];
+                };
+            };
+        };
+    };
+    post_rules: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    permissions?: string[] | null;
+                    /** @default false */
+                    enabled?: boolean | null;
+                    type?: {
+                        ref: string;
+                        parameters?: Record<string, unknown> | null;
+                    } | null;
+                    trigger: {
+                        type: string;
+                        parameters?: Record<string, unknown> | null;
+                        description?: string | null;
+                    };
+                    criteria?: Record<string, unknown> | null;
+                    action: {
+                        ref: string;
+                        description?: string | null;
+                        parameters?: Record<string, unknown> | null;
+                    };
+                    context?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create a rule. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"];
+                };
+            };
+        };
+    };
+    post_rules_try: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description A rule that doesn't have to be saved. */
+                    rule?: {
+                        name: string;
+                        pack?: string | null;
+                        description?: string | null;
+                        permissions?: string[] | null;
+                        /** @default false */
+                        enabled?: boolean | null;
+                        type?: {
+                            ref: string;
+                            parameters?: Record<string, unknown> | null;
+                        } | null;
+                        trigger: {
+                            type: string;
+                            parameters?: Record<string, unknown> | null;
+                            description?: string | null;
+                        };
+                        criteria?: Record<string, unknown> | null;
+                        action: {
+                            ref: string;
+                            description?: string | null;
+                            parameters?: Record<string, unknown> | null;
+                        };
+                        context?: Record<string, unknown> | null;
+                        tags?: {
+                            name: string;
+                            value: string;
+                        }[] | null;
+                        id?: string | null;
+                        uid?: string | null;
+                        ref?: string | null;
+                        metadata_file?: string | null;
+                    } | null;
+                    /** @description Ref or id of a saved rule. */
+                    ref?: string | null;
+                    /** @description Id of the trigger instance to try. By default, the latest ones of the rule's trigger are tried. */
+                    trigger_instance?: string | null;
+                    /**
+                     * Format: uint64
+                     * @description Number of trigger instances to try: 50 by default, and at most 1000.
+                     */
+                    limit?: number | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Test a rule against recent events, or all rules against one event, without running anything. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleTrials"];
+                };
+            };
+        };
+    };
+    get_rules_views: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                name?: string;
+                pack?: string;
+                /** @description Ref of the rule's action. */
+                action?: string;
+                /** @description Ref of the rule's trigger. */
+                trigger?: string;
+                /** @description `true` or `false`. */
+                enabled?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List rules with descriptions of their triggers and actions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"][];
+                };
+            };
+        };
+    };
+    get_rules_views_activity: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Count how often rules fired and failed in the last seven days. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RulesActivity"];
+                };
+            };
+        };
+    };
+    get_rules_views_ref: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a rule with descriptions of its trigger and action. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"];
+                };
+            };
+        };
+    };
+    get_rules_ref: {
+        parameters: {
+            query?: {
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a rule by ref or id. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"];
+                };
+            };
+        };
+    };
+    put_rules_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                /** @description Here: id. */
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    permissions?: string[] | null;
+                    /** @default false */
+                    enabled?: boolean | null;
+                    type?: {
+                        ref: string;
+                        parameters?: Record<string, unknown> | null;
+                    } | null;
+                    trigger: {
+                        type: string;
+                        parameters?: Record<string, unknown> | null;
+                        description?: string | null;
+                    };
+                    criteria?: Record<string, unknown> | null;
+                    action: {
+                        ref: string;
+                        description?: string | null;
+                        parameters?: Record<string, unknown> | null;
+                    };
+                    context?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a rule, by id or ref. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rule"];
+                };
+            };
+        };
+    };
+    delete_rules_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a rule. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_ruletypes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List rule types. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleType"][];
+                };
+            };
+        };
+    };
+    get_ruletypes_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a rule type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleType"];
+                };
+            };
+        };
+    };
+    get_runnertypes: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by name. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Comma-separated names. */
+                name?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List runner types. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RunnerType"][];
+                };
+            };
+        };
+    };
+    get_runnertypes_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a runner type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RunnerType"];
+                };
+            };
+        };
+    };
+    put_runnertypes_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Unchanged by default. */
+                    enabled?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Enable or disable a runner type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RunnerType"];
+                };
+            };
+        };
+    };
+    post_secrets_rotate: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @default false */
+                    done?: boolean;
+                    /**
+                     * Format: uint64
+                     * @description Number of documents that were encrypted again.
+                     * @default 0
+                     */
+                    changed?: number;
+                    /**
+                     * @description Nodes that have to take over the key file before the rotation goes on.
+                     * @default []
+                     */
+                    waits_for?: string[];
+                    /** @default false */
+                    has_begun?: boolean;
+                    /**
+                     * @description A walk over all secrets.
+                     * @default null
+                     */
+                    walk?: {
+                        /** @description Fingerprint of the key file with which the walk began. With another one, it has to begin again. */
+                        keys: string;
+                        /** @description Place from which a walk over all secrets goes on. */
+                        at: {
+                            /**
+                             * @description A kind of documents that contain secrets.
+                             * @enum {string}
+                             */
+                            kind: "tokens" | "keys" | "users" | "executions";
+                            /** @description The last document that was read. */
+                            after?: string | null;
+                        };
+                        /**
+                         * Format: uint64
+                         * @description Number of documents that this walk has encrypted again.
+                         */
+                        changed: number;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Run the next step of the datastore key rotation. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["KeyRotation"];
+                };
+            };
+        };
+    };
+    get_sensor_states: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the states of all sensors. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorReport"][];
+                };
+            };
+        };
+    };
+    get_sensortypes: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description `true` or `false`. */
+                enabled?: string;
+                name?: string;
+                pack?: string;
+                /** @description Only sensors that have the trigger type with this ref. */
+                trigger?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List sensors. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorType"][];
+                };
+            };
+        };
+    };
+    get_sensortypes_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a sensor. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorType"];
+                };
+            };
+        };
+    };
+    put_sensortypes_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description `false` by default. */
+                    enabled?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Enable or disable a sensor. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorType"];
+                };
+            };
+        };
+    };
+    get_sensortypes_ref_output: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a sensor's recent output. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorOutput"];
+                };
+            };
+        };
+    };
+    post_sensortypes_ref_restart: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Restart a sensor. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorType"];
+                };
+            };
+        };
+    };
+    get_sensortypes_ref_state: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a sensor's state, node and last error. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SensorStatus"];
+                };
+            };
+        };
+    };
+    get_service_registry_groups: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List services. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceGroups"];
+                };
+            };
+        };
+    };
+    get_service_registry_groups_id_members: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the members of a service. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceMembers"];
+                };
+            };
+        };
+    };
+    get_timers: {
+        parameters: {
+            query?: {
+                /** @description Ref of the trigger type, such as `core.st2.CronTimer`. */
+                timer_type?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List timers. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Timer"][];
+                };
+            };
+        };
+    };
+    get_timers_ref: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a timer. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Timer"];
+                };
+            };
+        };
+    };
+    get_traces: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                trace_tag?: string;
+                /** @description Id of an execution in the trace. */
+                execution?: string;
+                /** @description Id of a rule in the trace. */
+                rule?: string;
+                /** @description Id of a trigger instance in the trace. */
+                trigger_instance?: string;
+                /** @description With any value, the oldest trace comes first. */
+                sort_asc?: string;
+                /** @description Has no effect: the newest trace comes first by default. */
+                sort_desc?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List traces. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trace"][];
+                };
+            };
+        };
+    };
+    get_traces_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a trace. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trace"];
+                };
+            };
+        };
+    };
+    get_triggerinstances: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by trigger, timestamp_gt, timestamp_lt. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+                /** @description Ref of the trigger. */
+                trigger?: string;
+                /** @description Ref of the trigger's type. */
+                trigger_type?: string;
+                /** @description One or more statuses, separated by commas. */
+                status?: string;
+                /** @description Only those that occurred after this time. */
+                timestamp_gt?: string;
+                /** @description Only those that occurred before this time. */
+                timestamp_lt?: string;
+                /** @description Id of the entry after which the list continues. */
+                after?: string;
+                /** @description `row` for the short form. */
+                view?: string;
+                /** @description With `view=row`, only those with this text in their payload, in any case. */
+                contains?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List trigger instances. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerInstanceEntry"][];
+                };
+            };
+        };
+    };
+    post_triggerinstances: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the trigger. */
+                    trigger: string;
+                    /** @description Has to fit the payload schema of the trigger's type. */
+                    payload?: {
+                        [key: string]: unknown;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Send a test event. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerInstance"];
+                };
+            };
+        };
+    };
+    get_triggerinstances_id: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a trigger instance. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerInstance"];
+                };
+            };
+        };
+    };
+    post_triggerinstances_id_re_emit: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Re-emit a trigger instance. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReEmittedTriggerInstance"];
+                };
+            };
+        };
+    };
+    get_triggers: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List all triggers. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"][];
+                };
+            };
+        };
+    };
+    post_triggers: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the trigger type. */
+                    type: string;
+                    /** @description A UUID by default. */
+                    name?: string | null;
+                    /** @description The pack of the trigger type by default. */
+                    pack?: string | null;
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    description?: string | null;
+                    /** @description Ignored. */
+                    id?: string | null;
+                    /** @description Ignored. */
+                    ref?: string | null;
+                    /** @description Ignored. */
+                    uid?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create a trigger. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"];
+                };
+            };
+        };
+    };
+    get_triggers_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a trigger. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"];
+                };
+            };
+        };
+    };
+    put_triggers_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the trigger type. */
+                    type: string;
+                    /** @description A UUID by default. */
+                    name?: string | null;
+                    /** @description The pack of the trigger type by default. */
+                    pack?: string | null;
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                    description?: string | null;
+                    /** @description Ignored. */
+                    id?: string | null;
+                    /** @description Ignored. */
+                    ref?: string | null;
+                    /** @description Ignored. */
+                    uid?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a trigger. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"];
+                };
+            };
+        };
+    };
+    delete_triggers_id: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a trigger. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_triggertypes: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                /** @description Sort by pack, name. Prefix a name with `-` to reverse the order. */
+                sort?: string[];
+                pack?: string;
+                /** @description One or more names, separated by commas. */
+                name?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List trigger types. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerType"][];
+                };
+            };
+        };
+    };
+    post_triggertypes: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    payload_schema?: Record<string, unknown> | null;
+                    parameters_schema?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create a trigger type. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerType"];
+                };
+            };
+        };
+    };
+    get_triggertypes_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a trigger type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerType"];
+                };
+            };
+        };
+    };
+    put_triggertypes_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    name: string;
+                    pack?: string | null;
+                    description?: string | null;
+                    payload_schema?: Record<string, unknown> | null;
+                    parameters_schema?: Record<string, unknown> | null;
+                    tags?: {
+                        name: string;
+                        value: string;
+                    }[] | null;
+                    id?: string | null;
+                    uid?: string | null;
+                    ref?: string | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a trigger type. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TriggerType"];
+                };
+            };
+        };
+    };
+    delete_triggertypes_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a trigger type. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_user: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the current user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CurrentUser"];
+                };
+            };
+        };
+    };
+    post_user_may: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description At most 500. */
+                    checks: {
+                        /** @description Name of the permission, such as `action_execute`. */
+                        permission: string;
+                        /**
+                         * @description Uid of the resource, such as `action:core:local`; for executions and inquiries that of the action. Absent for
+                         *     global permissions.
+                         */
+                        uid?: string | null;
+                    }[];
+                };
+            };
+        };
+        responses: {
+            /** @description Check the current user's permissions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OwnPermissions"];
+                };
+            };
+        };
+    };
+    get_users: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List users with their roles. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["User"][];
+                };
+            };
+        };
+    };
+    post_users_name_may: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description At most 500. */
+                    checks: {
+                        /** @description Name of the permission, such as `action_execute`. */
+                        permission: string;
+                        /**
+                         * @description Uid of the resource, such as `action:core:local`; for executions and inquiries that of the action. Absent for
+                         *     global permissions.
+                         */
+                        uid?: string | null;
+                    }[];
+                };
+            };
+        };
+        responses: {
+            /** @description Check a user's permissions and the roles that grant them. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PermissionDecision"][];
+                };
+            };
+        };
+    };
+    get_users_name_sessions: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List a user's sessions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserSession"][];
+                };
+            };
+        };
+    };
+    delete_users_name_sessions_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description End a session. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_webhooks: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List webhooks. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"][];
+                };
+            };
+        };
+    };
+    get_webhooks_url: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                url: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a webhook. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Trigger"];
+                };
+            };
+        };
+    };
+    post_webhooks_hook: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                /** @description Here: hook. */
+                url: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": unknown;
+            };
+        };
+        responses: {
+            /** @description Send an event to a webhook. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": unknown;
+                };
+            };
+        };
+    };
+    post_workflows_inspect: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "text/plain": string;
+            };
+        };
+        responses: {
+            /** @description Check a workflow definition for errors. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkflowFault"][];
+                };
+            };
+        };
+    };
+    post_workflows_try: {
+        parameters: {
+            query?: {
+                /** @description Show secrets in plaintext. Has no effect unless the caller is an administrator. */
+                show_secrets?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Ref of the workflow's action. */
+                    action: string;
+                    /** @description Text of the definition. */
+                    definition: string;
+                    parameters?: {
+                        [key: string]: unknown;
+                    } | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Run an unsaved workflow. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
+    get_auth_session: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the browser's session and the available sign-in methods. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BrowserSession"];
+                };
+            };
+        };
+    };
+    put_auth_session: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Extend a browser's session. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BrowserSession"];
+                };
+            };
+        };
+    };
+    post_auth_session: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Sign a browser in with a password. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BrowserSession"];
+                };
+            };
+        };
+    };
+    delete_auth_session: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description End a browser's session. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_auth_sso: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Check whether single sign-on is enabled. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SsoStatus"];
+                };
+            };
+        };
+    };
+    get_auth_sso_callback: {
+        parameters: {
+            query?: {
+                state?: string;
+                /** @description Authorization code. */
+                code?: string;
+                error?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OpenID Connect callback. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "*/*": unknown;
+                };
+            };
+        };
+    };
+    get_auth_sso_request: {
+        parameters: {
+            query?: {
+                /** @description Set only the session cookie, and not the one that StackStorm's web UI reads. */
+                session_only?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Redirect a browser to the identity provider. */
+            307: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    post_auth_tokens: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /**
+                     * Format: uint64
+                     * @description Seconds until the token expires; by default the maximum.
+                     */
+                    ttl?: number | null;
+                    /** @description The user for whom a service account requests the token. */
+                    user?: string | null;
+                    /** @description Like `user`, but the user's nickname at `nickname_origin`. */
+                    impersonate_user?: string | null;
+                    /** @description The service at which the user has the nickname, such as `slack`. */
+                    nickname_origin?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Log in and get a token. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Token"];
+                };
+            };
+        };
+    };
+    post_auth_tokens_validate: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description 400 if it is absent or empty. */
+                    token?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Validate a token. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TokenValidation"];
+                };
+            };
+        };
+    };
+    delete_auth_tokens_token: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                token: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Revoke a token. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    delete_auth_users_name_tokens: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description End all sessions of a user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RevokedTokens"];
+                };
+            };
+        };
+    };
+    get_stream_executions_id_output: {
+        parameters: {
+            query?: {
+                /** @description `stdout`, `stderr`, `output`, or by default `all`. */
+                output_type?: string;
+                /** @description Merge the output of all descendants with the execution's own, by time. */
+                below?: boolean;
+                /** @description Begin with this many of the last lines, at most 10,000. With `below`, 500 by default. */
+                tail?: number;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Stream an execution's output. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+        };
+    };
+    get_stream_stream: {
+        parameters: {
+            query?: {
+                /** @description Names of events, with shell wildcards. By default announcements, and the events of executions and live actions. */
+                events?: string[];
+                /** @description Only events about executions of these actions. */
+                action_refs?: string[];
+                /** @description Only events about these executions. */
+                execution_ids?: string[];
+                /** @description Name of the event that ends the stream once `end_execution_id` has completed. */
+                end_event?: string;
+                end_execution_id?: string;
+                /** @description Send an id with each event, with which a client can resume. */
+                ids?: boolean;
+                /** @description Id of the last event received, for clients that can't send the header `Last-Event-ID`. */
+                last_event_id?: string;
+                /** @description `row` for short rows instead of executions. */
+                view?: string;
+                /** @description Send events in batches at this interval, such as `250ms`, and of each execution only the latest. */
+                every?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Stream events. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+        };
+    };
+}
