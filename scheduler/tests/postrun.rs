@@ -40,7 +40,7 @@ async fn failures_are_retried_as_often_as_the_policy_says() {
     all.sort_by_key(|execution| execution.start_timestamp);
     assert_eq!(all.len(), 3);
     for (n, pair) in all.windows(2).enumerate() {
-        let retry = &pair[1].context["policies"]["retry"];
+        let retry = &pair[1].context.to_object()["policies"]["retry"];
         let expected = json!({
             "applied_policy": "p.again",
             "retry_count": n + 1,

@@ -184,7 +184,8 @@ async fn dry_runs_agree_with_the_engine() {
                 assert_eq!(seen(&records, rule), expected, "{}", case());
                 let is_explained = trial.criteria.iter().any(|criterion| !criterion.matched);
                 assert!(trial.result != TrialResult::Refuses || is_explained, "{}", case());
-                let execution = executions.iter().find(|execution| execution.context["rule"]["id"] == json!(rule.id));
+                let execution =
+                    executions.iter().find(|execution| execution.context.to_object()["rule"]["id"] == json!(rule.id));
                 if let (Some(execution), TrialResult::Fires) = (execution, trial.result) {
                     assert!(has_parameters(trial, execution), "{}\n{:?}", case(), execution.parameters);
                 }

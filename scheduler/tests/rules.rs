@@ -35,11 +35,11 @@ async fn a_matching_event_makes_one_execution_with_its_cause() {
     assert_eq!(executions.len(), 1);
     let execution = &executions[0];
     assert_eq!(execution.parameters, common::object(json!({"name": "It's go-5", "count": 5})));
-    assert_eq!(execution.context["user"], "stanley");
-    assert_eq!(execution.context["rule"], json!({"id": rule.id, "name": "one"}));
-    assert_eq!(execution.context["trigger_instance"], json!({"id": instance.id, "name": null}));
+    assert_eq!(execution.context.to_object()["user"], "stanley");
+    assert_eq!(execution.context.to_object()["rule"], json!({"id": rule.id, "name": "one"}));
+    assert_eq!(execution.context.to_object()["trigger_instance"], json!({"id": instance.id, "name": null}));
     let tag = format!("trigger_instance-{}", instance.id);
-    assert_eq!(execution.context["trace_context"]["trace_tag"], json!(tag));
+    assert_eq!(execution.context.to_object()["trace_context"]["trace_tag"], json!(tag));
     let cause = execution.cause.as_ref().unwrap();
     assert_eq!((cause.rule_ref.as_str(), cause.trigger_name.as_str()), ("r.one", "event"));
     assert_eq!(cause.trigger_instance["status"], "processing");

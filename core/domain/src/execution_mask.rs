@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use api::executions::ExecutionParameters;
+use model::context::Field;
 use model::schema::{MASK, mask};
 use model::{Execution, Object, ResourceSnapshot, has_text};
 use serde_json::{Value, json};
@@ -107,15 +108,18 @@ impl<'a> ExecutionMask<'a> {
 
     /// Masks the definition of the chain's task in the context: it has the task's parameters.
     pub fn context(&self) -> Object {
+        if !self.execution.context.levels().any(|context| context.server.chain.is_present()) {
+            return self.execution.context.to_object();
+        }
         let mut context = self.execution.context.clone();
         let mut level = Some(&mut context);
         while let Some(context) = level {
-            if let Some(task) = context.get_mut("chain") {
-                *task = self.masker.mask(task.take());
+            if let Some(task) = context.server.chain.to_value() {
+                context.server.chain = Field::from_value(self.masker.mask(task));
             }
-            level = context.get_mut("parent").and_then(Value::as_object_mut);
+            level = context.parent.get_mut().map(Box::as_mut);
         }
-        context
+        context.to_object()
     }
 }
 

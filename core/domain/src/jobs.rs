@@ -31,7 +31,7 @@ impl JobDocument for Execution {
             _ => 0,
         };
         let cause = self.cause.as_ref().map_or(0, |cause| footprint(&cause.trigger_instance));
-        object_footprint(&self.parameters) + object_footprint(&self.context) + result + cause
+        object_footprint(&self.parameters) + self.context.footprint() + result + cause
     }
 }
 

@@ -2,8 +2,9 @@
 
 use expr::Context;
 use expr::criteria::MatchInput;
+use model::context::{Field, ResourceLink};
 use model::execution::UntrustedText;
-use model::{Object, Rule, TriggerInstance};
+use model::{ExecutionContext, Object, Rule, TriggerInstance};
 use serde_json::{Value, json};
 
 use crate::datastore::DatastoreCaller;
@@ -35,16 +36,16 @@ pub async fn with_payload<R: Send>(
 
 /// Returns the request for the execution that a rule starts for a trigger instance, without id and cause.
 pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerInstance) -> ExecutionRequest {
-    let mut context = Object::new();
-    context.insert("trigger_instance".to_owned(), json!({"id": instance.id, "name": null}));
-    context.insert("rule".to_owned(), json!({"id": rule.id, "name": rule.name}));
-    // The system user, not the rule's owner.
-    context.insert("user".to_owned(), services.settings.system_user.as_str().into());
     // The trace that the instance was sent with, else its own.
-    context.insert("trace_context".to_owned(), json!({"id_": instance.trace_id(), "trace_tag": instance.trace_tag()}));
-    if let Some(permissions) = rule.context.get(PERMISSIONS) {
-        context.insert(PERMISSIONS.to_owned(), permissions.clone());
-    }
+    let trace = json!({"id_": instance.trace_id(), "trace_tag": instance.trace_tag()});
+    let context = ExecutionContext {
+        trigger_instance: Field::new(ResourceLink::new(instance.id, None)),
+        rule: Field::new(ResourceLink::new(rule.id, Some(&rule.name))),
+        trace_context: Field::from_value(trace),
+        permissions: rule.context.get(PERMISSIONS).cloned().map(Field::from_value).unwrap_or_default(),
+        // The system user, not the rule's owner.
+        ..ExecutionContext::of_user(&services.settings.system_user)
+    };
     ExecutionRequest {
         origin: Origin::Rule,
         source: ParameterSource::Authors(owner(services, rule).into_iter().collect()),

@@ -1,12 +1,12 @@
 //! Limits of the tokens that actions and sensors get. By default such a token permits whatever its user may do. A pack
 //! and a rule may ask for less, with a list of `permissions` in their metadata.
 
-use model::{Object, texts};
+use model::{ExecutionContext, Object, texts};
 use store::StoreError;
 
 use crate::Services;
 
-/// Name of the list in `pack.yaml`, in rules, and in the contexts of rules and executions.
+/// Name of the list in `pack.yaml`, in rules, and in the contexts of rules.
 pub const PERMISSIONS: &str = "permissions";
 
 /// Returns the permissions that an object lists; `None` if it has no list. Whatever isn't a name permits nothing.
@@ -19,10 +19,11 @@ pub fn listed(object: &Object) -> Option<Vec<String>> {
 pub async fn of_execution(
     services: &Services,
     pack: &str,
-    context: &Object,
+    context: &ExecutionContext,
 ) -> Result<Option<Vec<String>>, StoreError> {
     let pack = services.catalog.pack(pack).await?;
-    Ok(common(pack.and_then(|pack| listed(&pack.rest)), listed(context)))
+    let of_context = context.permissions.is_present().then(|| context.permissions.texts());
+    Ok(common(pack.and_then(|pack| listed(&pack.rest)), of_context))
 }
 
 /// Returns the permissions that both lists have. A missing list has all.

@@ -122,11 +122,11 @@ async fn a_workflow_that_runs_is_not_begun_again() {
 async fn a_retried_mistral_workflow_has_its_own_id() {
     let bench = Bench::new().await;
     let mut execution = bench.requested().await.doc.clone();
-    execution.context.insert("mistral".to_owned(), json!({"workflow_execution_id": "above", "task_name": "t"}));
+    execution.context.extend(common::object(json!({"mistral": {"workflow_execution_id": "above", "task_name": "t"}})));
     let [first, retry] = [b"first", b"retry"].map(|name| Id::of_content(name));
     for workflow in [first, retry] {
         add_mistral_workflow(&mut execution, workflow);
-        let link = &execution.context["mistral"];
+        let link = &execution.context.to_object()["mistral"];
         assert_eq!(link["execution_id"], json!(workflow));
         assert_eq!(link["parent"], json!({"workflow_execution_id": "above"}));
     }
@@ -238,7 +238,7 @@ async fn cancel_before_during_and_after() {
     assert_eq!(done.status, Status::Canceled);
     let shown = execution_view::result(&bench.services, &done).await.unwrap();
     assert_eq!(shown, json!({"message": "Action canceled by user.", "user": "ana"}));
-    assert_eq!(done.context["cancelled_by"], "ana");
+    assert_eq!(done.context.to_object()["cancelled_by"], "ana");
 
     let done = finish(&bench.services, &*claimed(&bench, &*bench.requested().await).await, success(json!({}))).await;
     let refused = cancel(&bench.services, done.unwrap().id, None, "ana").await.unwrap();
@@ -270,7 +270,8 @@ async fn secrets_are_masked_unless_asked_for() {
     let bench = Bench::new().await;
     let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let execution = request(&bench.services, asking).await.unwrap();
-    let shown = execution_view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
+    let shown =
+        execution_view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
     assert_eq!(shown["parameters"], json!({"name": "a", "password": "********"}));
     assert_eq!(shown["liveaction"]["parameters"]["password"], "********");
     assert!(!Value::Object(shown).to_string().contains("hunter2"));
@@ -299,12 +300,12 @@ async fn a_rerun_takes_the_originals_parameters_and_says_so() {
     let asking = Bench::asking("p.greet", json!({"name": "a", "count": 2}));
     let first = request(&bench.services, asking).await.unwrap();
     let overrides = common::object(json!({"count": 3}));
-    let context = common::object(json!({"user": "bea"}));
+    let context = model::ExecutionContext::of_user("bea");
     let again =
         rerun(&bench.services, &first, Rerun { parameters: overrides, ..Rerun::default() }, context).await.unwrap();
     assert_eq!(Value::Object(again.parameters.clone()), json!({"name": "a", "count": 3}));
-    assert_eq!(again.context["re-run"]["ref"], json!(first.id));
-    assert_eq!(again.context["user"], "bea");
+    assert_eq!(again.context.to_object()["re-run"]["ref"], json!(first.id));
+    assert_eq!(again.context.to_object()["user"], "bea");
 }
 
 #[tokio::test]

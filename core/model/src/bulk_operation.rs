@@ -5,8 +5,9 @@ use std::collections::HashMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::context::ExecutionContext;
 use crate::id::Id;
-use crate::resource::{Object, index, resource};
+use crate::resource::{index, resource};
 use crate::time::Timestamp;
 
 /// Maximum number of failures that an operation keeps with their reasons.
@@ -37,8 +38,8 @@ pub struct BulkOperation {
     pub change: BulkChange,
     pub user: String,
     /// Context of the executions that a re-run creates.
-    #[serde(default, skip_serializing_if = "Object::is_empty")]
-    pub context: Object,
+    #[serde(default, skip_serializing_if = "ExecutionContext::is_empty")]
+    pub context: ExecutionContext,
     pub created_at: Timestamp,
     /// Time at which the last execution was done, or a user stopped the operation.
     pub ended_at: Option<Timestamp>,
@@ -97,7 +98,7 @@ mod tests {
             id: Id::of_content(b"operation"),
             change: BulkChange::Cancel,
             user: "ana".to_owned(),
-            context: Object::new(),
+            context: ExecutionContext::default(),
             created_at: now,
             ended_at: None,
             total: remaining.len() as u64,

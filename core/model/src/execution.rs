@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::context::ExecutionContext;
 use crate::id::Id;
 use crate::names::named_enum;
 use crate::permit::GrantedPermit;
@@ -20,16 +21,6 @@ use crate::trace;
 use crate::workflow_language::WorkflowLanguage;
 
 pub use untrusted::{UntrustedData, UntrustedText};
-
-/// Context key for the user whose datastore keys templates read, where that isn't `api_user`: a chat bot may name the
-/// author of a command without being permitted to read the author's keys.
-pub const KEY_USER: &str = "key_user";
-
-/// Returns the user whose datastore keys templates read: `key_user`, else `api_user` (set if the request came through
-/// the API), else `user`.
-pub fn datastore_user(context: &Object) -> Option<&str> {
-    [KEY_USER, "api_user", "user"].into_iter().find_map(|key| context.get(key).and_then(Value::as_str))
-}
 
 /// A status of an execution, and the time at which it began.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -108,8 +99,8 @@ pub struct Execution {
     /// Size of the serialised result in bytes.
     #[serde(default, skip_serializing_if = "is_default")]
     pub result_size: u64,
-    #[serde(default, skip_serializing_if = "Object::is_empty")]
-    pub context: Object,
+    #[serde(default, skip_serializing_if = "ExecutionContext::is_empty")]
+    pub context: ExecutionContext,
     /// Shared by all revisions in memory, because it contains the whole event.
     pub cause: Option<Arc<TriggeredBy>>,
     pub parent: Option<Id>,
@@ -256,12 +247,12 @@ impl Execution {
 
     /// Returns `context.user`.
     pub fn user(&self) -> Option<&str> {
-        self.context.get("user").and_then(Value::as_str)
+        self.context.user.as_deref()
     }
 
     /// Returns the user whose datastore keys `st2kv.user` reads.
     pub fn datastore_user(&self) -> Option<&str> {
-        datastore_user(&self.context)
+        self.context.datastore_user()
     }
 
     fn elapsed_micros(&self) -> Option<i64> {
@@ -273,7 +264,7 @@ impl Execution {
     }
 
     pub(crate) fn trace_context(&self) -> Option<&Object> {
-        self.context.get("trace_context").and_then(Value::as_object)
+        self.context.trace_context.get()
     }
 
     pub fn trace_id(&self) -> Id {

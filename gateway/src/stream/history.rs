@@ -139,7 +139,7 @@ fn weight(event: &Event) -> usize {
                 _ => 0,
             };
             let cause = execution.cause.as_ref().map_or(0, |cause| size(&cause.trigger_instance));
-            let given = execution.parameters.values().chain(execution.context.values()).map(size).sum::<usize>();
+            let given = execution.parameters.values().map(size).sum::<usize>() + execution.context.footprint();
             result + cause + given
         }
         Event::Output(chunk) => chunk.data.len(),

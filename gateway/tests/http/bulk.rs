@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::{BulkChange, BulkOperation, Execution, Id, Object, Status, Timestamp};
+use model::{BulkChange, BulkOperation, Execution, Id, Status, Timestamp};
 use reqwest::Method;
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
@@ -150,7 +150,7 @@ async fn left_behind(server: &Server, change: BulkChange, remaining: Vec<Id>) ->
         id: Id::fresh(now),
         change,
         user: "st2admin".to_owned(),
-        context: Object::from_iter([("user".to_owned(), json!("st2admin"))]),
+        context: model::ExecutionContext::of_user("st2admin"),
         created_at: now,
         ended_at: None,
         total: remaining.len() as u64,

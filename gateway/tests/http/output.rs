@@ -16,7 +16,8 @@ async fn child(server: &Server, parent: &Execution, name: &str) -> Versioned<Exe
     execution.id = Id::derive("test", parent.start_timestamp, &[&parent.id.to_string(), name]);
     execution.liveaction_id = Execution::liveaction_of(execution.id);
     execution.parent = Some(parent.id);
-    execution.context.insert("orquesta".to_owned(), json!({"task_name": name, "task_execution_id": "t"}));
+    execution.context.server.orquesta =
+        model::context::Field::from_value(json!({"task_name": name, "task_execution_id": "t"}));
     server.insert(&execution).await;
     let execution = Versioned { rev: 1, doc: execution };
     server.bus.publish(Arc::new(Event::Execution(Change::Create, Arc::new(execution.clone()))));

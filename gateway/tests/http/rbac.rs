@@ -240,7 +240,7 @@ async fn request_for_other_user_is_forbidden() {
     let made = answer(request.header("St2-Context", r#"{"user": "st2admin"}"#).send().await.unwrap()).await;
     assert_eq!(made.status, 201);
     let stored = server.services.store.find_first::<Execution>(&Query::eq("user", "ana")).await.unwrap().unwrap();
-    assert_eq!(stored.context["rbac"], json!({"user": "ana", "roles": ["acme"]}));
+    assert_eq!(stored.context.to_object()["rbac"], json!({"user": "ana", "roles": ["acme"]}));
     assert!(server.services.store.find_first::<Execution>(&Query::eq("user", "st2admin")).await.unwrap().is_none());
     // The user of an API key.
     let key = post(&server, "ana", "/v1/apikeys", json!({"user": "st2admin"})).await;
@@ -280,7 +280,11 @@ async fn executions_say_whose_roles_they_have() {
         let made = made.json();
         let id = made.get("execution_id").unwrap_or(&made["id"]).as_str().unwrap().parse().unwrap();
         let stored = server.services.store.read::<Execution>(id).await.unwrap().unwrap();
-        assert_eq!((&stored.context["rbac"], &stored.context["user"]), (&roles, &roles["user"]), "{path}");
+        assert_eq!(
+            (&stored.context.to_object()["rbac"], &stored.context.to_object()["user"]),
+            (&roles, &roles["user"]),
+            "{path}"
+        );
     }
 }
 

@@ -28,9 +28,9 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
     let stored = server.services.store.read::<Execution>(id).await.unwrap().unwrap().doc;
     let mut first = stored.clone();
     (first.id, first.liveaction_id) = (Id::fresh(now), Id::fresh(now));
-    first.context = model::resource::to_object(&json!({
+    first.context = model::ExecutionContext::from_trusted(model::resource::to_object(&json!({
         "user": "st2admin", "rule": {"id": rule}, "trace_context": {"id_": instance.id},
-    }));
+    })));
     first.cause = Some(std::sync::Arc::new(TriggeredBy {
         rule_ref: "acme.r".to_owned(),
         rule_name: "r".to_owned(),

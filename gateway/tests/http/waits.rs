@@ -18,7 +18,7 @@ async fn paused_workflow_names_its_inquiry() {
     let (workflow, inquiry) = (request(&server).await, request(&server).await);
     let mut paused = server.services.store.read::<Execution>(workflow).await.unwrap().unwrap();
     paused.doc.status = Status::Paused;
-    paused.doc.context.insert("paused_by".to_owned(), json!("ana"));
+    paused.doc.context.paused_by.set("ana");
     server.services.store.update(paused).await.unwrap();
     let path = format!("/v1/executions/{workflow}/wait");
     let wait = server.get(&path).await.json();

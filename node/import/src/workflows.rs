@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use model::{Execution, Id, Object, Status, Timestamp};
-use serde::Deserialize;
 use serde_json::Value;
 use store::{Query, StoreExt};
 use workflow::engine::{ActiveExecution, ImportedTask, ImportedWorkflow};
@@ -21,14 +20,6 @@ const WORKFLOWS: &str = "workflows";
 
 /// Number of rows of a workflow that are deleted together.
 const DELETED_ROWS: u32 = 1_000;
-
-/// Place of an execution in its workflow: `orquesta` in the execution's context.
-#[derive(Deserialize)]
-struct Place {
-    task_id: String,
-    task_route: u32,
-    item_id: Option<u32>,
-}
 
 impl Importer {
     pub async fn workflows(&mut self) -> Result<()> {
@@ -98,14 +89,15 @@ impl Importer {
         let open = Query::eq("workflow_execution", workflow).and(waits());
         let open = self.store().find_all::<Execution>(&open).await?;
         let active = |execution: &Execution| {
-            let place = execution.context.get("orquesta")?.clone();
-            let Place { task_id, task_route, item_id } = serde_json::from_value(place).ok()?;
+            let link = execution.context.server.orquesta.get()?;
+            let (task, route) = (link.task_id.get()?.clone(), u32::try_from(*link.task_route.get()?).ok()?);
+            let item = link.item_id.get().map(|item| u32::try_from(*item)).transpose().ok()?;
             let waits = match execution.status {
                 Status::Paused => Some(orquesta::Status::Paused),
                 Status::Pending => Some(orquesta::Status::Pending),
                 _ => None,
             };
-            Some((execution.id, ActiveExecution { task: task_id, route: task_route, item: item_id, waits }))
+            Some((execution.id, ActiveExecution { task, route, item, waits }))
         };
         Ok(open.iter().filter_map(|execution| active(execution)).collect())
     }

@@ -1,6 +1,6 @@
 //! Executions for the tests of several modules.
 
-use model::{Execution, Id, Object, Status, StatusChange, Timestamp};
+use model::{Execution, Id, Status, StatusChange, Timestamp};
 use serde_json::json;
 
 pub fn at(millis: i64) -> Timestamp {
@@ -23,7 +23,7 @@ pub fn execution(log: &[(Status, i64)]) -> Execution {
         "start_timestamp": first,
     }))
     .unwrap();
-    execution.context = Object::new();
+    execution.context = model::ExecutionContext::default();
     execution.log.push(StatusChange { timestamp: first, status: Status::Requested });
     for (status, millis) in &log[1..] {
         execution.transition_to(*status, at(*millis)).unwrap();

@@ -32,7 +32,7 @@ impl Runner for Announcement {
             stored.await.transpose()?;
         }
         let payload = parameters.action.clone();
-        let trace_context = run.execution.context.get("trace_context").cloned();
+        let trace_context = run.execution.context.trace_context.to_value();
         run.services.bus.publish(Arc::new(Event::Announcement {
             route,
             payload: Value::Object(payload.clone()),

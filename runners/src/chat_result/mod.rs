@@ -44,7 +44,7 @@ impl Runner for ChatResult {
 
 /// Finds the alias that started an execution, if it still exists, and masks its secrets.
 async fn alias_of(run: &Attempt<'_>, execution: &Execution) -> Result<Option<ActionAlias>, AttemptError> {
-    let id = execution.context.get("action_alias_ref").and_then(|link| link.get("id")).and_then(Value::as_str);
+    let id = execution.context.action_alias.get().and_then(|link| link.id.as_deref());
     let Some(id) = id.and_then(|id| id.parse::<Id>().ok()) else { return Ok(None) };
     let Some(alias) = run.services.store.read::<ActionAlias>(id).await? else { return Ok(None) };
     Ok(Some(domain::aliases::masked(run.services, &alias).await?))

@@ -49,14 +49,14 @@ fn parse(text: std::io::Result<String>) -> Result<Definition, AttemptError> {
 async fn begin(run: &Attempt<'_>, definition: Definition, authors: &[String]) -> Result<Begin, AttemptError> {
     let execution = run.execution;
     let mut parent = execution.context.clone();
-    parent.insert("execution_id".to_owned(), json!(execution.id));
+    parent.execution_id.set(execution.id);
     Ok(Begin {
         id: execution.workflow_id(),
         execution: execution.id,
         definition,
         parameters: run.parameters.action.clone(),
-        context: execution.context.clone(),
-        parent,
+        context: execution.context.to_object(),
+        parent: parent.to_object(),
         config: config(run, authors).await?,
         has_limited_authors: !authors.is_empty(),
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),

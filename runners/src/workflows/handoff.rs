@@ -6,8 +6,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use domain::crash_guard::{Work, guard};
 use domain::{DomainError, executions};
-use model::execution::KEY_USER;
-use model::{GuardOutcome, Id, Object, Status, Timestamp};
+use model::context::ServerContext;
+use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::engine::{self, EngineError};
 use workflow::mistral::{self, Workbook};
@@ -230,10 +230,18 @@ pub(super) fn context_of(run: &Attempt<'_>, workflow: Id) -> Object {
         ("runner".to_owned(), json!(execution.runner_type)),
         ("workflow_execution_id".to_owned(), json!(workflow)),
     ]);
-    let inherited = ["api_user", KEY_USER, "source_channel"].into_iter();
-    st2.extend(inherited.filter_map(|key| Some((key.to_owned(), execution.context.get(key)?.clone()))));
+    let inherited = ExecutionContext {
+        api_user: execution.context.api_user.clone(),
+        source_channel: execution.context.source_channel.clone(),
+        server: ServerContext { key_user: execution.context.server.key_user.clone(), ..ServerContext::default() },
+        ..ExecutionContext::default()
+    };
+    st2.extend(inherited.to_object());
     // The context of the workflow's own execution.
     let mut parent = execution.context.clone();
-    parent.remove("workflow_execution");
-    Object::from_iter([("st2".to_owned(), Value::Object(st2)), ("parent".to_owned(), Value::Object(parent))])
+    parent.server.workflow_execution.take();
+    Object::from_iter([
+        ("st2".to_owned(), Value::Object(st2)),
+        ("parent".to_owned(), Value::Object(parent.to_object())),
+    ])
 }

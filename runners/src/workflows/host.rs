@@ -13,12 +13,11 @@ use domain::executions::{
     self, CancelOutcome, ExecutionRequest, Origin, Outcome, ParameterSource, inquiry, rights, untrusted,
 };
 use domain::masking::SecretTexts;
-use domain::token_permissions::PERMISSIONS;
 use domain::{DomainError, Services, execution_view, rendering};
 use expr::{KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
-use model::execution::{KEY_USER, UntrustedText};
-use model::{Execution, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
+use model::execution::UntrustedText;
+use model::{Execution, ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
@@ -31,7 +30,8 @@ use workflow_state::WorkflowState;
 
 use super::control::control_request;
 use super::interim_result::InterimResult;
-use super::nesting::{trim_context, trim_result};
+use super::nesting::trim_result;
+use super::task_context::task_context;
 use super::{domain_error, reconcile, recursion};
 
 #[derive(Debug)]
@@ -79,45 +79,6 @@ impl NodeHost {
         let Some(id) = execution.filter(|_| self.services.user_rights.get().is_some()) else { return Ok(Vec::new()) };
         let authors = self.execution(id).await?.map(|execution| execution.doc.authors).unwrap_or_default();
         rights::limited(&self.services, &authors).await.map_err(failed)
-    }
-
-    /// Returns the context of a task's execution, with the same keys as in StackStorm.
-    fn context_of(parent: &Execution, workflow: Id, order: &ChildExecutionRequest) -> Object {
-        let mut task = Object::from_iter([
-            ("workflow_execution_id".to_owned(), json!(workflow)),
-            ("task_execution_id".to_owned(), json!(order.task_execution)),
-            ("task_name".to_owned(), json!(order.task)),
-            ("task_id".to_owned(), json!(order.task)),
-            ("task_route".to_owned(), json!(order.route)),
-        ]);
-        if let Some(item) = order.item {
-            task.insert("item_id".to_owned(), json!(item));
-        }
-        let mut above = parent.context.clone();
-        above.remove("workflow_execution");
-        above.insert("execution_id".to_owned(), json!(parent.id));
-        let link = match (&order.chain, &order.mistral) {
-            (Some(link), _) => ("chain".to_owned(), link.node.clone()),
-            (None, Some(name)) => {
-                task.insert("workflow_name".to_owned(), json!(name));
-                ("mistral".to_owned(), Value::Object(task))
-            }
-            (None, None) => ("orquesta".to_owned(), Value::Object(task)),
-        };
-        let mut context = Object::from_iter([link, ("parent".to_owned(), Value::Object(above))]);
-        let inherited = ["user", "pack", "api_user", KEY_USER, "source_channel", PERMISSIONS].into_iter();
-        context.extend(inherited.filter_map(|key| Some((key.to_owned(), parent.context.get(key)?.clone()))));
-        if let Some(again) = &order.again {
-            let mut link = again.clone();
-            if let Value::Object(link) = &mut link {
-                // It may contain secrets, and the API shows the context.
-                link.remove("input");
-            }
-            context.insert("re-run".to_owned(), link);
-        }
-        context.insert("trace_context".to_owned(), json!({"id_": parent.trace_id()}));
-        trim_context(&mut context);
-        context
     }
 
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
@@ -172,7 +133,7 @@ impl NodeHost {
             parameters,
             source: ParameterSource::Authors(authors),
             inherited,
-            context: Self::context_of(&parent, workflow, order),
+            context: task_context(&parent, workflow, order),
             delay: order.delay,
             notify,
             notify_authors,
@@ -376,7 +337,7 @@ fn goes_on(execution: &Execution) -> bool {
 
 /// Returns `true` for a Mistral workflow that is being canceled and belongs to a task of another one.
 fn cancels_parent(execution: &Execution) -> bool {
-    let is_mistral_task = execution.context.get("mistral").is_some_and(|link| link.get("task_name").is_some());
+    let is_mistral_task = execution.context.mistral_task().is_some();
     execution.status == Status::Canceling && execution.is_mistral() && is_mistral_task
 }
 
@@ -494,7 +455,8 @@ impl WorkflowHost for NodeHost {
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError> {
         let nothing = Object::new();
         let st2 = context.get("st2").and_then(Value::as_object).unwrap_or(&nothing);
-        let user = model::execution::datastore_user(st2).unwrap_or(&self.services.settings.system_user);
+        let users = ExecutionContext::from_trusted(st2.clone());
+        let user = users.datastore_user().unwrap_or(&self.services.settings.system_user);
         let execution = st2.get("action_execution_id").and_then(Value::as_str).and_then(|id| id.parse().ok());
         let authors = self.limited_authors(execution).await?;
         let (mut answers, mut secrets) = (DatastoreValues::new(), SecretTexts::default());

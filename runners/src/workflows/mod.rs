@@ -12,6 +12,7 @@ mod past_values;
 mod reconcile;
 mod recursion;
 mod rerun;
+mod task_context;
 #[cfg(test)]
 mod tests;
 
@@ -100,8 +101,7 @@ impl Workflows {
 
 /// Returns the workflow that an execution has started or continued.
 fn workflow_of(execution: &Execution) -> Id {
-    let named = execution.context.get("workflow_execution").and_then(Value::as_str);
-    named.and_then(|id| id.parse().ok()).unwrap_or_else(|| execution.workflow_id())
+    execution.context.server.workflow_execution.get().copied().unwrap_or_else(|| execution.workflow_id())
 }
 
 /// Returns the message that tells a workflow of the status of its child execution.

@@ -1,7 +1,7 @@
 //! Bounds for what grows with the nesting of workflows: each context contains those of the workflows above, and each
 //! result those of the workflows below. Without bounds, both would become too deep to be read.
 
-use model::Object;
+use model::ExecutionContext;
 use serde_json::{Value, json};
 
 /// Maximum number of workflows whose contexts are in that of an execution.
@@ -15,14 +15,12 @@ const TASK_LISTS: [&str; 3] = ["errors", "tasks", "items"];
 const INNERMOST: &str = "innermost_result";
 
 /// Removes the most distant workflows from the context of an execution.
-pub(super) fn trim_context(mut context: &mut Object) {
+pub(super) fn trim_context(mut context: &mut ExecutionContext) {
     for _ in 0..MAX_CONTEXT_PARENTS {
-        match context.get_mut("parent") {
-            Some(Value::Object(parent)) => context = parent,
-            _ => return,
-        }
+        let Some(parent) = context.parent.get_mut() else { return };
+        context = parent;
     }
-    context.remove("parent");
+    context.parent.take();
 }
 
 /// Replaces the results of deeply nested workflows by the innermost result of their last task, which has the cause of a

@@ -36,12 +36,13 @@ const LOST_TASK: &str = "The execution of this task is missing, as after a resto
 
 /// Returns `true` if an execution is the one that an order asks for.
 pub(super) fn is_for(order: &ChildExecutionRequest, execution: &Execution) -> bool {
-    let link = ["orquesta", "mistral"].iter().find_map(|language| execution.context.get(*language));
-    let is_same_task = match link {
+    let is_same_task = match execution.context.task() {
         Some(link) => {
-            link["task_id"] == *order.task && link["task_route"] == order.route && link["item_id"] == json!(order.item)
+            link.task_id.get() == Some(&order.task)
+                && link.task_route.get().copied() == Some(u64::from(order.route))
+                && link.item_id.get().copied() == order.item.map(u64::from)
         }
-        None => execution.context.get("chain").is_some_and(|node| node["name"] == *order.task),
+        None => execution.context.chain_task_name() == Some(order.task.as_str()),
     };
     is_same_task && execution.action == order.action
 }

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use domain::{DomainError, executions};
-use model::{Execution, Id, Object, Versioned, WorkflowLanguage, texts};
+use model::context::Field;
+use model::{Execution, Id, Object, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreExt};
 use workflow::engine::MISTRAL;
@@ -37,9 +38,8 @@ pub struct Rerun {
 impl Rerun {
     /// Returns `None` unless tasks are named; without them the workflow starts from the beginning.
     pub fn from_execution(execution: &Execution) -> Option<Self> {
-        let link = execution.context.get("re-run")?;
-        let (tasks, reset) = (texts(link.get("tasks")), texts(link.get("reset")));
-        let original = link.get("ref").and_then(Value::as_str)?.parse().ok()?;
+        let link = execution.context.server.rerun.get()?;
+        let (original, tasks, reset) = (*link.original.get()?, link.tasks.texts(), link.reset.texts());
         (!tasks.is_empty()).then(|| Self { original, tasks, reset, input: execution.task_input.clone() })
     }
 }
@@ -104,7 +104,7 @@ impl Workflows {
             if !authors.is_empty() {
                 execution.authors.clone_from(&authors);
             }
-            execution.context.insert("workflow_execution".to_owned(), json!(workflow));
+            execution.context.server.workflow_execution.set(workflow);
             if execution.is_mistral() {
                 executions::add_mistral_workflow(execution, workflow);
             }
@@ -158,11 +158,10 @@ impl Workflows {
         let mut found: BTreeMap<(u32, Option<u32>), NestedRerun> = BTreeMap::new();
         for parent in self.generations(original).await? {
             for child in self.workflows_of_task(parent.id, task).await? {
-                let number = |key: &str| {
-                    let number = child.context.get("orquesta").and_then(|link| link.get(key)).and_then(Value::as_u64);
-                    number.and_then(|number| u32::try_from(number).ok())
-                };
-                let place = (number("task_route").unwrap_or(0), number("item_id"));
+                let of_task = child.context.server.orquesta.get();
+                let number = |field: &Field<u64>| u32::try_from(*field.get()?).ok();
+                let route = of_task.and_then(|link| number(&link.task_route)).unwrap_or(0);
+                let place = (route, of_task.and_then(|link| number(&link.item_id)));
                 let mut link = json!({"ref": child.id, "tasks": wanted.tasks, "reset": wanted.reset});
                 if !wanted.input.is_empty() {
                     link["input"] = Value::Object(wanted.input.clone());
@@ -186,8 +185,8 @@ impl Workflows {
             .limit(CHILDREN);
         let mut children = self.services.store.find_all::<Execution>(&find).await?;
         children.retain(|child| {
-            let link = child.context.get("orquesta");
-            link.and_then(|link| link.get("task_name")).and_then(Value::as_str) == Some(task)
+            let link = child.context.server.orquesta.get();
+            link.and_then(|link| link.task_name.as_deref()) == Some(task)
         });
         Ok(children)
     }

@@ -60,10 +60,9 @@ impl Bench {
 
     /// Returns the execution of a workflow, claimed by a runner.
     async fn running(&self, above: Option<Id>) -> Arc<Versioned<Execution>> {
-        let context = Object::from_iter([("user".to_owned(), json!("ana"))]);
         let request = ExecutionRequest {
             action: "p.flow".to_owned(),
-            context,
+            context: model::ExecutionContext::of_user("ana"),
             workflow_execution: above,
             ..ExecutionRequest::default()
         };
@@ -298,7 +297,11 @@ async fn rerun_replaces_values_in_the_inputs_of_tasks() {
     assert_eq!(bench.host().launch(id("w"), &nested).await, Ok(LaunchOutcome::Requested));
     let nested = bench.read(nested.id).await.unwrap();
     assert_eq!(nested.task_input["below"], json!({"text": "secret"}));
-    assert_eq!(nested.context["re-run"], json!({"ref": id("first"), "tasks": ["below"]}), "the API shows the context");
+    assert_eq!(
+        nested.context.to_object()["re-run"],
+        json!({"ref": id("first"), "tasks": ["below"]}),
+        "the API shows the context"
+    );
 }
 
 #[tokio::test]
@@ -390,7 +393,7 @@ async fn workflows_are_forgotten_with_the_execution_that_shows_them() {
     assert_eq!(workflows.delete_state(&first).await, Ok(false));
     assert!(bench.state.head(workflow).await.unwrap().is_some());
     let mut again = again.doc.clone();
-    again.context.insert("workflow_execution".to_owned(), json!(workflow));
+    again.context.server.workflow_execution.set(workflow);
     assert_eq!(workflows.delete_state(&again).await, Ok(true), "there is more than is removed at once");
     assert_eq!(workflows.delete_state(&again).await, Ok(false));
     assert_eq!(bench.state.delete(workflow, 1).await, Ok(workflow_state::Deletion::Done), "nothing was left");

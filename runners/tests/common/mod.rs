@@ -176,7 +176,7 @@ impl Bed {
         let asking = ExecutionRequest {
             action: action.to_owned(),
             parameters: object(parameters),
-            context: object(json!({"user": "ana"})),
+            context: model::ExecutionContext::of_user("ana"),
             ..ExecutionRequest::default()
         };
         request(&self.services, asking).await.unwrap()

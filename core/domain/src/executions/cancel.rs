@@ -80,11 +80,11 @@ pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, u
         // The children of a paused workflow have to be canceled with it.
         let waits = matches!(execution.status, Status::Pausing | Status::Paused | Status::Resuming);
         let runs = execution.status == Status::Running
-            || execution.context.contains_key("parent")
+            || execution.context.parent.is_present()
             || (execution.action_is_workflow && waits);
         let to = if runs { Status::Canceling } else { Status::Canceled };
         execution.result = Some(ResultValue::Inline(json!({"message": "Action canceled by user.", "user": user})));
-        execution.context.insert("cancelled_by".to_owned(), user.into());
+        execution.context.cancelled_by.set(user);
         advance(execution, to, now)?;
         if to == Status::Canceling && is_unclaimed {
             advance(execution, Status::Canceled, now)?;

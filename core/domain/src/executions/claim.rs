@@ -1,6 +1,7 @@
 //! Claims: exactly one runner starts each attempt of an execution.
 
-use model::{Claim, Execution, Id, Object, RunnerInfo, Status, Timestamp, Versioned};
+use model::context::{Field, TaskLink};
+use model::{Claim, Execution, Id, RunnerInfo, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 
 use super::StoredExecution;
@@ -37,9 +38,9 @@ pub(super) fn begin_attempt(
     execution.runner_info = Some(runner_info.clone());
     execution.check_at = None;
     // What a workflow's execution shows from its start. A re-run that continues another workflow gets its id later.
-    let continues_another = execution.context.get("re-run").and_then(|link| link.get("tasks")).is_some();
+    let continues_another = execution.context.server.rerun.get().is_some_and(|link| link.tasks.is_present());
     if execution.is_orquesta() && !continues_another {
-        execution.context.insert("workflow_execution".to_owned(), json!(execution.workflow_id()));
+        execution.context.server.workflow_execution = Field::new(execution.workflow_id());
     }
     if execution.is_orquesta() && execution.result.is_none() {
         set_result(execution, json!({"output": null}));
@@ -59,19 +60,23 @@ pub(super) fn begin_attempt(
 pub fn add_mistral_workflow(execution: &mut Execution, workflow: Id) {
     let named = execution.parameters.get("workflow").and_then(Value::as_str);
     let name = named.unwrap_or(&execution.action).to_owned();
-    let link = execution.context.entry("mistral").or_insert_with(|| json!({}));
-    let Value::Object(link) = link else { return };
-    if let Some(known) = link.get_mut("execution_id") {
-        *known = json!(workflow);
-        return;
+    let link = &mut execution.context.server.mistral;
+    if !link.is_present() {
+        link.set(TaskLink::default());
     }
-    let above = ["workflow_name", "workflow_execution_id"].into_iter().filter_map(|key| link.remove_entry(key));
-    let above: Object = above.collect();
-    if !above.is_empty() {
-        link.insert("parent".to_owned(), Value::Object(above));
+    let Some(link) = link.get_mut() else { return };
+    if !link.execution_id.is_present() {
+        let parent = TaskLink {
+            workflow_name: link.workflow_name.take(),
+            workflow_execution_id: link.workflow_execution_id.take(),
+            ..TaskLink::default()
+        };
+        if parent != TaskLink::default() {
+            link.parent.set(parent);
+        }
+        link.workflow_name.set(name);
     }
-    link.insert("execution_id".to_owned(), json!(workflow));
-    link.insert("workflow_name".to_owned(), name.into());
+    link.execution_id.set(workflow.to_string());
 }
 
 /// Returns `true` if a workflow lost its runner before it started, so that it can be claimed again. Such an execution

@@ -179,7 +179,7 @@ async fn variables(services: &Services, execution: &Execution, result: &Value) -
     let parameters = execution_view::parameters_by_name(services, execution).await?;
     let mut vars = Object::new();
     vars.insert("action_parameters".to_owned(), Value::Object(parameters));
-    vars.insert("action_context".to_owned(), Value::Object(execution.context.clone()));
+    vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
     vars.insert("action_results".to_owned(), result.clone());
     let whole = Value::Object(vars.clone());
     vars.insert("__context".to_owned(), whole);

@@ -61,7 +61,7 @@ impl Plan {
             false => Object::new(),
         };
         let mut vars = Object::new();
-        vars.insert("action_context".to_owned(), Value::Object(execution.context.clone()));
+        vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = execution.datastore_user().unwrap_or(user);
         let render = |context: &expr::Context<'_>| render_final([action, runner], &given, context);

@@ -128,7 +128,7 @@ pub async fn respond(
     let note_author = async {
         let Some(root) = root_of(services, inquiry).await? else { return Ok(()) };
         let note = update(services, root, |execution, _| {
-            execution.context.insert("resumed_by".to_owned(), user.into());
+            execution.context.resumed_by.set(user);
             Ok(true)
         });
         note.await.map(drop)
@@ -156,7 +156,7 @@ pub async fn complete(
         advance(execution, status, now)?;
         if let Some((result, user)) = &answer {
             set_result(execution, result.clone());
-            execution.context.insert("resumed_by".to_owned(), (*user).into());
+            execution.context.resumed_by.set(*user);
         }
         execution.postrun_pending = needs_post_run;
         Ok(true)

@@ -48,9 +48,8 @@ pub(super) async fn live_parameters(
     request: &mut ExecutionRequest,
 ) -> Result<Result<Object, ParamError>> {
     let mut vars = std::mem::take(&mut request.vars);
-    let user = request.context.get("user").and_then(Value::as_str).unwrap_or(&services.settings.system_user);
-    let reader =
-        DatastoreCaller { user: model::execution::datastore_user(&request.context).unwrap_or(user), trusted: false };
+    let user = request.context.user.as_deref().unwrap_or(&services.settings.system_user);
+    let reader = DatastoreCaller { user: request.context.datastore_user().unwrap_or(user), trusted: false };
     let (is_limited, authors) = match &request.source {
         ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
         ParameterSource::Authors(authors) => {
@@ -65,7 +64,7 @@ pub(super) async fn live_parameters(
     let untrusted_variables =
         own_variables.iter().map(String::as_str).chain(untrusted.in_context.then_some(ACTION_CONTEXT));
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
-    vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.clone()));
+    vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.to_object()));
     let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
     let rendering = Rendering { services, plan, request, user, reader, wants_config };
     let given = GivenParameters {

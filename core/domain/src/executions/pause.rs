@@ -33,7 +33,7 @@ pub fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Re
             "Unable to pause liveaction \"{live}\" because it is not supported by the \"{runner}\" runner."
         ))),
         Status::Running => {
-            execution.context.insert("paused_by".to_owned(), user.into());
+            execution.context.paused_by.set(user);
             mark_status(execution, Status::Pausing, now)
         }
         _ => Err(rejected(&format!("Unable to pause liveaction \"{live}\" because it is not in a running state."))),
@@ -46,7 +46,7 @@ pub fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> R
     match execution.status {
         Status::Running => Ok(false),
         Status::Paused => {
-            execution.context.insert("resumed_by".to_owned(), user.into());
+            execution.context.resumed_by.set(user);
             mark_status(execution, Status::Resuming, now)
         }
         from => Err(rejected(&format!(

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
 use expr::params::ParamError;
+use model::context::{Field, RerunLink};
 use model::execution::UntrustedText;
 use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
-use model::{Execution, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
-use serde_json::{Value, json};
+use model::{Execution, ExecutionContext, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
+use serde_json::Value;
 use store::{Batch, StoreExt, WriteOutcome};
 
 use super::StoredExecution;
@@ -51,7 +52,7 @@ pub struct ExecutionRequest {
     /// Parameters that come from another execution. Templates of users whom roles limit can't read their secrets.
     pub inherited: BTreeSet<String>,
     /// Must contain `user`; `pack` is added.
-    pub context: Object,
+    pub context: ExecutionContext,
     /// In milliseconds.
     pub delay: Option<u64>,
     pub notify: Option<Value>,
@@ -99,10 +100,10 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
         return Err(missing(services, &request.action).await);
     };
     // The user is that of the parent execution, if there is one.
-    if let Some(user) = request.context.get("parent").and_then(|parent| parent.get("user")).cloned() {
-        request.context.insert("user".to_owned(), user);
+    if let Some(user) = request.context.parent.get().map(|parent| parent.user.clone()).filter(Field::is_present) {
+        request.context.user = user;
     }
-    request.context.insert("pack".to_owned(), plan.action.pack.as_str().into());
+    request.context.pack.set(plan.action.pack.as_str());
     if request.draft.is_some() && !plan.is_workflow() {
         return Err(DomainError::Invalid(format!("Action \"{}\" is not a workflow.", request.action)));
     }
@@ -116,7 +117,7 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
     if request.draft.is_none() {
         request.draft_authors.clear();
     } else if request.draft_authors.is_empty() {
-        request.draft_authors.extend(request.context.get("user").and_then(Value::as_str).map(str::to_owned));
+        request.draft_authors.extend(request.context.user.get().cloned());
     }
     if request.delay.is_some_and(|delay| u128::from(delay) > MAX_DURATION.as_millis()) {
         return Err(DomainError::Invalid("The delay is longer than the limit of 5000 years.".to_owned()));
@@ -340,7 +341,7 @@ pub async fn rerun(
     services: &Services,
     original: &Execution,
     options: Rerun,
-    mut context: Object,
+    mut context: ExecutionContext,
 ) -> Result<StoredExecution> {
     let Rerun { parameters, tasks, reset, input, delay, id } = options;
     let mut merged = secrets::parameters(services, original)?.into_owned();
@@ -349,11 +350,9 @@ pub async fn rerun(
     untrusted.retain(|name| parameters.get(name).is_none_or(|value| merged.get(name) == Some(value)));
     let inherited = merged.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
     merged.extend(parameters);
-    context.insert("trace_context".to_owned(), json!({"id_": original.trace_id()}));
-    let mut link = Object::from_iter([("ref".to_owned(), json!(original.id))]);
-    let lists = [("tasks", tasks), ("reset", reset)].into_iter().filter(|(_, names)| !names.is_empty());
-    link.extend(lists.map(|(name, names)| (name.to_owned(), json!(names))));
-    context.insert("re-run".to_owned(), Value::Object(link));
+    context.join_trace(original.trace_id());
+    let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
+    context.server.rerun.set(RerunLink { original: Field::new(original.id), tasks, reset, ..RerunLink::default() });
     let again = ExecutionRequest {
         origin: Origin::Rerun,
         action: original.action.clone(),

@@ -1,7 +1,8 @@
 //! The retry policy `action.retry`: one new execution per failure, at most `max_retry_count`, each after its delay.
 
-use model::{Execution, Policy, Status};
-use serde_json::{Value, json};
+use model::context::{Field, PolicyStates, RetryState};
+use model::{Execution, ExecutionContext, Policy, Status};
+use serde_json::Value;
 
 use super::completion_triggers::follower_id;
 use super::request::{ExecutionRequest, Origin, PreparedExecution, prepare};
@@ -45,29 +46,29 @@ fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> {
         // The outcome of an abandoned execution is unknown, so it never runs again by itself.
         _ => return None,
     };
-    let has_parent =
-        execution.parent.is_some() || execution.context.get("parent").is_some_and(|parent| parent != &json!({}));
+    let parent = &execution.context.parent;
+    let names_parent = parent.is_present() && !parent.as_deref().is_some_and(ExecutionContext::is_empty);
+    let has_parent = execution.parent.is_some() || names_parent;
     let parameters = &policy.parameters;
     let applies = policy.policy_type == RETRY_POLICY
         && !has_parent
         && parameters.get("retry_on").and_then(Value::as_str) == Some(wanted);
     let max = parameters.get("max_retry_count").and_then(Value::as_u64).unwrap_or(2);
-    let before = execution.context.get("policies").and_then(|policies| policies.get("retry"));
-    let count = before.and_then(|retry| retry.get("retry_count")).and_then(Value::as_u64).unwrap_or(0) + 1;
+    let before = execution.context.server.policies.get().and_then(|policies| policies.retry.get());
+    let count = before.and_then(|retry| retry.retry_count.get().copied()).unwrap_or(0).saturating_add(1);
     (applies && count <= max).then_some(count)
 }
 
 fn request(services: &Services, policy: &Policy, execution: &Execution, count: u64) -> Result<ExecutionRequest> {
     let delay = policy.parameters.get("delay").and_then(Value::as_f64).unwrap_or(0.0).clamp(0.0, 120.0);
     let mut context = execution.context.clone();
-    context.insert(
-        "policies".to_owned(),
-        json!({"retry": {
-            "applied_policy": policy.reference,
-            "retry_count": count,
-            "retried_liveaction_id": execution.liveaction_id,
-        }}),
-    );
+    let retry = RetryState {
+        applied_policy: Field::new(policy.reference.as_str()),
+        retry_count: Field::new(count),
+        retried_liveaction_id: Field::new(execution.liveaction_id),
+        ..RetryState::default()
+    };
+    context.server.policies.set(PolicyStates { retry: Field::new(retry), ..PolicyStates::default() });
     let id = follower_id("retry", execution, &[&count.to_string(), &policy.id.to_string()]);
     Ok(ExecutionRequest {
         origin: Origin::Retry,

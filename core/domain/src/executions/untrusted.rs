@@ -4,7 +4,7 @@
 //! Marks follow the flow of data, not the content: whatever is computed from a marked value is marked.
 
 use model::execution::UntrustedText;
-use model::{Execution, Object};
+use model::{Execution, ExecutionContext};
 use serde_json::Value;
 
 use super::inquiry;
@@ -28,9 +28,8 @@ pub fn text_of(services: &Services, execution: &Execution) -> UntrustedText {
 }
 
 /// Returns `true` if a rule or a chat command started an execution, or a workflow above it.
-fn comes_from_outside(context: &Object) -> bool {
-    let mut levels = std::iter::successors(Some(context), |context| context.get("parent")?.as_object());
-    levels.any(|context| context.contains_key("trigger_instance") || context.contains_key("action_alias_ref"))
+fn comes_from_outside(context: &ExecutionContext) -> bool {
+    context.levels().any(|context| context.trigger_instance.is_present() || context.action_alias.is_present())
 }
 
 /// Returns `true` if the result of a task's execution is untrusted for a reason that its workflow doesn't know.
@@ -41,9 +40,7 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
     if execution.untrusted.in_result || execution.runner_type == inquiry::RUNNER {
         return Ok(true);
     }
-    let parent = execution.context.get("parent").and_then(Value::as_object);
-    let contexts = [Some(&execution.context), parent].into_iter().flatten();
-    let packs: Vec<&str> = contexts.filter_map(|context| context.get("pack")?.as_str()).collect();
+    let packs: Vec<&str> = execution.context.levels().take(2).filter_map(|context| context.pack.as_deref()).collect();
     for pack in packs {
         let pack = services.catalog.pack(pack).await?;
         if pack.is_some_and(|pack| pack.rest.get(UNTRUSTED_RESULTS) == Some(&Value::Bool(true))) {

@@ -119,7 +119,7 @@ impl Bench {
         ExecutionRequest {
             action: action.to_owned(),
             parameters: object(parameters),
-            context: object(json!({"user": "ana"})),
+            context: model::ExecutionContext::of_user("ana"),
             ..ExecutionRequest::default()
         }
     }

@@ -12,9 +12,10 @@ use domain::executions::{self, ExecutionRequest, untrusted};
 use domain::masking::SecretTexts;
 use domain::rendering;
 use expr::params::reads_variable;
+use model::context::{Field, ResourceLink};
 use model::execution::UntrustedText;
 use model::resource::to_object;
-use model::{ActionAlias, Execution, Id, Object, Versioned, has_text};
+use model::{ActionAlias, Execution, ExecutionContext, Id, Object, Versioned, has_text};
 use serde_json::{Value, json};
 use store::{Query as Find, StoreExt};
 
@@ -119,11 +120,12 @@ async fn run(
 ) -> Result<Arc<Versioned<Execution>>> {
     let services = ctx.services();
     let user = ctx.identity.user.clone();
-    let mut context = Object::new();
-    context.insert("action_alias_ref".to_owned(), json!({"id": alias.id, "name": alias.name}));
-    context.insert("api_user".to_owned(), json!(chat.user));
-    context.insert("user".to_owned(), user.as_str().into());
-    context.insert("source_channel".to_owned(), chat.source_channel.as_str().into());
+    let mut context = ExecutionContext {
+        action_alias: Field::new(ResourceLink::new(alias.id, Some(&alias.name))),
+        api_user: chat.user.as_deref().map_or_else(Field::null, Field::new),
+        source_channel: Field::new(chat.source_channel.as_str()),
+        ..ExecutionContext::of_user(&user)
+    };
     let untrusted = UntrustedText { parameters: from_chat(alias, &given), in_context: true, in_result: false };
     let (parameters, secrets) = with_fixed(ctx, alias, given, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
@@ -159,7 +161,7 @@ async fn with_fixed(
     ctx: &RequestContext,
     alias: &ActionAlias,
     mut given: Object,
-    context: &Object,
+    context: &ExecutionContext,
 ) -> Result<(Object, SecretTexts)> {
     if alias.immutable_parameters.is_empty() {
         return Ok((given, SecretTexts::default()));
@@ -171,7 +173,7 @@ async fn with_fixed(
         return Err(ApiError::bad_request(fault));
     }
     let template = Value::Object(alias.immutable_parameters.clone());
-    let (fixed, secrets) = render(ctx, &template, context).await?;
+    let (fixed, secrets) = render(ctx, &template, &context.to_object()).await?;
     if let Value::Object(fixed) = fixed {
         given.extend(fixed);
     }

@@ -7,7 +7,8 @@ use auth::Permission;
 use http::StatusCode;
 use model::resource::to_object;
 use model::{
-    AuditEvent, BulkChange, BulkOperation, Execution, Id, Key, Object, Resource, Status, Versioned, WorkflowLanguage,
+    AuditEvent, BulkChange, BulkOperation, Execution, ExecutionContext, Id, Key, Object, Resource, Status, Versioned,
+    WorkflowLanguage,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -150,9 +151,9 @@ impl Handler for CreateBulkOperation {
             return Err(ApiError::new(StatusCode::CONFLICT, fault).field("at_most"));
         }
         let (user, now) = (ctx.identity.user.clone(), services.now());
-        let mut context = Object::new();
+        let mut context = ExecutionContext::default();
         if change == BulkChange::Rerun {
-            context.insert("user".to_owned(), user.as_str().into());
+            context.user.set(user.as_str());
             settle_user(&ctx, &user, &mut context).await?;
         }
         let mut operation = BulkOperation {

@@ -4,10 +4,9 @@ use api::executions::{CreateExecution, Execution, NewExecution, RerunExecution};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use domain::executions::{self, ExecutionRequest, Rerun};
-use domain::token_permissions::PERMISSIONS;
-use model::execution::KEY_USER;
-use model::{Object, WorkflowLanguage};
-use serde_json::{Value, json};
+use model::context::{CheckedUser, Field};
+use model::{ExecutionContext, Object, WorkflowLanguage};
+use serde_json::Value;
 
 use super::super::traces;
 use super::{find, show};
@@ -23,35 +22,31 @@ pub(crate) async fn require_action(ctx: &RequestContext, reference: &str) -> Res
     outcome
 }
 
-/// Context keys that only the server sets, and trusts: links to workflows and counts of retries. They are removed from
-/// requests. Re-runs have an endpoint of their own, which checks the permission on the original execution.
-const INTERNAL: [&str; 7] = ["re-run", "orquesta", "mistral", "chain", "workflow_execution", "policies", KEY_USER];
-
 /// With RBAC, sets the context's user to the one whose permissions were checked, and adds that user's roles. A caller
 /// who may not act for the user in `api_user` can't read that user's datastore keys either.
-pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut Object) -> Result<()> {
+pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut ExecutionContext) -> Result<()> {
     // What an action starts can't do more than the action itself.
     if let Some(permissions) = &ctx.identity.permissions {
-        context.insert(PERMISSIONS.to_owned(), json!(permissions[..]));
+        context.permissions.set(permissions.to_vec());
     }
     let access = &ctx.gateway.options.auth.access;
     if !access.enabled() {
         return Ok(());
     }
     if !ctx.identity.is_admin() {
-        context.insert("user".to_owned(), user.into());
+        context.user.set(user);
         // The parent's user would become the child's.
-        if let Some(Value::Object(parent)) = context.get_mut("parent") {
-            parent.remove("user");
+        if let Some(parent) = context.parent.get_mut() {
+            parent.user.take();
         }
-        let speaks_for = context.get("api_user").and_then(Value::as_str).filter(|other| *other != user);
+        let speaks_for = context.api_user.as_deref().filter(|other| *other != user);
         if speaks_for.is_some() && !ctx.gateway.authenticator.can_act_for_others(&ctx.identity).await? {
-            context.insert(KEY_USER.to_owned(), user.into());
+            context.server.key_user.set(user);
         }
     }
-    let grants = access.grants(context.get("user").and_then(Value::as_str).unwrap_or(user)).await?;
-    let roles: Vec<&str> = grants.roles().collect();
-    context.insert("rbac".to_owned(), json!({"user": context.get("user"), "roles": roles}));
+    let grants = access.grants(context.user.as_deref().unwrap_or(user)).await?;
+    let roles: Vec<String> = grants.roles().map(str::to_owned).collect();
+    context.rbac.set(CheckedUser { user: context.user.clone(), roles: Field::new(roles), ..CheckedUser::default() });
     Ok(())
 }
 
@@ -79,7 +74,7 @@ pub(crate) async fn start(
         })?;
         context.extend(more);
     }
-    context.retain(|key, _| !INTERNAL.contains(&key.as_str()));
+    let mut context = ExecutionContext::from_client(context);
     require_action(ctx, &body.action).await?;
     traces::require(ctx, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
@@ -139,7 +134,7 @@ impl Handler for RerunExecution {
             }
         }
         let user = ctx.user_of(body.user)?;
-        let mut context = Object::from_iter([("user".to_owned(), Value::from(user.as_str()))]);
+        let mut context = ExecutionContext::of_user(&user);
         settle_user(&ctx, &user, &mut context).await?;
         let options =
             Rerun { parameters, tasks, reset, input, delay: checked_millis("delay", body.delay)?, id: ctx.derived_id };

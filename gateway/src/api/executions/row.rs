@@ -67,16 +67,14 @@ fn text(object: &Value, name: &str) -> Option<String> {
 
 /// Returns the place of an execution in its parent workflow, if it has one.
 pub(crate) fn task(execution: &Execution) -> Option<ExecutionTask> {
-    // A Mistral workflow that is no task has its own id there.
-    let of_mistral = || execution.context.get("mistral").filter(|link| link.get("task_name").is_some());
-    if let Some(task) = execution.context.get("orquesta").or_else(of_mistral) {
+    if let Some(task) = execution.context.task() {
         return Some(ExecutionTask {
-            name: text(task, "task_name"),
-            instance: text(task, "task_execution_id"),
-            item: task.get("item_id").and_then(Value::as_u64),
+            name: task.task_name.get().cloned(),
+            instance: task.task_execution_id.get().cloned(),
+            item: task.item_id.get().copied(),
         });
     }
-    let name = text(execution.context.get("chain")?, "name")?;
+    let name = execution.context.chain_task_name()?.to_owned();
     Some(ExecutionTask { name: Some(name), instance: Some(execution.id.to_string()), item: None })
 }
 

@@ -7,7 +7,6 @@ use std::slice;
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
 use model::{Execution, Id, Permit, Policy, Resource, Status, Timestamp, Versioned};
-use serde_json::Value;
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::find;
@@ -83,14 +82,14 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
             _ => Outage::find(ctx.services(), &dependencies, execution).await?,
         };
         let ahead = if reason == Some(WaitReason::Runner) { Some(count_ahead(ctx, execution).await?) } else { None };
-        let paused_by = execution.context.get("paused_by").filter(|_| reason == Some(WaitReason::Pause));
+        let paused_by = execution.context.paused_by.get().filter(|_| reason == Some(WaitReason::Pause));
         found.push(Wait {
             reason: outage.map(Outage::reason).or(reason),
             message: outage.map(|outage| outage.message().to_owned()),
             ahead,
             inquiry,
             until: (reason == Some(WaitReason::StartTime)).then(|| execution.earliest_start()),
-            paused_by: paused_by.and_then(Value::as_str).map(str::to_owned),
+            paused_by: paused_by.cloned(),
             policies,
         });
     }

@@ -5,16 +5,15 @@ use auth::Permission;
 use content::{Kind, RegisterRequest};
 use domain::executions::{self, ExecutionRequest};
 use http::StatusCode;
-use model::Object;
 use model::resource::to_object;
-use serde_json::Value;
+use model::{ExecutionContext, Object};
 
 use crate::api::executions::change::settle_user;
 use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
 async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<Response<PackExecution>> {
     let user = ctx.identity.user.as_str();
-    let mut context = Object::from_iter([("user".to_owned(), Value::from(user))]);
+    let mut context = ExecutionContext::of_user(user);
     settle_user(ctx, user, &mut context).await?;
     let request = ExecutionRequest {
         action: action.to_owned(),

@@ -52,7 +52,7 @@ fn of_execution(row: &Execution) -> TraceComponent {
     let caused_by = match (row.parent, &row.cause) {
         (Some(parent), _) => TraceCause::new(TraceCauseKind::ActionExecution, parent.to_string()),
         (None, Some(cause)) => {
-            let rule = row.context.get("rule").and_then(|rule| rule.get("id")).and_then(Value::as_str).unwrap_or("");
+            let rule = row.context.rule.get().and_then(|rule| rule.id.as_deref()).unwrap_or("");
             TraceCause::new(TraceCauseKind::Rule, format!("{rule}:{}", cause.trigger_instance_id))
         }
         (None, None) => TraceCause::default(),

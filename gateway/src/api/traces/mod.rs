@@ -5,7 +5,7 @@ mod roots;
 
 use api::traces::{GetTrace, ListTraces, Trace};
 use auth::Permission;
-use model::{Id, Object};
+use model::{ExecutionContext, Id};
 
 use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec};
 use crate::routes::routes_of;
@@ -49,8 +49,8 @@ impl Handler for GetTrace {
 }
 
 /// Returns 400 if a request's context names a trace that doesn't exist.
-pub(crate) async fn require(ctx: &RequestContext, context: &Object) -> Result<()> {
-    let named = context.get("trace_context").and_then(|trace| trace.get("id_")).filter(|id| !id.is_null());
+pub(crate) async fn require(ctx: &RequestContext, context: &ExecutionContext) -> Result<()> {
+    let named = context.trace_context.get().and_then(|trace| trace.get("id_")).filter(|id| !id.is_null());
     let Some(named) = named else { return Ok(()) };
     let text = named.as_str().map_or_else(|| named.to_string(), str::to_owned);
     let found = match text.parse::<Id>() {

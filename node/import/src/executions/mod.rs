@@ -91,7 +91,7 @@ impl Importer {
             return Ok(());
         }
         if let Some(trace) = traces.context_of(execution.id) {
-            execution.context.insert("trace_context".to_owned(), Value::Object(trace));
+            execution.context.trace_context.set(trace);
         }
         if execution.status == Status::Delayed {
             execution.check_at = Some(execution.earliest_start());
