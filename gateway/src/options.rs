@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use api::cluster::ClusterStatus;
 use async_trait::async_trait;
-use domain::Services;
 use domain::action_token::ActionTokens;
+use domain::{ChatReceiver, Services};
 pub use model::Dependency;
 use model::{NodeState, Timestamp};
 
@@ -33,6 +33,8 @@ pub struct GatewayOptions {
     pub cluster: Option<Arc<dyn Cluster>>,
     /// Source of `/metrics`; `None`: the path doesn't exist.
     pub metrics: Option<Arc<dyn Metrics>>,
+    /// Receiver of `/v1/chat`; `None`: the path doesn't exist.
+    pub chat: Option<Arc<dyn ChatReceiver>>,
     pub limits: Limits,
     /// TLS for the ports that are mounted as [`crate::Mount::Tls`].
     pub tls: Option<Arc<Tls>>,

@@ -25,6 +25,7 @@ mod rule_test;
 mod run;
 mod secrets;
 mod servers;
+mod services;
 mod signals;
 mod start_guards;
 mod startup;

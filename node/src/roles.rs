@@ -11,8 +11,8 @@ use auth::sso::Provider;
 use auth::{AuthBackend, HtpasswdBackend};
 use chatops::{ApiAddress, ChatOps};
 use content::install::BasePackages;
-use domain::Services;
 use domain::action_token::ActionTokens;
+use domain::{ChatReceiver, Services};
 use gateway::{Access, AuthMode, AuthOptions, Gateway, GatewayOptions, Limits, Metrics, Mount, RateLimit, Socket};
 use model::Duty;
 use parking_lot::Mutex;
@@ -162,7 +162,7 @@ impl Roles {
             .run("catalog", |cancel| async move { followed.catalog.follow(followed.bus.as_ref(), cancel).await });
         roles.after.run("dead letters", |cancel| run_dead_letter_handler((*services).clone(), cancel));
 
-        if services.key_distribution.get().is_some() {
+        if services.key_distribution.is_some() {
             let (keys, services) = (wiring.key_files.clone(), (*services).clone());
             roles.after.run("datastore key", |cancel| keys.follow(services, cancel));
         }
@@ -213,7 +213,7 @@ impl Roles {
         if config.node.has(Role::Sensors) {
             start_sensors(wiring, python, &mut roles);
         }
-        start_chat(wiring, &mut roles)?;
+        let chat = start_chat(wiring, &mut roles)?;
         if let Some(ownership) = ownership {
             let cancel = roles.after.cancel.clone();
             let keeping = async move { cancel.run_until_cancelled(ownership.keep()).await.map_or(Ok(()), Err) };
@@ -233,7 +233,7 @@ impl Roles {
             roles.after.run_until_stopped("health", readiness.clone().watch());
         }
         roles.after.run("orphans", runners::process::orphans::reap);
-        let gateway = Gateway::build(gateway_options(wiring)?);
+        let gateway = Gateway::build(gateway_options(wiring, chat)?);
         if let Some(local) = local {
             let gateway = gateway.clone();
             roles.api.run("local API", |cancel| async move { gateway.serve_local(local, cancel).await });
@@ -359,18 +359,18 @@ fn start_sensors(wiring: &RoleContext<'_>, python: PythonOptions, roles: &mut Ro
 }
 
 /// Starts the chat, if one is configured. Every node with the role takes the chat service's HTTP requests, and one at a
-/// time is connected to the service and sends.
-fn start_chat(wiring: &RoleContext<'_>, roles: &mut Roles) -> Result<()> {
+/// time is connected to the service and sends. Returns the receiver of those requests.
+fn start_chat(wiring: &RoleContext<'_>, roles: &mut Roles) -> Result<Option<Arc<dyn ChatReceiver>>> {
     let RoleContext { config, services, membership, addresses, .. } = *wiring;
-    let Some(service) = config.chat_service() else { return Ok(()) };
+    let Some(service) = config.chat_service() else { return Ok(None) };
     let options = config.located(chat_options(&config.chatops))?;
     let address = ApiAddress { url: addresses.api_url(), socket: addresses.socket.clone() };
     let duty = membership.group.duty(Duty::Chatops);
     let chat = ChatOps::new(services.clone(), service, options, address, wiring.tokens.clone(), duty);
     let chat = chat.map_err(|error| anyhow!("{}: {error}", config.section("chatops")))?;
-    let _ = services.chat.set(chat.receiver());
+    let receiver = chat.receiver();
     roles.turns.run("chatops", |cancel| chat.run(cancel));
-    Ok(())
+    Ok(Some(receiver))
 }
 
 fn session_source(wiring: &RoleContext<'_>) -> SessionSource {
@@ -423,7 +423,7 @@ fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOpti
     }
 }
 
-fn gateway_options(wiring: &RoleContext<'_>) -> Result<GatewayOptions> {
+fn gateway_options(wiring: &RoleContext<'_>, chat: Option<Arc<dyn ChatReceiver>>) -> Result<GatewayOptions> {
     let RoleContext { config, services, membership, addresses, readiness, .. } = *wiring;
     let api_url = config.auth.api_url.clone().or_else(|| {
         // An address that only this machine can reach is useless to others.
@@ -442,6 +442,7 @@ fn gateway_options(wiring: &RoleContext<'_>) -> Result<GatewayOptions> {
         api_url,
         readiness: readiness.clone(),
         cluster: Some(membership.clone()),
+        chat,
         limits: Limits {
             max_page_size: config.api.max_page_size,
             max_rows: config.api.max_rows,
@@ -457,16 +458,6 @@ fn gateway_options(wiring: &RoleContext<'_>) -> Result<GatewayOptions> {
         access_log: config.api.access_log,
         web_ui: config.api.web_ui,
     })
-}
-
-/// Returns the permissions of users, and lets the services ask for those of authors.
-pub fn access(config: &Config, services: &Services) -> Access {
-    if !config.rbac.enable {
-        return Access::off();
-    }
-    let access = Access::rbac(services.store.clone(), config.rbac.permission_isolation);
-    services.user_rights.get_or_init(|| Arc::new(access.clone()));
-    access
 }
 
 /// Returns the options for authentication: backend, mode, tokens and cookies.

@@ -8,10 +8,9 @@ use bus::Bus;
 use domain::action_token::ActionTokens;
 use domain::{DomainError, Services, Settings};
 use gateway::StartupServer;
-use model::{CHAT_ROUTE, RoleAssignment, SensorType, SystemClock, Timestamp};
+use model::{CHAT_ROUTE, RoleAssignment, SensorType, Timestamp};
 use raft::identity::Identity;
 use raft::state::RefusedCertificates;
-use runners::workflows::Workflows;
 use store::{Query, Store, StoreError, StoreExt};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -25,14 +24,14 @@ use crate::cluster::{cordon, revocations};
 use crate::config::{Config, hostname};
 use crate::data_dir::{ADMIN, AdminPassword, DataDir};
 use crate::health::NodeReadiness;
-use crate::key_files::KeyFiles;
 use crate::listen::{self, Ports};
 use crate::membership::Membership;
 use crate::node_report::publish_node_report;
 use crate::public_names::PublicNames;
-use crate::roles::{self, RoleContext, Roles};
+use crate::roles::{RoleContext, Roles};
 use crate::secrets::{self, Secrets};
 use crate::servers::{self, Opened};
+use crate::services::{NodeServices, OpenPorts};
 use crate::startup::{StartupStatus, retry_until_ready};
 use crate::telemetry::Telemetry;
 use crate::web_url::web_url;
@@ -67,25 +66,14 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
             return Ok(());
         }
     };
-    let NodeResources { services, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk } =
+    let NodeResources { domain, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk } =
         prepared;
+    let NodeServices { services, workflows, access, key_files, exporter } = domain;
 
     let readiness = Arc::new(NodeReadiness::new(services.clone(), workflow.clone(), membership.clone()));
     cordon::publish(&readiness.cordon, cordoned_at);
-    let workflows = Workflows::new(&services, workflow.clone());
-    let _ = services.workflows.set(workflows.clone());
     let name = config.node_name();
-    let _ = services.nodes.set(membership.clone());
-    let key_files = KeyFiles::new(&data, &membership, config.cluster.is_on());
-    if config.keyvalue.encryption_key_path.is_none() {
-        let _ = services.key_distribution.set(key_files.clone());
-    }
-    let access = roles::access(&config, &services);
-    if let Some(rights) = access.key_rights() {
-        let _ = services.key_rights.set(rights);
-    }
-    let telemetry = Telemetry::start(&config.telemetry, &name, &services, membership.group.clone(), readiness.clone());
-    let (telemetry, exporter) = config.located(telemetry)?;
+    let telemetry = Telemetry::start(&config.telemetry, &services, membership.group.clone(), readiness.clone());
     started.cancel();
     let listeners = startup.await.context("the startup server failed")?;
     let (socket, local) = listen::local(&config, &data.root, users.python_user.as_ref().map(|user| user.uid))?.unzip();
@@ -148,7 +136,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
 
 /// Everything that the roles need.
 struct NodeResources {
-    services: Arc<Services>,
+    domain: NodeServices,
     store: Opened<dyn Store>,
     bus: Opened<dyn Bus>,
     workflow: Arc<dyn WorkflowState>,
@@ -221,19 +209,18 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
 
     let settings = Settings { webui_base_url: web_url, ..settings(config, &data, &system_packs) };
     let Secrets { crypto, tokens, admin } = secrets;
-    let clock = Arc::new(SystemClock);
-    let services = Services::new(store.port.clone(), bus.port.clone(), coordinator, clock, settings, Some(crypto));
-    let group = membership.group.clone();
-    services.crash_guard.arm(config.node_name(), services.now(), Box::new(move || group.live_sessions()));
+    let ports = OpenPorts { store: store.port.clone(), bus: bus.port.clone(), coordinator, workflow: workflow.clone() };
+    let domain = NodeServices::new(config, ports, settings, crypto, &membership, &data)?;
+    let services = &domain.services;
     let ownership = match config.store.is_embedded() {
         true => None,
-        false => Some(Ownership::acquire(&services, &membership, &data.raft(), board).await?),
+        false => Some(Ownership::acquire(services, &membership, &data.raft(), board).await?),
     };
-    bootstrap(&services, system_packs, &data, board).await?;
+    bootstrap(services, system_packs, &data, board).await?;
     check_store(config, services.store.as_ref(), board).await?;
     let read_cordon = || cordon::read(&*services.store, &name);
     let cordoned_at = retry_until_ready(board, "store", StoreError::is_retryable, read_cordon).await?;
-    Ok(NodeResources { services, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk })
+    Ok(NodeResources { domain, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk })
 }
 
 /// Registers the system packs. If the store becomes unavailable meanwhile, waits for it.

@@ -31,29 +31,31 @@ pub struct Telemetry {
     store_sampled_at: Mutex<Option<Instant>>,
 }
 
+/// Returns the observer that records the metrics and spans of executions. Also returns the exporter of the spans, if a
+/// collector is configured.
+pub fn observer(config: &config::Telemetry, node: &str) -> Result<(TelemetryObserver, Option<Exporter>), ConfigError> {
+    let exporter = config.otlp_endpoint.as_ref().map(|endpoint| {
+        let headers = config.otlp_headers.iter().map(|(name, value)| (name.clone(), value.reveal().to_owned()));
+        Exporter::new(endpoint.reveal(), headers.collect(), &config.service_name, node)
+            .map_err(|error| ConfigError::key("telemetry.otlp_endpoint", error))
+    });
+    let (exporter, queue) = exporter.transpose()?.unzip();
+    Ok((TelemetryObserver::new(node, queue), exporter))
+}
+
 impl Telemetry {
-    /// Starts to record metrics, and traces of the work that `services` do. Also returns the exporter of the traces, if
-    /// a collector is configured.
+    /// Starts to record metrics.
     pub fn start(
         config: &config::Telemetry,
-        node: &str,
         services: &Arc<Services>,
         group: RaftGroup,
         readiness: Arc<NodeReadiness>,
-    ) -> Result<(Self, Option<Exporter>), ConfigError> {
+    ) -> Self {
         let registry = Registry::install();
         metrics::gauge!("squall_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
-        let exporter = config.otlp_endpoint.as_ref().map(|endpoint| {
-            let headers = config.otlp_headers.iter().map(|(name, value)| (name.clone(), value.reveal().to_owned()));
-            Exporter::new(endpoint.reveal(), headers.collect(), &config.service_name, node)
-                .map_err(|error| ConfigError::key("telemetry.otlp_endpoint", error))
-        });
-        let (exporter, queue) = exporter.transpose()?.unzip();
-        // There is only one observer, so the first call decides.
-        let _ = services.observer.set(Arc::new(TelemetryObserver::new(node, queue)));
         let token = config.metrics_token.as_ref().map(|token| token.reveal().to_owned());
         let (services, store_sampled_at) = (services.clone(), Mutex::default());
-        Ok((Self { registry, token, readiness, services, group, store_sampled_at }, exporter))
+        Self { registry, token, readiness, services, group, store_sampled_at }
     }
 
     async fn sample_store(&self) {

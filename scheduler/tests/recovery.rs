@@ -256,7 +256,7 @@ impl domain::workflows::WorkflowService for Begun {
         Ok(false)
     }
 
-    async fn inspect(&self, _: &str) -> Result<Vec<serde_json::Value>, domain::DomainError> {
+    async fn inspect(&self, _: &str) -> Result<Vec<api::workflows::WorkflowFault>, domain::DomainError> {
         Ok(Vec::new())
     }
 
@@ -270,7 +270,7 @@ impl domain::workflows::WorkflowService for Begun {
         Ok(None)
     }
 
-    async fn view(&self, _: model::Id) -> Result<Option<serde_json::Value>, domain::DomainError> {
+    async fn view(&self, _: model::Id) -> Result<Option<api::workflows::WorkflowView>, domain::DomainError> {
         Ok(None)
     }
 }
@@ -286,19 +286,13 @@ async fn beginning(bench: &Bench, session: u64, attempt: u32) -> Arc<Versioned<m
     update(&bench.services, claimed.id, change).await.unwrap()
 }
 
-fn set_engine(bench: &Bench, engine: Begun) -> Arc<Begun> {
-    let engine = Arc::new(engine);
-    assert!(bench.services.workflows.set(engine.clone()).is_ok());
-    engine
-}
-
 /// The node dies after a workflow has begun, but before its execution was handed over. The workflow continues.
 #[tokio::test]
 async fn a_workflow_that_has_begun_is_not_abandoned() {
     let bench = Bench::new().await;
     // This holds however often it was claimed.
     let (begun, not_yet) = (beginning(&bench, 1, 100).await, beginning(&bench, 1, 1).await);
-    set_engine(&bench, Begun { workflow: Some(begun.id), ..Begun::default() });
+    let bench = bench.with_workflows(Arc::new(Begun { workflow: Some(begun.id), ..Begun::default() }));
     let role = backup(&bench, session("n1", 2), &live(&[("n1", 2)]));
     for id in [begun.id, not_yet.id] {
         eventually("nobody holds it", || async { bench.read(id).await.claim.is_none().then_some(()) }).await;
@@ -331,7 +325,7 @@ async fn only_lost_runners_count_against_a_workflow() {
         Ok(true)
     };
     update(&bench.services, often.id, before).await.unwrap();
-    set_engine(&bench, Begun::default());
+    let bench = bench.with_workflows(Arc::new(Begun::default()));
     let role = backup(&bench, session("n1", 2), &live(&[("n1", 2)]));
     bench.becomes(deadly.id, Status::Abandoned).await;
     for id in [given_back.id, often.id] {
@@ -347,7 +341,7 @@ async fn workflows_that_cannot_be_asked_hold_up_nothing_else() {
     let workflow = beginning(&bench, 1, 1).await;
     let (lost, canceling) = (running(&bench, 1).await, running(&bench, 1).await);
     cancel(&bench.services, canceling.id, None, "ana").await.unwrap();
-    set_engine(&bench, Begun { is_away: true, ..Begun::default() });
+    let bench = bench.with_workflows(Arc::new(Begun { is_away: true, ..Begun::default() }));
     let role = backup(&bench, session("n1", 2), &live(&[("n1", 2)]));
     bench.becomes(lost.id, Status::Abandoned).await;
     bench.becomes(canceling.id, Status::Canceled).await;
@@ -373,7 +367,8 @@ async fn a_workflow_that_has_not_begun_pauses_and_goes_on_at_once() {
     };
     update(&bench.services, workflow.id, above).await.unwrap();
     shows(Status::Pausing).await;
-    let engine = set_engine(&bench, Begun::default());
+    let engine = Arc::new(Begun::default());
+    let bench = bench.with_workflows(engine.clone());
     let role = backup(&bench, session("n1", 2), &live(&[("n1", 2)]));
     assert_eq!(bench.becomes(workflow.id, Status::Paused).await.claim, None);
     assert_eq!(*engine.told.lock(), [Status::Paused], "the workflow above it knows");
@@ -527,7 +522,7 @@ async fn whatever_should_follow_a_completion_is_rung_again() {
 #[tokio::test]
 async fn a_canceling_execution_without_a_runner_ends() {
     let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
-    set_engine(&bench, Begun::default());
+    let bench = bench.with_workflows(Arc::new(Begun::default()));
     let (plain, workflow) = (running(&bench, 1).await, beginning(&bench, 1, 1).await);
     for execution in [&plain, &workflow] {
         detach_from_runner(&bench.services, execution).await.unwrap();
@@ -545,7 +540,7 @@ async fn a_canceling_execution_without_a_runner_ends() {
 async fn unclaimed_execution_is_canceled_at_once() {
     let bench = Bench::new().await;
     let mut asked = Bench::asking("p.noop", json!({}));
-    asked.context.insert("parent".to_owned(), json!({"user": "ana"}));
+    asked.context.parent.set(model::ExecutionContext::of_user("ana"));
     let execution = bench.ask(asked).await;
     cancel(&bench.services, execution.id, None, "ana").await.unwrap();
     let canceled = bench.read(execution.id).await;

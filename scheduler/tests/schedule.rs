@@ -8,10 +8,10 @@ use crate::common;
 use crate::common::{Bench, Role, eventually, recovery, run_actions, statuses};
 use bus::{Job, LocalBusOptions, Queue};
 use coordinator::PermitHolder;
-use domain::DomainError;
-use domain::datastore::KeyAccess;
+use domain::executions::rights::UserRights;
 use domain::executions::{ExecutionRequest, cancel};
 use domain::permits::mark_waiting;
+use domain::{DomainError, Parts, Rbac};
 use model::{Execution, Id, KeyValue, Resource, Scope, Status, Versioned};
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
@@ -251,8 +251,16 @@ async fn attributes_are_what_an_execution_runs_with() {
 struct CountedReads(AtomicUsize);
 
 #[async_trait::async_trait]
-impl KeyAccess for CountedReads {
-    async fn can_view(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+impl UserRights for CountedReads {
+    async fn is_admin(&self, _: &str) -> Result<bool, DomainError> {
+        Ok(true)
+    }
+
+    async fn can_execute(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+        Ok(true)
+    }
+
+    async fn can_view_key(&self, _: &str, _: &str) -> Result<bool, DomainError> {
         self.0.fetch_add(1, Ordering::Relaxed);
         Ok(true)
     }
@@ -277,7 +285,7 @@ async fn no_defaults_are_rendered_for_attributes_that_were_given() {
     let parameters = json!({"threshold": 1, "action": "delay", "attributes": ["host"]});
     bench.add_policy("each", "p.call", "action.concurrency.attr", parameters).await;
     let reads = Arc::new(CountedReads::default());
-    assert!(bench.services.key_rights.set(reads.clone()).is_ok());
+    let bench = bench.with_parts(Parts { rbac: Rbac::On(reads.clone()), ..bench.parts() });
     let asked = bench.request("p.call", json!({"host": "h1"})).await;
     let by_request = reads.0.load(Ordering::Relaxed);
     assert_ne!(by_request, 0);

@@ -7,13 +7,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::packs::RegisteredCounts;
-use bus::local::LocalBus;
 use content::{BootstrapOptions, RegisterRequest, bootstrap, builtin, register};
-use domain::{Services, Settings};
+use domain::{Parts, Rbac, Services, Settings};
 use model::resource::to_object;
-use model::{
-    Action, ActionAlias, ConfigSchema, Object, Policy, Resource, Rule, RunnerType, SensorType, SystemClock, TriggerType,
-};
+use model::{Action, ActionAlias, ConfigSchema, Object, Policy, Resource, Rule, RunnerType, SensorType, TriggerType};
 use reference::without_descriptions;
 use serde_json::Value;
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -42,14 +39,7 @@ async fn services(dir: &Path) -> Arc<Services> {
         runner_types: runner_types(),
         ..Settings::default()
     };
-    let services = Services::new(
-        Arc::new(store),
-        Arc::new(LocalBus::default()),
-        Arc::new(coordinator::LocalCoordinator::new()),
-        Arc::new(SystemClock),
-        settings,
-        None,
-    );
+    let services = Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off));
     let options = BootstrapOptions { system_packs_dir: workspace().join("packs"), data_dir: dir.to_owned() };
     bootstrap(&services, &options).await.unwrap();
     register_pack(&services, "examples").await;

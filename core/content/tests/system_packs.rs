@@ -9,11 +9,10 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
-use bus::local::LocalBus;
 use content::{BootstrapOptions, Kind, RegisterRequest, bootstrap, register};
-use domain::{ClusterNodes, DomainError, Services, Settings};
+use domain::{ClusterNodes, DomainError, Parts, Rbac, Services, Settings};
 use model::resource::to_object;
-use model::{Action, Object, Resource, Rule, SystemClock, Trigger};
+use model::{Action, Object, Resource, Rule, Trigger};
 use reference::without_descriptions;
 use serde_json::Value;
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -49,18 +48,7 @@ impl Bench {
             runner_types: runner_types(),
             ..Settings::default()
         };
-        let bus = Arc::new(LocalBus::default());
-        Self {
-            services: Services::new(
-                Arc::new(store),
-                bus,
-                Arc::new(coordinator::LocalCoordinator::new()),
-                Arc::new(SystemClock),
-                settings,
-                None,
-            ),
-            dir,
-        }
+        Self { services: Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off)), dir }
     }
 
     async fn bootstrapped() -> Self {
@@ -131,14 +119,10 @@ async fn nodes_that_start_together_register_the_same_packs() {
         let dir = tempfile::tempdir().unwrap();
         let options = BootstrapOptions { data_dir: dir.path().to_owned(), ..first.options() };
         dirs.push(dir);
-        let services = Services::new(
-            first.services.store.clone(),
-            Arc::new(LocalBus::default()),
-            first.services.coordinator.clone(),
-            Arc::new(SystemClock),
-            first.services.settings.clone(),
-            None,
-        );
+        let services = Services::new(Parts {
+            coordinator: first.services.coordinator.clone(),
+            ..Parts::single_node(first.services.store.clone(), first.services.settings.clone(), Rbac::Off)
+        });
         starts.spawn(async move { bootstrap(&services, &options).await });
     }
     for start in starts.join_all().await {
@@ -182,14 +166,10 @@ async fn permanent_conflict_of_a_rule_ends_its_registration() {
     let mut bench = Bench::bootstrapped().await;
     let (inner, refused) = (bench.services.store.clone(), Arc::new(AtomicU32::new(0)));
     let store = Arc::new(Intercepted(Occupied { inner, refused: refused.clone() }));
-    bench.services = Services::new(
-        store,
-        Arc::new(LocalBus::default()),
-        bench.services.coordinator.clone(),
-        Arc::new(SystemClock),
-        bench.services.settings.clone(),
-        None,
-    );
+    bench.services = Services::new(Parts {
+        coordinator: bench.services.coordinator.clone(),
+        ..Parts::single_node(store, bench.services.settings.clone(), Rbac::Off)
+    });
     let trigger = "trigger: {type: core.st2.webhook, parameters: {url: x}}";
     bench.pack("acme", &[("rules/r.yaml", &format!("name: r\n{trigger}\naction: {{ref: core.noop}}\n"))]);
     let error = bench.register(&["acme"]).await.unwrap_err().to_string();
@@ -501,8 +481,9 @@ impl ClusterNodes for MixedNodes {
 
 #[tokio::test]
 async fn upgrade_delays_only_mistral_workflows() {
-    let bench = Bench::new().await;
-    bench.services.nodes.set(Arc::new(MixedNodes)).unwrap();
+    let mut bench = Bench::new().await;
+    let parts = Parts::single_node(bench.services.store.clone(), bench.services.settings.clone(), Rbac::Off);
+    bench.services = Services::new(Parts { nodes: Some(Arc::new(MixedNodes)), ..parts });
     bootstrap(&bench.services, &bench.options()).await.unwrap();
     bench.pack("outside", &[("actions/a.yaml", "name: a\nrunner_type: mistral-api\n")]);
     bench.register(&["examples", "outside"]).await.unwrap();

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use api::keys::KeyValuePair;
-use async_trait::async_trait;
 use expr::{KeyLookup, KeyRequest};
 use model::resource::to_object;
 use model::{Id, KeyValue, Object, Scope, Versioned};
@@ -13,13 +12,7 @@ use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
 use crate::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::crypto::Crypto;
 use crate::triggers::{self, NewTriggerInstance};
-use crate::{DomainError, Result, Services, datastore_quota};
-
-/// Decides which user may view which key of the system scope. Implemented by the node's RBAC.
-#[async_trait]
-pub trait KeyAccess: std::fmt::Debug + Send + Sync {
-    async fn can_view(&self, user: &str, uid: &str) -> Result<bool>;
-}
+use crate::{DomainError, Rbac, Result, Services, datastore_quota};
 
 /// The user on whose behalf a key is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,10 +29,10 @@ pub async fn lookup(services: &Services, reader: DatastoreCaller<'_>, request: &
     let Some(pair) = get(services, request.scope, reader.user, &request.name).await? else {
         return Ok(KeyLookup::Absent);
     };
-    if let Some(rights) = services.key_rights.get()
+    if let Rbac::On(rights) = &services.rbac
         && request.scope == Scope::System
         && !reader.trusted
-        && !rights.can_view(reader.user, &pair.uid).await?
+        && !rights.can_view_key(reader.user, &pair.uid).await?
     {
         return Ok(KeyLookup::Refused(format!(
             "User \"{}\" doesn't have required permission \"key_value_pair_view\" on resource \"{}\"",

@@ -28,7 +28,7 @@ pub trait KeyDistribution: std::fmt::Debug + Send + Sync {
 /// Takes the next step of a change: a new one, or one that was interrupted.
 pub async fn advance(services: &Services, mut rotation: Rotation) -> Result<Rotation> {
     let invalid = |text: &str| DomainError::Invalid(text.to_owned());
-    let (Some(crypto), Some(nodes)) = (&services.crypto, services.key_distribution.get()) else {
+    let (Some(crypto), Some(nodes)) = (&services.crypto, &services.key_distribution) else {
         return Err(invalid(
             "The key's file is configured (keyvalue.encryption_key_path), so the nodes can't replace it. Copy it to \
              datastore-key.json in each node's data directory, remove the setting and restart the nodes.",

@@ -10,6 +10,7 @@
 pub mod action_token;
 pub mod aliases;
 pub mod catalog;
+mod chat;
 pub mod compiled;
 pub mod conflict_retries;
 pub mod crash_guard;
@@ -38,5 +39,7 @@ pub mod token_permissions;
 pub mod triggers;
 pub mod workflows;
 
+pub use chat::ChatReceiver;
 pub use error::{DomainError, Result};
-pub use services::{ChatReceiver, ClusterNodes, ExecutionObserver, Services, Settings};
+pub use executions::rights::Rbac;
+pub use services::{ClusterNodes, ExecutionObserver, Parts, Services, Settings};

@@ -56,8 +56,7 @@ pub async fn render_as<R: Send>(
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     // Templates of rules are rendered for the system user, whatever its roles are.
-    let is_exempt =
-        reader.trusted || reader.user == services.settings.system_user || services.user_rights.get().is_none();
+    let is_exempt = reader.trusted || reader.user == services.settings.system_user || !services.rbac.is_on();
     if !is_exempt {
         let limited = |context: &Context<'_>| with_viewed_secrets(context, &render);
         let ((rendered, has_rejected), secrets) = render_in_rounds(services, reader, &[], vars, limited).await?;

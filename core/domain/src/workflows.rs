@@ -1,5 +1,5 @@
-//! Notification of workflows about their executions. The node sets the receiver ([`crate::Services::workflows`]), so
-//! that the scheduler and the workflow engine don't depend on each other.
+//! Notification of workflows about their executions. The node provides the receiver
+//! ([`crate::Services::with_workflows`]), so that the scheduler and the workflow engine don't depend on each other.
 
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;

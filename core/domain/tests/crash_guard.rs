@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::Bench;
-use domain::Services;
 use domain::crash_guard::{Work, guard};
+use domain::{Parts, Rbac, Services};
 use model::{GuardOutcome, Id, RecoveryAttempt, Session, Timestamp};
 use parking_lot::Mutex;
 use store::{Query, StoreExt};
@@ -17,7 +17,12 @@ const OLD: Timestamp = Timestamp::from_micros(0);
 /// Starts a node of this name on the store of `bench`.
 fn start(bench: &Bench, name: &str) -> Arc<Services> {
     let Services { store, bus, coordinator, clock, settings, .. } = &*bench.services;
-    let node = Services::new(store.clone(), bus.clone(), coordinator.clone(), clock.clone(), settings.clone(), None);
+    let node = Services::new(Parts {
+        bus: bus.clone(),
+        coordinator: coordinator.clone(),
+        clock: clock.clone(),
+        ..Parts::single_node(store.clone(), settings.clone(), Rbac::Off)
+    });
     node.crash_guard.arm(name.to_owned(), node.now(), Box::new(|| Some(Vec::new())));
     node
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::common::{Bench, object};
+use crate::common::Bench;
 use async_trait::async_trait;
 use domain::crypto::{KeyFile, KeyStage};
 use domain::datastore::{self, KeyValueInput};
@@ -11,7 +11,7 @@ use domain::execution_view::{self, ViewOptions};
 use domain::executions::{Outcome, Rerun, claim, finish, request, rerun};
 use domain::key_rotation::{KeyDistribution, Rotation, advance};
 use domain::protection::{Position, protect_page};
-use domain::{ClusterNodes, DomainError, Services};
+use domain::{ClusterNodes, DomainError, Parts, Services};
 use model::{Claim, Execution, Id, Object, RunnerInfo, Scope, Status, Token, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -94,7 +94,7 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     assert_eq!(seen["parameters"]["password"], "hunter2");
     assert_eq!(seen["result"]["stdout"], "welcome hunter2");
 
-    let again = rerun(&bench.services, &done, Rerun::default(), object(json!({"user": "bea"}))).await.unwrap();
+    let again = rerun(&bench.services, &done, Rerun::default(), model::ExecutionContext::of_user("bea")).await.unwrap();
     assert_eq!(shown(&bench, &again, true).await["parameters"]["password"], "hunter2");
 
     // Without the key, nothing is shown rather than everything.
@@ -136,10 +136,9 @@ async fn what_a_template_decrypts_is_masked_in_errors() {
 
 #[tokio::test]
 async fn secrets_are_protected_once_all_nodes_can_read_them() {
-    let bench = Bench::new().await;
-    let services = &bench.services;
     let nodes = Arc::new(Nodes(AtomicBool::new(false)));
-    services.nodes.set(nodes.clone()).unwrap();
+    let bench = Bench::with_parts(|parts| Parts { nodes: Some(nodes.clone()), ..parts }).await;
+    let services = &bench.services;
     let asking = || Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let old = request(services, asking()).await.unwrap();
     assert_eq!((old.parameters["password"].as_str(), old.secrets.as_ref()), (Some("hunter2"), None));
@@ -167,12 +166,11 @@ async fn secrets_are_protected_once_all_nodes_can_read_them() {
 
 #[tokio::test]
 async fn key_is_changed_and_the_change_goes_on_after_an_interruption() {
-    let bench = Bench::new().await;
-    let services = &bench.services;
-    let keys = Arc::new(Keys::default());
-    let refused = advance(services, Rotation::default()).await.unwrap_err();
+    let refused = advance(&Bench::new().await.services, Rotation::default()).await.unwrap_err();
     assert!(refused.to_string().contains("keyvalue.encryption_key_path"), "{refused}");
-    services.key_distribution.set(keys.clone()).unwrap();
+    let keys = Arc::new(Keys::default());
+    let bench = Bench::with_parts(|parts| Parts { key_distribution: Some(keys.clone()), ..parts }).await;
+    let services = &bench.services;
     let secret = KeyValueInput { value: "hunter2".to_owned(), secret: true, ..KeyValueInput::default() };
     datastore::set(services, Scope::System, "", "word", secret).await.unwrap();
     let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));

@@ -17,7 +17,7 @@ impl Handler for ReceiveChatMessage {
 
     /// Passes the request to the chat service's adapter. Without one, the path doesn't exist.
     async fn handle(self, ctx: RequestContext) -> Result<Response<Value>> {
-        let chat = ctx.services().chat.get().ok_or_else(ApiError::no_route)?;
+        let chat = ctx.gateway.options.chat.as_ref().ok_or_else(ApiError::no_route)?;
         let signature = ctx.header("authorization").unwrap_or_default();
         match chat.clone().receive(signature, &ctx.body).await {
             Some(response) => Response::json(&response),

@@ -96,7 +96,7 @@ impl Handler for CordonMember {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let (services, node) = (ctx.services(), self.name);
         require_member(&ctx, &node).await?;
-        if !services.nodes.get().is_none_or(|nodes| nodes.all_know_cordons()) {
+        if !services.nodes.as_ref().is_none_or(|nodes| nodes.all_know_cordons()) {
             return Err(ClusterError::Refused("Nodes can be cordoned once all of them are upgraded.".to_owned()).into());
         }
         let cordon = Cordon { id: Cordon::derive_id(&node), node, user: ctx.identity.user.clone(), at: services.now() };

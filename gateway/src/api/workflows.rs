@@ -23,7 +23,7 @@ pub fn routes() -> Vec<Route> {
 }
 
 fn engine(ctx: &RequestContext) -> Result<&Arc<dyn WorkflowService>> {
-    ctx.services().workflows.get().ok_or_else(|| ApiError::unavailable("The workflow engine is not available."))
+    ctx.services().workflows().ok_or_else(|| ApiError::unavailable("The workflow engine is not available."))
 }
 
 impl Handler for InspectWorkflow {

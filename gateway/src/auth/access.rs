@@ -6,9 +6,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use auth::rbac::roles_of;
 use auth::{Grants, Permission, Target, TtlCache};
-use domain::DomainError;
-use domain::datastore::KeyAccess;
 use domain::executions::rights::UserRights;
+use domain::{DomainError, Rbac};
 use store::{Store, StoreError};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
@@ -17,7 +16,7 @@ const GRANT_CACHE_TTL: Duration = Duration::from_secs(5);
 const MAX_CACHED_USERS: usize = 10_000;
 
 /// State of RBAC: disabled, or enabled with a directory of roles.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct Access {
     directory: Option<Arc<Directory>>,
     /// Users see only their own executions, rules and API keys (`rbac.permission_isolation`).
@@ -34,7 +33,7 @@ struct Directory {
 impl Access {
     /// Disables RBAC: every check passes and everybody is an administrator.
     pub fn off() -> Self {
-        Self::default()
+        Self { directory: None, isolation: false }
     }
 
     pub fn rbac(store: Arc<dyn Store>, isolation: bool) -> Self {
@@ -56,10 +55,9 @@ impl Access {
         directory.grants.get_or_load(user.to_owned(), read).await
     }
 
-    /// Returns the permission check for templates, which read the datastore without a request; `None` if RBAC is
-    /// disabled.
-    pub fn key_rights(&self) -> Option<Arc<dyn KeyAccess>> {
-        self.enabled().then(|| -> Arc<dyn KeyAccess> { Arc::new(self.clone()) })
+    /// Returns the permission checks for work without a request, such as templates and the tasks of workflows.
+    pub fn for_domain(&self) -> Rbac {
+        if self.enabled() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
     }
 
     /// Drops cached grants. Called after roles or assignments changed.
@@ -71,13 +69,6 @@ impl Access {
 }
 
 #[async_trait]
-impl KeyAccess for Access {
-    async fn can_view(&self, user: &str, uid: &str) -> Result<bool, DomainError> {
-        Ok(self.grants(user).await?.can_on(Permission::KeyValuePairView, &Target::plain(uid)))
-    }
-}
-
-#[async_trait]
 impl UserRights for Access {
     async fn is_admin(&self, user: &str) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.is_admin())
@@ -85,5 +76,9 @@ impl UserRights for Access {
 
     async fn can_execute(&self, user: &str, action: &str) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.can_on(Permission::ActionExecute, &Target::action(action)))
+    }
+
+    async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.can_on(Permission::KeyValuePairView, &Target::plain(uid)))
     }
 }

@@ -230,14 +230,11 @@ mod tests {
 
     #[tokio::test]
     async fn long_work_keeps_its_key() {
-        let services = Services::new(
+        let services = Services::new(domain::Parts::single_node(
             Arc::new(store::sqlite::SqliteStore::temporary().await.unwrap()),
-            Arc::new(bus::LocalBus::default()),
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(model::SystemClock),
             domain::Settings::default(),
-            None,
-        );
+            domain::Rbac::Off,
+        ));
         let uri = Uri::from_static("/v1/executions");
         let begun = begin(&services, "ana", "k", "/x", &uri, b"").await.unwrap();
         let ControlFlow::Continue(mut held) = begun else { panic!("{begun:?}") };

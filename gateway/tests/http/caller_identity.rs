@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::DomainError;
-use domain::datastore::KeyAccess;
+use domain::executions::rights::UserRights;
+use domain::{DomainError, Parts, Rbac, Services};
 use gateway::{AuthMode, TrustedProxies};
 use model::{Execution, Id, RuleEnforcement, RunnerType, Secret, Trigger, TriggerInstance};
 use reqwest::Method;
@@ -289,8 +289,16 @@ struct Gate {
 }
 
 #[async_trait]
-impl KeyAccess for Gate {
-    async fn can_view(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+impl UserRights for Gate {
+    async fn is_admin(&self, _: &str) -> Result<bool, DomainError> {
+        Ok(true)
+    }
+
+    async fn can_execute(&self, _: &str, _: &str) -> Result<bool, DomainError> {
+        Ok(true)
+    }
+
+    async fn can_view_key(&self, _: &str, _: &str) -> Result<bool, DomainError> {
         self.asked.add_permits(1);
         drop(self.open.acquire().await);
         Ok(true)
@@ -300,9 +308,8 @@ impl KeyAccess for Gate {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_is_made_whole_though_its_client_is_gone() {
     let (asked, open) = (Arc::new(Semaphore::new(0)), Arc::new(Semaphore::new(0)));
-    let server = Server::start().await;
     let gate = Gate { asked: asked.clone(), open: open.clone() };
-    server.services.key_rights.set(Arc::new(gate)).unwrap();
+    let server = Server::start_services(|parts| Services::new(Parts { rbac: Rbac::On(Arc::new(gate)), ..parts })).await;
     with_say(&server, json!({})).await;
     let key = json!({"name": "k", "value": "v", "scope": "system"});
     assert_eq!(server.call(Method::PUT, "/v1/keys/k", Some(key)).await.status, 200);

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
 use content::install::{activation, edit};
-use domain::{Services, Settings};
+use domain::{Parts, Rbac, Services, Settings};
 use gateway::GatewayOptions;
 use model::{Action, Collection, Id, Key, Pack, Resource};
 use reqwest::Method;
@@ -158,7 +158,7 @@ async fn file_written_into_bundled_pack_survives_upgrade() {
     };
     let ours = &server.services;
     let (store, bus, coordinator) = (ours.store.clone(), ours.bus.clone(), ours.coordinator.clone());
-    let node = Services::new(store, bus, coordinator, Arc::new(model::SystemClock), settings, None);
+    let node = Services::new(Parts { bus, coordinator, ..Parts::single_node(store, settings, Rbac::Off) });
     assert!(activation::desired_deployment(&node, "default").await.unwrap().is_some());
     let there = edit::directory(&node, "default").await.unwrap().unwrap();
     assert_eq!(std::fs::read_to_string(there.join("actions/one.sh")).unwrap(), "1");
@@ -298,7 +298,12 @@ async fn files_go_with_a_change_that_was_made_without_an_answer() {
         let ours = options.services.clone();
         let store = Arc::new(Silent { inner: ours.store.clone(), is_silent: silent });
         let (bus, coordinator, clock) = (ours.bus.clone(), ours.coordinator.clone(), ours.clock.clone());
-        options.services = Services::new(store, bus, coordinator, clock, ours.settings.clone(), None);
+        options.services = Services::new(Parts {
+            bus,
+            coordinator,
+            clock,
+            ..Parts::single_node(store, ours.settings.clone(), Rbac::Off)
+        });
     })
     .await;
     server.action("other", "x", "noop", json!({})).await;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use domain::ClusterNodes;
+use domain::{ClusterNodes, Parts, Services};
 use model::{Id, Rule};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -13,7 +13,10 @@ const MANIFEST: &str = "name: acme\nref: acme\ndescription: d\nversion: 1.0.0\na
 
 /// Starts a server with the pack `acme`: one that comes with the program, or one in a directory of the node.
 async fn with_pack(is_shipped: bool) -> Server {
-    let server = Server::start().await;
+    add_pack(Server::start().await, is_shipped).await
+}
+
+async fn add_pack(server: Server, is_shipped: bool) -> Server {
     let pack = server.dir.path().join(if is_shipped { "shipped/acme" } else { "packs/acme" });
     std::fs::create_dir_all(pack.join("aliases")).unwrap();
     std::fs::write(pack.join("pack.yaml"), MANIFEST).unwrap();
@@ -194,9 +197,9 @@ impl ClusterNodes for MixedNodes {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mistral_workflow_is_rejected_during_an_upgrade() {
-    let server = with_pack(true).await;
+    let server = Server::start_services(|parts| Services::new(Parts { nodes: Some(Arc::new(MixedNodes)), ..parts }));
+    let server = add_pack(server.await, true).await;
     server.action("other", "x", "mistral-v2", json!({})).await;
-    server.services.nodes.set(Arc::new(MixedNodes)).unwrap();
     let workflow = json!({"name": "flow", "pack": "acme", "runner_type": "mistral-v2", "entry_point": "flow.yaml"});
     let refused = server.post("/v1/actions", workflow).await;
     assert_eq!(refused.status, 400, "{}", refused.text);

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use domain::Settings;
+use domain::{Services, Settings};
 use gateway::route::{RouteAccess, Service};
 use gateway::{Access, GatewayOptions};
 use model::{Execution, Id, InstanceStatus, KeyValue, ResultValue, RuleEnforcement, Scope, Status, TriggerInstance};
@@ -28,13 +28,7 @@ pub async fn server_with_settings(
     settings: Settings,
     adjust: impl FnOnce(&mut GatewayOptions),
 ) -> Server {
-    let server = Server::start_settings(settings, move |options| {
-        adjust(options);
-        options.auth.access = Access::rbac(options.services.store.clone(), isolation);
-        let rights = options.auth.access.key_rights().unwrap();
-        options.services.key_rights.set(rights).unwrap();
-    })
-    .await;
+    let server = Server::start_custom(settings, |store| Access::rbac(store, isolation), Services::new, adjust).await;
     auth::rbac::ensure_system_roles(server.services.store.as_ref()).await.unwrap();
     let definitions = serde_json::from_value(json!({
         "roles": [{"name": "acme", "permission_grants": [

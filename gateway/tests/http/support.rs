@@ -8,12 +8,12 @@ use auth::{AuthBackend, HtpasswdBackend};
 use bus::LocalBus;
 use domain::action_token::ActionTokens;
 use domain::crypto::Crypto;
-use domain::{Services, Settings};
+use domain::{Parts, Services, Settings};
 use gateway::{
     Access, AuthMode, AuthOptions, Dependency, Gateway, GatewayOptions, Limits, Mount, Readiness, SameSite, Socket,
     TrustedProxies,
 };
-use model::{Action, Id, Resource, RunnerType, SystemClock, Timestamp, Token, User};
+use model::{Action, Id, Resource, RunnerType, Timestamp, Token, User};
 use reqwest::{Client, Method, Response};
 use serde_json::{Value, json};
 use store::StoreExt;
@@ -145,6 +145,19 @@ impl Server {
     }
 
     pub async fn start_settings(settings: Settings, adjust: impl FnOnce(&mut GatewayOptions)) -> Self {
+        Self::start_custom(settings, |_| Access::off(), Services::new, adjust).await
+    }
+
+    pub async fn start_services(create_services: impl FnOnce(Parts) -> Arc<Services>) -> Self {
+        Self::start_custom(Settings::default(), |_| Access::off(), create_services, |_| {}).await
+    }
+
+    pub async fn start_custom(
+        settings: Settings,
+        create_access: impl FnOnce(Arc<SqliteStore>) -> Access,
+        create_services: impl FnOnce(Parts) -> Arc<Services>,
+        adjust: impl FnOnce(&mut GatewayOptions),
+    ) -> Self {
         // An earlier test in this process may have installed it.
         drop(rustls::crypto::ring::default_provider().install_default());
         let dir = tempfile::tempdir().unwrap();
@@ -161,14 +174,9 @@ impl Server {
         };
         let crypto = Crypto::from_key_file(&Crypto::generate_key_file()).unwrap();
         let store = Arc::new(SqliteStore::temporary().await.unwrap());
-        let services = Services::new(
-            store.clone(),
-            Arc::new(bus.clone()),
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            Some(crypto),
-        );
+        let access = create_access(store.clone());
+        let parts = Parts::single_node(store.clone(), settings, access.for_domain());
+        let services = create_services(Parts { bus: Arc::new(bus.clone()), crypto: Some(crypto), ..parts });
         let htpasswd = dir.path().join("htpasswd");
         std::fs::write(&htpasswd, HtpasswdBackend::line("st2admin", PASSWORD).unwrap()).unwrap();
         let limits = Limits { heartbeat: Duration::from_millis(300), ..Limits::default() };
@@ -183,12 +191,14 @@ impl Server {
             readiness: Arc::new(PortsReady(services.clone())),
             metrics: None,
             cluster: None,
+            chat: None,
             limits,
             tls: None,
             access_log: false,
             web_ui: true,
         };
         adjust(&mut options);
+        options.auth.access = access;
         let gateway = Gateway::build(options);
         let mut listeners = Vec::new();
         let mut urls = Vec::new();

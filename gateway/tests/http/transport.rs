@@ -221,6 +221,7 @@ async fn tls_with_certificates_that_change() {
         api_url: None,
         readiness: Arc::new(PortsReady(server.services.clone())),
         cluster: None,
+        chat: None,
         metrics: None,
         limits: Limits::default(),
         tls: Some(Arc::new(tls)),

@@ -1,11 +1,11 @@
 //! Workflows: the view with rows of their tasks, drafts, and values of expressions.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
-use domain::DomainError;
 use domain::workflows::{PastValues, WorkflowService};
+use domain::{DomainError, Services};
 use model::{Execution, Id, Status, Versioned};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -13,11 +13,23 @@ use serde_json::{Value, json};
 use super::stream::run;
 use super::support::Server;
 
-/// Engine that knows one workflow.
-#[derive(Debug)]
-struct OneWorkflow {
-    execution: Id,
-    view: Option<WorkflowView>,
+/// Engine that knows one workflow, once it is told of it: its execution and its view.
+#[derive(Debug, Default)]
+struct OneWorkflow(OnceLock<(Id, Option<WorkflowView>)>);
+
+impl OneWorkflow {
+    fn set(&self, execution: Id, view: Option<WorkflowView>) {
+        self.0.set((execution, view)).unwrap();
+    }
+
+    fn find(&self, execution: Id) -> Option<&Option<WorkflowView>> {
+        self.0.get().filter(|(known, _)| *known == execution).map(|(_, view)| view)
+    }
+}
+
+async fn start_with_engine() -> (Server, Arc<OneWorkflow>) {
+    let engine = Arc::new(OneWorkflow::default());
+    (Server::start_services(|parts| Services::with_workflows(parts, |_| engine.clone()).0).await, engine)
 }
 
 #[async_trait]
@@ -52,11 +64,11 @@ impl WorkflowService for OneWorkflow {
         assert!(!show_secrets);
         let answers =
             expressions.into_iter().map(|text| if text == "x" { Err("wrong".to_owned()) } else { Ok(json!(text)) });
-        Ok((execution.id == self.execution && task != Some("other")).then(|| answers.collect()))
+        Ok((self.find(execution.id).is_some() && task != Some("other")).then(|| answers.collect()))
     }
 
     async fn view(&self, execution: Id) -> Result<Option<WorkflowView>, DomainError> {
-        Ok(self.view.clone().filter(|_| execution == self.execution))
+        Ok(self.find(execution).cloned().flatten())
     }
 }
 
@@ -91,7 +103,7 @@ async fn add(server: &Server, root: &Execution, task: Id, number: u64, status: S
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tasks_have_rows_of_their_tries_and_counts_of_their_items() {
-    let server = Server::start().await;
+    let (server, engine) = start_with_engine().await;
     server.action("acme", "say", "noop", json!({})).await;
     let root = run(&server).await;
     let [tried, items] = [b"tried", b"items"].map(|name| Id::of_content(name));
@@ -102,8 +114,7 @@ async fn tasks_have_rows_of_their_tries_and_counts_of_their_items() {
     }
     let failed = add(&server, &root, items, 5, Status::Timeout).await;
     let view = view_of(&root, "orquesta", &[(tried, "a", "succeeded", false), (items, "b", "running", true)]);
-    let engine = OneWorkflow { execution: root.id, view: serde_json::from_value(view.clone()).unwrap() };
-    assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
+    engine.set(root.id, serde_json::from_value(view.clone()).unwrap());
 
     let path = format!("/v1/executions/{}/workflow", root.id);
     assert_eq!(server.get(&path).await.json(), view);
@@ -125,7 +136,7 @@ async fn tasks_have_rows_of_their_tries_and_counts_of_their_items() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tasks_of_a_continued_workflow_have_no_tries_of_the_rerun() {
-    let server = Server::start().await;
+    let (server, engine) = start_with_engine().await;
     server.action("acme", "say", "noop", json!({})).await;
     let root = run(&server).await;
     let mut rerun = root.doc.clone();
@@ -136,8 +147,7 @@ async fn tasks_of_a_continued_workflow_have_no_tries_of_the_rerun() {
     let mut view = view_of(&root, "mistral", &[(task, "a", "failed", false)]);
     view["continued_by"] = json!(rerun.id);
     view["finished"] = json!(root.start_timestamp.saturating_add(std::time::Duration::from_secs(10)));
-    let engine = OneWorkflow { execution: root.id, view: serde_json::from_value(view).unwrap() };
-    assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
+    engine.set(root.id, serde_json::from_value(view).unwrap());
     let rows = server.get(&format!("/v1/executions/{}/workflow?view=row", root.id)).await.json();
     let tries = rows["tasks"][0]["executions"].as_array().unwrap();
     assert_eq!(tries.iter().map(|row| &row["id"]).collect::<Vec<_>>(), [&json!(first)]);
@@ -145,11 +155,10 @@ async fn tasks_of_a_continued_workflow_have_no_tries_of_the_rerun() {
 
 /// Starts a server with a workflow, whose engine answers.
 async fn with_workflow() -> (Server, Execution) {
-    let server = Server::start().await;
+    let (server, engine) = start_with_engine().await;
     server.action("acme", "say", "orquesta", json!({})).await;
     let root = run(&server).await;
-    let engine = OneWorkflow { execution: root.id, view: None };
-    assert!(server.services.workflows.set(Arc::new(engine)).is_ok());
+    engine.set(root.id, None);
     (server, root.doc)
 }
 

@@ -5,12 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use bus::LocalBus;
-use coordinator::LocalCoordinator;
 use domain::crypto::Crypto;
 use domain::protection::{Position, protect_page};
-use domain::{Services, Settings};
-use model::{KeyValue, SystemClock};
+use domain::{Parts, Rbac, Services, Settings};
+use model::KeyValue;
 use store::{Query, Store, StoreExt};
 
 use crate::layout::KEY;
@@ -67,9 +65,8 @@ pub async fn lost_secrets(store: &dyn Store, key: Option<&Crypto>) -> Result<Vec
 /// Encrypts the secrets in a store with the key `to` instead of `from`, as a rotation does.
 pub async fn reencrypt(store: Arc<dyn Store>, from: &Crypto, to: &Crypto, progress: &Progress) -> Result<()> {
     progress.step("Re-encrypting secrets", None)?;
-    let (bus, coordinator) = (Arc::new(LocalBus::default()), Arc::new(LocalCoordinator::new()));
     let crypto = Some(to.also_decrypting(from)?);
-    let services = Services::new(store, bus, coordinator, Arc::new(SystemClock), Settings::default(), crypto);
+    let services = Services::new(Parts { crypto, ..Parts::single_node(store, Settings::default(), Rbac::Off) });
     let mut next = Some(Position::default());
     while let Some(position) = next {
         next = protect_page(&services, position, None).await?.next;

@@ -101,9 +101,7 @@ impl OutputWriter {
 
 #[cfg(test)]
 mod tests {
-    use bus::LocalBus;
-    use coordinator::LocalCoordinator;
-    use domain::Settings;
+    use domain::{Parts, Rbac, Settings};
     use model::SystemClock;
     use store::{SqliteOptions, SqliteStore};
 
@@ -114,8 +112,10 @@ mod tests {
         let clock = Arc::new(SystemClock);
         let directory = tempfile::tempdir().unwrap();
         let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
-        let (bus, coordinator) = (Arc::new(LocalBus::default()), Arc::new(LocalCoordinator::new()));
-        let services = Services::new(Arc::new(store), bus, coordinator, clock.clone(), Settings::default(), None);
+        let services = Services::new(Parts {
+            clock: clock.clone(),
+            ..Parts::single_node(Arc::new(store), Settings::default(), Rbac::Off)
+        });
         let recent = RecentOutput::new(clock);
         let mut writer = OutputWriter::new(services.clone(), "n1".to_owned(), recent.clone());
         let stored = async || {

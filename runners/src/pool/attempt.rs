@@ -122,7 +122,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
 fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
     !shared.host.options.has_python
         && shared.registry.get(&execution.action, &execution.runner_type).is_some_and(|runner| runner.needs_python())
-        && shared.services.nodes.get().is_some_and(|nodes| nodes.has_python_runner())
+        && shared.services.nodes.as_ref().is_some_and(|nodes| nodes.has_python_runner())
 }
 
 /// Returns a job to the broker. It may come back while the other nodes are busy, so its slot stays in use for a moment.

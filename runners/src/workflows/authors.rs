@@ -15,7 +15,7 @@ pub(super) async fn store_authors(
     file: &Path,
     text: &str,
 ) -> Result<Vec<String>, AttemptError> {
-    if run.services.user_rights.get().is_none() {
+    if !run.services.rbac.is_on() {
         return Ok(Vec::new());
     }
     let (pack, file) = tokio::try_join!(tokio::fs::canonicalize(pack), tokio::fs::canonicalize(file))?;

@@ -76,7 +76,7 @@ impl NodeHost {
 
     /// Returns the authors of a workflow whom roles limit.
     async fn limited_authors(&self, execution: Option<Id>) -> Result<Vec<String>, HostError> {
-        let Some(id) = execution.filter(|_| self.services.user_rights.get().is_some()) else { return Ok(Vec::new()) };
+        let Some(id) = execution.filter(|_| self.services.rbac.is_on()) else { return Ok(Vec::new()) };
         let authors = self.execution(id).await?.map(|execution| execution.doc.authors).unwrap_or_default();
         rights::limited(&self.services, &authors).await.map_err(failed)
     }

@@ -65,7 +65,9 @@ impl Workflows {
         let Some(before) = self.services.store.read::<Execution>(id).await?.filter(|found| is_detached(found)) else {
             return Ok(false);
         };
-        let Some(head) = self.head(id).await? else { return self.reconcile_missing(before).await.map(|()| false) };
+        let Some(head) = self.head(id).await? else {
+            return Box::pin(self.reconcile_missing(before)).await.map(|()| false);
+        };
         let awaited = match awaited_executions(&*self.state, &head).await {
             // A step may have come between the reads. The engine fails a workflow that stays unreadable.
             Err(EngineError::State(StateError::Corrupt { .. })) => return Ok(false),

@@ -4,11 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
-use bus::LocalBus;
-use coordinator::LocalCoordinator;
 use domain::executions::{self, ExecutionRequest};
 use domain::workflows::WorkflowService as _;
-use domain::{ExecutionObserver, Services, Settings};
+use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{
     Action, Claim, Execution, Id, Object, Policy, RunnerInfo, RunnerType, Status, SystemClock, Timestamp,
     TriggerInstance, Versioned,
@@ -33,14 +31,7 @@ impl Bench {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
         let store = SqliteStore::open(store::SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let services = Services::new(
-            Arc::new(store),
-            Arc::new(LocalBus::default()),
-            Arc::new(LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            Settings::default(),
-            None,
-        );
+        let services = Services::new(Parts::single_node(Arc::new(store), Settings::default(), Rbac::Off));
         for (runner, action) in [("noop", "plain"), ("orquesta", "flow")] {
             services.store.insert(&runner_type(runner)).await.unwrap();
             services.store.insert(&an_action(runner, action)).await.unwrap();
@@ -52,6 +43,12 @@ impl Bench {
     async fn open(dir: &tempfile::TempDir) -> Arc<SqliteState> {
         let options = workflow_state::SqliteOptions::new(dir.path().join("workflow.db"));
         Arc::new(SqliteState::open(options).await.unwrap())
+    }
+
+    /// Returns the bench with services that call `action` whenever they have stored a new execution.
+    fn on_each_request(self, action: impl Fn() + Send + Sync + 'static) -> Self {
+        let parts = Parts::single_node(self.services.store.clone(), Settings::default(), Rbac::Off);
+        Self { services: Services::new(Parts { observer: Some(Arc::new(Meanwhile(action))), ..parts }), ..self }
     }
 
     fn host(&self) -> NodeHost {
@@ -227,7 +224,7 @@ async fn a_lasting_execution_that_is_launched_during_a_cancellation_is_canceled(
             let canceled = executions::cancel(&services, parent, None, "ana");
             tokio::task::block_in_place(|| Handle::current().block_on(canceled)).unwrap();
         };
-        assert!(bench.services.observer.set(Arc::new(Meanwhile(cancel))).is_ok());
+        let bench = bench.on_each_request(cancel);
         let below = order(parent, "below", action);
         assert_eq!(bench.host().launch(id("w"), &below).await, Ok(LaunchOutcome::Requested));
         assert_eq!(bench.read(below.id).await.unwrap().status, Status::Canceled, "{action}");
@@ -363,11 +360,11 @@ async fn an_answer_says_that_there_was_a_question() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_workflow_has_begun_though_its_launches_are_not_marked() {
     let bench = Bench::new().await;
-    let workflows = Workflows::new(&bench.services, bench.state.clone());
     let execution = bench.running(None).await;
     let state = bench.state.clone();
     let close = move || tokio::task::block_in_place(|| Handle::current().block_on(state.close()));
-    assert!(bench.services.observer.set(Arc::new(Meanwhile(close))).is_ok());
+    let bench = bench.on_each_request(close);
+    let workflows = Workflows::new(&bench.services, bench.state.clone());
     let begin = Begin {
         id: execution.workflow_id(),
         execution: execution.id,

@@ -8,10 +8,8 @@ use bus::local::LocalBus;
 use bus::{Bus, Job, Queue};
 use domain::action_token::ActionTokens;
 use domain::executions::{self, ExecutionRequest, request};
-use domain::{Services, Settings};
-use model::{
-    Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, RunnerType, Session, Status, SystemClock, Versioned,
-};
+use domain::{Parts, Rbac, Services, Settings};
+use model::{Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, RunnerType, Session, Status, Versioned};
 use runners::{Registry, RunnerOptions, RunnerPool};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -71,14 +69,10 @@ impl Bed {
         settings.base_path = directory.path().join("base");
         let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
         let bus = LocalBus::default();
-        let services = Services::new(
-            wrap(Arc::new(store)),
-            Arc::new(bus.clone()),
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            None,
-        );
+        let services = Services::new(Parts {
+            bus: Arc::new(bus.clone()),
+            ..Parts::single_node(wrap(Arc::new(store)), settings, Rbac::Off)
+        });
         let mut options = RunnerOptions {
             kill_grace: Duration::from_millis(300),
             drain_limit: Duration::from_millis(500),

@@ -100,7 +100,7 @@ impl Collector {
 
     /// Deletes the workflow of an execution, if it has one. Returns `false` if that can't be done now.
     async fn delete_workflow(&self, execution: &Execution, stuck: &mut StuckWorkflows) -> Result<bool> {
-        let Some(workflows) = self.services.workflows.get().filter(|_| execution.action_is_workflow) else {
+        let Some(workflows) = self.services.workflows().filter(|_| execution.action_is_workflow) else {
             return Ok(true);
         };
         if !stuck.is_tried(execution.id) {

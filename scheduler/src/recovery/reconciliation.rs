@@ -39,7 +39,7 @@ pub(super) async fn run(services: &Services, stop: &CancellationToken) {
 }
 
 async fn round(services: &Services) -> Result<()> {
-    let Some(workflows) = services.workflows.get() else { return Ok(()) };
+    let Some(workflows) = services.workflows() else { return Ok(()) };
     let is_workflow = Condition::In("runner", WorkflowLanguage::all_runner_types().map(Into::into).collect());
     for status in [Status::Canceling, Status::Running, Status::Pausing, Status::Resuming, Status::Paused] {
         let mut after = None;

@@ -194,7 +194,7 @@ impl Sweep {
         // The outcome of a workflow depends on whether it has begun.
         let workflow_check = WorkflowCheck::Workflow(execution.id, execution.rev);
         match decision {
-            Decision::Complete(_) if execution.action_is_workflow && self.services.workflows.get().is_some() => {
+            Decision::Complete(_) if execution.action_is_workflow && self.services.workflows().is_some() => {
                 self.workflow_checks.add(workflow_check);
             }
             Decision::Complete(status) => complete_lost_attempt(&self.services, execution, status).await?,

@@ -86,7 +86,7 @@ async fn announce(services: &Services, inquiry: Id) -> Result<()> {
 }
 
 async fn look_after(services: &Services, id: Id, rev: u64) -> Result<()> {
-    let Some(engine) = services.workflows.get() else { return Ok(()) };
+    let Some(engine) = services.workflows() else { return Ok(()) };
     let has_begun = engine.has_begun(id).await?;
     let Some(judged) = services.store.read::<Execution>(id).await?.filter(|now| now.rev == rev) else {
         // It has changed meanwhile; a later sweep checks it again.

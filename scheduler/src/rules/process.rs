@@ -108,7 +108,7 @@ async fn end(
     let mut batch = Batch::new();
     batch.update(&ended);
     commit(services, batch, records, executions).await?;
-    if let Some(observer) = services.observer.get() {
+    if let Some(observer) = &services.observer {
         observer.on_processed(&ended, services.now());
     }
     Ok(())

@@ -69,7 +69,7 @@ async fn decide_all(
     let _permit = engine.blocking_matches.acquire().await;
     let (rules, instance) = (rules.clone(), instance.clone());
     let deciding = tokio::task::spawn_blocking(move || budget::within(|| decide(&rules, &instance, backstops, now)));
-    deciding.await.map_err(|error| DomainError::Invalid(format!("matching rules: {error}")))
+    deciding.await.map_err(|error| DomainError::Internal(format!("matching rules: {error}")))
 }
 
 /// Index of a rule, and the outcome of matching it. `None` if the rule reads the datastore, or has to wait for memory.

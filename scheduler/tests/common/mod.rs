@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::{Job, LocalBus, LocalBusOptions, Queue};
-use coordinator::LocalCoordinator;
 use domain::executions::{ExecutionRequest, Outcome, claim, finish, request};
 use domain::rules::{RuleInput, create};
 use domain::triggers::{NewTriggerInstance, dispatch, register_type};
-use domain::{Services, Settings};
+use domain::workflows::WorkflowService;
+use domain::{Parts, Rbac, Services, Settings};
 use model::{
     Action, Claim, Execution, Id, Invocation, Lease, Object, Policy, Rule, RuleEnforcement, RunnerInfo, RunnerType,
-    Session, Status, SystemClock, TriggerInstance, TriggerType, Versioned,
+    Session, Status, TriggerInstance, TriggerType, Versioned,
 };
 use parking_lot::Mutex;
 use scheduler::{RecoverySettings, run_backup_scheduler};
@@ -109,56 +109,48 @@ impl Bench {
         let mut options = SqliteOptions::new(dir.path().join("store.db"));
         options.durable = durable;
         let store = Arc::new(SqliteStore::open(options).await.unwrap());
-        let services = Services::new(
-            store.clone(),
-            Arc::new(LocalBus::new(bus)),
-            Arc::new(LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            None,
-        );
+        let services = Services::new(Parts {
+            bus: Arc::new(LocalBus::new(bus)),
+            ..Parts::single_node(store.clone(), settings, Rbac::Off)
+        });
         let bench = Self { services, store, dir };
         bench.insert_resources().await;
         bench
     }
 
+    /// Returns parts with the same store and settings, and a new bus and coordinator.
+    pub fn parts(&self) -> Parts {
+        Parts::single_node(self.store.clone(), self.services.settings.clone(), Rbac::Off)
+    }
+
+    /// Returns a bench on the same store with services of these parts.
+    pub fn with_parts(&self, parts: Parts) -> Self {
+        Self { services: Services::new(parts), store: self.store.clone(), dir: self.dir.clone() }
+    }
+
     /// Returns services on the same store with a new bus and new caches, as after a restart.
     pub fn restarted(&self) -> Self {
-        let services = Services::new(
-            self.store.clone(),
-            Arc::new(LocalBus::default()),
-            Arc::new(LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            self.services.settings.clone(),
-            None,
-        );
-        Self { services, store: self.store.clone(), dir: self.dir.clone() }
+        self.with_parts(self.parts())
     }
 
     /// Returns services on the same store with another bus.
     pub fn on(&self, bus: Arc<dyn bus::Bus>) -> Self {
-        let services = Services::new(
-            self.store.clone(),
-            bus,
-            Arc::new(LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            self.services.settings.clone(),
-            None,
-        );
-        Self { services, store: self.store.clone(), dir: self.dir.clone() }
+        self.with_parts(Parts { bus, ..self.parts() })
     }
 
     /// Returns services that read and write the same data through another store.
     pub fn through(&self, store: Arc<dyn store::Store>) -> Self {
-        let services = Services::new(
-            store,
-            Arc::new(LocalBus::default()),
-            Arc::new(LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            self.services.settings.clone(),
-            None,
-        );
-        Self { services, store: self.store.clone(), dir: self.dir.clone() }
+        self.with_parts(Parts { store, ..self.parts() })
+    }
+
+    /// Returns the bench with a workflow engine. The store and the bus stay the same.
+    pub fn with_workflows(&self, engine: Arc<impl WorkflowService + 'static>) -> Self {
+        let parts = Parts { bus: self.services.bus.clone(), ..self.parts() };
+        Self {
+            services: Services::with_workflows(parts, |_| engine).0,
+            store: self.store.clone(),
+            dir: self.dir.clone(),
+        }
     }
 
     async fn insert_resources(&self) {

@@ -1,7 +1,7 @@
 //! Checks of pack manifests, configuration schemas and configurations.
 
-use domain::Result;
 use api::definitions;
+use domain::Result;
 use model::resource::to_object;
 use model::schema::{SchemaError, validate, validate_parameters};
 use model::{Id, Object, Pack, Timestamp};

@@ -25,7 +25,7 @@ pub const NOT_UPGRADED: &str = "Mistral workflows can be registered once all nod
 /// Fails if some node may lack the runner type because it isn't upgraded yet.
 pub fn require_everywhere(services: &Services, name: &str) -> Result<()> {
     let is_everywhere =
-        !name.starts_with("mistral-") || services.nodes.get().is_none_or(|nodes| nodes.all_run_mistral());
+        !name.starts_with("mistral-") || services.nodes.as_ref().is_none_or(|nodes| nodes.all_run_mistral());
     if is_everywhere { Ok(()) } else { Err(DomainError::Invalid(NOT_UPGRADED.to_owned())) }
 }
 

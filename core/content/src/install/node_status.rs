@@ -24,7 +24,7 @@ pub(super) const LOCAL_OVERRIDE_TEXT: &str =
 
 /// Returns this node's name, or an empty text if it has none.
 fn name(services: &Services) -> &str {
-    services.nodes.get().map_or("", |nodes| nodes.name())
+    services.nodes.as_ref().map_or("", |nodes| nodes.name())
 }
 
 fn own(services: &Services, pack: &str) -> Query {
@@ -100,7 +100,9 @@ pub(super) async fn wait_until_deployed(
     let mut events = services.bus.subscribe(&[Topic::Content]);
     let mut told = BTreeSet::new();
     loop {
-        let Some(up) = services.nodes.get().and_then(|nodes| nodes.nodes_with_packs()) else { return Ok(Vec::new()) };
+        let Some(up) = services.nodes.as_ref().and_then(|nodes| nodes.nodes_with_packs()) else {
+            return Ok(Vec::new());
+        };
         let (mut warnings, mut open) = (Vec::new(), Vec::new());
         for pack in packs {
             let Some(deployment) = activation::desired_deployment(services, pack).await? else { continue };

@@ -9,13 +9,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bus::local::LocalBus;
 use content::install::{InstallContext, Progress, edit, install, installer::download, sync, uninstall};
 use content::{InstallError, InstallRequest, Kind, RegisterRequest, register};
-use domain::{Services, Settings};
+use domain::{Parts, Rbac, Services, Settings};
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Pack, PackDeployment, Policy, Resource, Rule, SensorType, SystemClock,
-    Timestamp, Trigger, TriggerType,
+    Action, ActionAlias, Config, ConfigSchema, Pack, PackDeployment, Policy, Resource, Rule, SensorType, Timestamp,
+    Trigger, TriggerType,
 };
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -39,14 +38,7 @@ impl Bench {
             runner_types: runners::registry::declarations().into_iter().collect(),
             ..Settings::default()
         };
-        let services = Services::new(
-            Arc::new(store),
-            Arc::new(LocalBus::default()),
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            None,
-        );
+        let services = Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off));
         // Packs that require a virtualenv can't get one.
         let python = Some(PathBuf::from("no-such-python"));
         let context =
@@ -431,7 +423,7 @@ async fn a_node_registers_what_is_installed_though_it_has_something_else_or_noth
     let settings =
         Settings { base_path: other.path().to_owned(), pack_dirs: vec![packs.clone()], ..ours.settings.clone() };
     let (store, bus, coordinator) = (ours.store.clone(), ours.bus.clone(), ours.coordinator.clone());
-    let services = Services::new(store, bus, coordinator, Arc::new(SystemClock), settings, None);
+    let services = Services::new(Parts { bus, coordinator, ..Parts::single_node(store, settings, Rbac::Off) });
     let context = InstallContext { services, ..bench.context.clone() };
     let version = async |packs: Option<Vec<String>>| {
         let request = RegisterRequest { packs, kinds: None, fail_on_failure: true };

@@ -63,7 +63,7 @@ impl SavedContent {
     /// Records a user as the author, before the content is saved. What an administrator saves has no author, like the
     /// content of an installed pack.
     pub async fn record_author(self, services: &Services, user: &str) -> Result<()> {
-        if services.user_rights.get().is_none() {
+        if !services.rbac.is_on() {
             return Ok(());
         }
         if !is_limited(services, user).await? {
@@ -92,7 +92,7 @@ pub async fn authors(services: &Services, action: &Action, file: SavedContent) -
 /// Returns the author of an action's defaults, if they are templates and roles limit that user.
 pub(super) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<String>> {
     let mut defaults = action.parameters.values().filter_map(|schema| schema.get("default"));
-    if services.user_rights.get().is_none() || !defaults.any(has_template) {
+    if !services.rbac.is_on() || !defaults.any(has_template) {
         return Ok(Vec::new());
     }
     limited(services, SavedContent::from_action(action).author(services).await?.as_slice()).await
@@ -100,7 +100,7 @@ pub(super) async fn limited_authors_of_defaults(services: &Services, action: &Ac
 
 /// Returns the author of an action's notifications, if it has one.
 pub(super) async fn authors_of_notify(services: &Services, action: &Action) -> Result<Vec<String>> {
-    if services.user_rights.get().is_none() {
+    if !services.rbac.is_on() {
         return Ok(Vec::new());
     }
     Ok(Vec::from_iter(SavedContent::from_action(action).author(services).await?))

@@ -47,7 +47,7 @@ pub use external::{hand_over, is_external, next_check};
 pub use finish::{Outcome, adopt, claim_and_finish, finish, finish_masking};
 pub use live_parameters::ParameterSource;
 pub use output::{OutputPosition, append_output};
-pub use pause::{pause, resume};
+pub use pause::{apply_requested_status, pause, resume};
 pub use request::{ExecutionRequest, Origin, PreparedExecution, Rerun, prepare, request, rerun, submit};
 pub use running_claims::RunningClaims;
 pub use schedule::{NextStep, delay, enqueue_for_run, next_step};

@@ -4,6 +4,7 @@ use model::{Execution, Id, Status, Timestamp, WorkflowLanguage};
 
 use super::cancel::request_workflow_cancel;
 use super::update::update;
+use crate::results::StoredResult;
 use crate::{DomainError, Result, Services};
 
 /// Pauses a workflow for `user`. Repeating the request changes nothing.
@@ -24,8 +25,30 @@ pub async fn resume(services: &Services, id: Id, user: &str) -> Result<()> {
     Ok(())
 }
 
+/// Applies a status and a result that a client has requested. Returns `false` if there is nothing to do.
+pub fn apply_requested_status(
+    execution: &mut Execution,
+    to: Status,
+    result: Option<&StoredResult>,
+    user: &str,
+    now: Timestamp,
+) -> Result<bool> {
+    let from = execution.status;
+    let is_changed = match to {
+        Status::Paused if from == Status::Pausing => mark_status(execution, to, now)?,
+        Status::Pausing | Status::Paused => return mark_pausing(execution, user, now),
+        Status::Resuming => mark_resuming(execution, user, now)?,
+        _ if from == to => result.is_some(),
+        _ => mark_status(execution, to, now)?,
+    };
+    if is_changed && let Some(result) = result {
+        result.assign_to(execution);
+    }
+    Ok(is_changed)
+}
+
 /// Makes a running workflow `pausing`. Returns `false` if it is already pausing or paused.
-pub fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
+fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
     let (live, runner) = (execution.liveaction_id, &execution.runner_type);
     match execution.status {
         Status::Pausing | Status::Paused => Ok(false),
@@ -41,7 +64,7 @@ pub fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Re
 }
 
 /// Makes a paused workflow `resuming`. Returns `false` if it is already running.
-pub fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
+fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
     let live = execution.liveaction_id;
     match execution.status {
         Status::Running => Ok(false),
@@ -56,7 +79,7 @@ pub fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> R
 }
 
 /// Sets a status that a client has requested, and returns `true`. Fails if the transition isn't allowed.
-pub fn mark_status(execution: &mut Execution, to: Status, now: Timestamp) -> Result<bool> {
+fn mark_status(execution: &mut Execution, to: Status, now: Timestamp) -> Result<bool> {
     execution.transition_to(to, now).map_err(|error| rejected(&format!("{error}.")))?;
     Ok(true)
 }

@@ -295,7 +295,7 @@ pub async fn submit(
             continue;
         }
         let execution = Arc::new(Versioned { rev: 1, doc: one.execution });
-        if let Some(observer) = services.observer.get() {
+        if let Some(observer) = &services.observer {
             observer.on_requested(&execution);
         }
         services.bus.publish(Arc::new(Event::Execution(Change::Create, execution.clone())));

@@ -54,7 +54,7 @@ pub async fn change_stored(
         }
         match write(services, current, &held).await {
             Ok(written) => {
-                if let Some(observer) = services.observer.get().filter(|_| written.status != was) {
+                if let Some(observer) = services.observer.as_ref().filter(|_| written.status != was) {
                     observer.on_status_change(&written, was);
                 }
                 if let Some(running) = while_it_ran(&written, logged) {

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use bus::local::LocalBus;
 use domain::crypto::Crypto;
 use domain::executions::{ExecutionRequest, request};
-use domain::{Services, Settings, triggers};
-use model::{Action, Execution, Id, Object, RunnerType, SystemClock, TriggerType, Versioned};
+use domain::{Parts, Rbac, Services, Settings, triggers};
+use model::{Action, Execution, Id, Object, RunnerType, TriggerType, Versioned};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Store, StoreExt};
@@ -31,18 +30,16 @@ impl Bench {
 
     /// Creates services whose store is wrapped by `wrap`.
     pub async fn over(settings: Settings, wrap: impl FnOnce(Arc<dyn Store>) -> Arc<dyn Store>) -> Self {
+        Self::with_parts(|parts| Parts { store: wrap(parts.store), settings, ..parts }).await
+    }
+
+    /// Creates services from the parts of a single node with a key, as `adjust` changes them.
+    pub async fn with_parts(adjust: impl FnOnce(Parts) -> Parts) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let store = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let crypto = Crypto::from_key_file(&Crypto::generate_key_file()).unwrap();
-        let bus = Arc::new(LocalBus::default());
-        let services = Services::new(
-            wrap(Arc::new(store)),
-            bus,
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            Some(crypto),
-        );
+        let crypto = Some(Crypto::from_key_file(&Crypto::generate_key_file()).unwrap());
+        let parts = Parts { crypto, ..Parts::single_node(Arc::new(store), Settings::default(), Rbac::Off) };
+        let services = Services::new(adjust(parts));
         let bench = Self { services, _dir: dir };
         bench.insert_resources().await;
         bench

@@ -48,7 +48,7 @@ impl Outage {
                 Some(if is_down("raft") { Self::NoMajority } else { Self::Coordinator })
             } else if !execution.waits_for.is_empty() {
                 None
-            } else if services.nodes.get().is_some_and(|nodes| !nodes.has_runner()) {
+            } else if services.nodes.as_ref().is_some_and(|nodes| !nodes.has_runner()) {
                 Some(Self::NoRunner)
             } else if is_down("raft") {
                 // Its job may have been on a lost node, and there is no recovery.

@@ -6,12 +6,10 @@ use api::executions::{CancelExecution, ExecutionUpdate, UpdateExecution, UpdateO
 use api::list::SecretsQuery;
 use auth::Permission;
 use bus::Event;
-use domain::DomainError;
-use domain::executions::pause::{mark_pausing, mark_resuming, mark_status};
 use domain::executions::{self, CancelOutcome};
-use domain::results::{StoredResult, store_result};
+use domain::results::store_result;
 use http::StatusCode;
-use model::{Execution, Status, Timestamp, Versioned};
+use model::{Execution, Status, Versioned};
 use serde_json::Value;
 use store::{Query as Find, StoreExt};
 
@@ -84,7 +82,7 @@ impl Handler for UpdateExecution {
             None => None,
         };
         let changed = executions::change_stored(ctx.services(), execution.id, None, expected, |execution, now| {
-            change(execution, status, result.as_ref(), &user, now)
+            executions::apply_requested_status(execution, status, result.as_ref(), &user, now)
         })
         .await;
         if let Some(result) = &result {
@@ -109,33 +107,11 @@ async fn is_under_way(ctx: &RequestContext, execution: &Execution) -> Result<boo
         return Ok(true);
     }
     if execution.action_is_workflow
-        && let Some(workflows) = services.workflows.get()
+        && let Some(workflows) = services.workflows()
         && workflows.has_begun(execution.id).await?
     {
         return Ok(true);
     }
     let below = services.store.find_all::<Execution>(&Find::eq("parent", execution.id)).await?;
     Ok(below.iter().any(|child| !child.status.is_completed() && child.status != Status::Paused))
-}
-
-/// Applies a requested status; returns `false` if there is nothing to do.
-fn change(
-    execution: &mut Execution,
-    to: Status,
-    result: Option<&StoredResult>,
-    user: &str,
-    now: Timestamp,
-) -> Result<bool, DomainError> {
-    let from = execution.status;
-    let is_changed = match to {
-        Status::Paused if from == Status::Pausing => mark_status(execution, to, now)?,
-        Status::Pausing | Status::Paused => return mark_pausing(execution, user, now),
-        Status::Resuming => mark_resuming(execution, user, now)?,
-        _ if from == to => result.is_some(),
-        _ => mark_status(execution, to, now)?,
-    };
-    if is_changed && let Some(result) = result {
-        result.assign_to(execution);
-    }
-    Ok(is_changed)
 }

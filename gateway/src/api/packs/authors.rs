@@ -24,7 +24,7 @@ struct Metadata {
 /// Records the author of the files, and of the actions that they define once they are registered. `root` is the
 /// directory to which they are written.
 pub(super) async fn record(ctx: &RequestContext, pack: &str, root: &Path, changes: &[FileChange]) -> Result<()> {
-    if ctx.services().user_rights.get().is_none() {
+    if !ctx.services().rbac.is_on() {
         return Ok(());
     }
     for change in changes {

@@ -18,7 +18,7 @@ fn state(deployment: &PackDeployment, report: &PackNodeStatus) -> PackState {
 
 /// Returns the names of the nodes that are up and have packs.
 fn nodes_up(ctx: &RequestContext) -> Vec<String> {
-    ctx.services().nodes.get().and_then(|nodes| nodes.nodes_with_packs()).unwrap_or_default()
+    ctx.services().nodes.as_ref().and_then(|nodes| nodes.nodes_with_packs()).unwrap_or_default()
 }
 
 impl Handler for GetPackStates {

@@ -6,16 +6,12 @@ mod scratch;
 use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use bus::LocalBus;
 use clap::Args;
 use content::install::packs_root;
-use coordinator::LocalCoordinator;
-use domain::Services;
+use domain::{Parts, Rbac, Services};
 use import::{Destination, Installation, Report, Retention, Settings, Source, Target};
-use model::SystemClock;
 use nix::unistd::geteuid;
 
 use self::configuration::Proposal;
@@ -149,8 +145,9 @@ async fn import_into(
         base_path: settings.base_path.clone(),
         htpasswd: config.auth.htpasswd_file.clone().unwrap_or_else(|| data.htpasswd()),
     };
-    let (bus, coordinator) = (Arc::new(LocalBus::default()), Arc::new(LocalCoordinator::new()));
-    let services = Services::new(store.port.clone(), bus, coordinator, Arc::new(SystemClock), settings, Some(crypto));
+    // The import runs nothing on behalf of a user.
+    let services =
+        Services::new(Parts { crypto: Some(crypto), ..Parts::single_node(store.port.clone(), settings, Rbac::Off) });
     let history = prepared.proposed.as_ref().unwrap_or(config).garbage_collector.of_history().into_iter();
     let retentions = history
         .filter_map(|(setting, ttl, (collection, field))| Some(Retention { collection, field, ttl: ttl?, setting }));

@@ -3,9 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use bus::local::LocalBus;
-use domain::{ClusterNodes, Services, Settings};
-use model::{Execution, PackNodeStatus, RegistrationLease, SystemClock};
+use domain::{ClusterNodes, Parts, Rbac, Services, Settings};
+use model::{Execution, PackNodeStatus, RegistrationLease};
 use serde_json::json;
 use store::Store;
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -52,15 +51,10 @@ impl Node {
         let packs = dir.path().join("packs");
         std::fs::create_dir(&packs).unwrap();
         let settings = Settings { pack_dirs: vec![packs], base_path: dir.path().to_owned(), ..Settings::default() };
-        let services = Services::new(
-            store.clone(),
-            Arc::new(LocalBus::default()),
-            Arc::new(coordinator::LocalCoordinator::new()),
-            Arc::new(SystemClock),
-            settings,
-            None,
-        );
-        services.nodes.set(Arc::new(Named(name))).unwrap();
+        let services = Services::new(Parts {
+            nodes: Some(Arc::new(Named(name))),
+            ..Parts::single_node(store.clone(), settings, Rbac::Off)
+        });
         let context = InstallContext {
             services,
             python: None,
@@ -120,7 +114,7 @@ impl Node {
 }
 
 fn name(node: &Node) -> &str {
-    node.context.services.nodes.get().unwrap().name()
+    node.context.services.nodes.as_ref().unwrap().name()
 }
 
 fn write(dir: &Path, text: &str) {

@@ -1,0 +1,165 @@
+//! Ports, settings and caches that roles share.
+
+mod backlog;
+mod cluster_nodes;
+mod observer;
+mod parts;
+mod settings;
+
+use std::sync::{Arc, OnceLock};
+
+use bus::{Bus, BusError, Change, Event, Job, Queue};
+use coordinator::Coordinator;
+use model::{Clock, Execution, Id, Resource, Status, Timestamp, TriggerInstance, Versioned};
+use store::Store;
+
+use crate::Result;
+use crate::aliases::CompiledAliases;
+use crate::catalog::Catalog;
+use crate::compiled::Compiled;
+use crate::crash_guard::CrashGuard;
+use crate::crypto::Crypto;
+use crate::executions::rights::Rbac;
+use crate::jobs::hint;
+use crate::key_rotation::KeyDistribution;
+use crate::permits::PermitReleaser;
+use crate::workflows::WorkflowService;
+
+pub use backlog::Backlog;
+pub use cluster_nodes::ClusterNodes;
+pub use observer::ExecutionObserver;
+pub use parts::Parts;
+pub use settings::Settings;
+
+/// Everything that a role needs to work on resources.
+#[derive(Debug)]
+pub struct Services {
+    pub store: Arc<dyn Store>,
+    pub bus: Arc<dyn Bus>,
+    /// Grants the permits of concurrency policies.
+    pub coordinator: Arc<dyn Coordinator>,
+    pub clock: Arc<dyn Clock>,
+    pub settings: Settings,
+    pub catalog: Catalog,
+    /// The action aliases, compiled for matching chat commands.
+    pub aliases: Compiled<CompiledAliases>,
+    /// Notifies recovery of stored work that is in no queue.
+    pub backlog: Backlog,
+    pub crash_guard: CrashGuard,
+    pub releases: PermitReleaser,
+    /// `None` if no key is configured: then secrets can't be stored.
+    pub crypto: Option<Crypto>,
+    /// Decides who may view keys of the system scope, and what the authors of workflows and templates may do.
+    pub rbac: Rbac,
+    /// The datastore's key file on all nodes; `None` if the file is configured.
+    pub key_distribution: Option<Arc<dyn KeyDistribution>>,
+    /// The nodes of the cluster; `None` in a process that isn't a node.
+    pub nodes: Option<Arc<dyn ClusterNodes>>,
+    /// Observer of status changes.
+    pub observer: Option<Arc<dyn ExecutionObserver>>,
+    /// The engine requests and changes executions through these services, so it can't exist before them.
+    /// [`Services::with_workflows`] sets it before it returns.
+    workflows: OnceLock<Arc<dyn WorkflowService>>,
+}
+
+impl Services {
+    /// Creates services without a workflow engine.
+    pub fn new(parts: Parts) -> Arc<Self> {
+        let Parts { store, bus, coordinator, clock, settings, rbac, crypto, key_distribution, nodes, observer } = parts;
+        Arc::new(Self {
+            catalog: Catalog::new(store.clone()),
+            aliases: Compiled::default(),
+            backlog: Backlog::default(),
+            crash_guard: CrashGuard::default(),
+            releases: PermitReleaser::new(coordinator.clone()),
+            store,
+            bus,
+            coordinator,
+            clock,
+            settings,
+            crypto,
+            rbac,
+            key_distribution,
+            nodes,
+            observer,
+            workflows: OnceLock::new(),
+        })
+    }
+
+    /// Creates services with the workflow engine that `create_engine` makes for them, and returns both.
+    pub fn with_workflows<W: WorkflowService + 'static>(
+        parts: Parts,
+        create_engine: impl FnOnce(&Arc<Self>) -> Arc<W>,
+    ) -> (Arc<Self>, Arc<W>) {
+        let services = Self::new(parts);
+        let engine = create_engine(&services);
+        services.workflows.get_or_init(|| engine.clone());
+        (services, engine)
+    }
+
+    /// Returns the workflow engine, which receives the events of workflows' executions.
+    pub fn workflows(&self) -> Option<&Arc<dyn WorkflowService>> {
+        self.workflows.get()
+    }
+
+    pub fn now(&self) -> Timestamp {
+        self.clock.now()
+    }
+
+    /// Returns `true` if tokens are stored hashed and secret parameters encrypted: as soon as all nodes can read them.
+    pub fn writes_protected(&self) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.all_read_protected())
+    }
+
+    /// Publishes a committed change of a resource. Every node then drops what it has cached of the collection.
+    pub fn publish_change<T: Resource>(&self, id: Id) {
+        self.catalog.forget::<T>();
+        let (change, collection, reference) = (Change::Update, T::COLLECTION.name.to_owned(), String::new());
+        self.bus.publish(Arc::new(Event::Content { change, collection, id, reference }));
+    }
+
+    /// Enqueues a job for an execution. If the bus rejects it, recovery finds the execution.
+    pub async fn enqueue_execution(&self, queue: Queue, execution: Arc<Versioned<Execution>>) {
+        self.enqueue(queue, Job::Execution { id: execution.id, hint: hint(execution) }).await;
+    }
+
+    /// Enqueues a trigger instance for the rules engine. If the bus rejects it, recovery finds the instance.
+    pub async fn enqueue_instance(&self, instance: Arc<Versioned<TriggerInstance>>) {
+        self.enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: hint(instance) }).await;
+    }
+
+    async fn enqueue(&self, queue: Queue, job: Job) {
+        let id = job.id();
+        if let Err(error) = self.bus.enqueue(queue, job).await {
+            if matches!(error, BusError::Full(_)) {
+                self.backlog.report(queue);
+            }
+            tracing::debug!(%id, queue = queue.as_str(), %error, "left to recovery");
+        }
+    }
+
+    /// Passes an execution's status on to its workflow, if the status asks the workflow to pause, resume or stop. A
+    /// completed status asks it to stop.
+    pub async fn forward_control_request(&self, execution: &Versioned<Execution>) -> Result<()> {
+        let asks = matches!(execution.status, Status::Pausing | Status::Resuming | Status::Canceling)
+            || execution.status.is_completed();
+        match self.workflows() {
+            Some(workflows) if asks && execution.action_is_workflow => workflows.on_control_request(execution).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// Notifies the workflow that an execution belongs to, if any, of its completion.
+    pub async fn notify_parent_workflow(&self, execution: &Versioned<Execution>) -> Result<()> {
+        if execution.workflow_execution.is_none() {
+            return Ok(());
+        }
+        match self.workflows() {
+            Some(workflows) => workflows.on_child_completed(execution).await,
+            None => {
+                tracing::warn!(execution = %execution.id, "no workflow engine: can't notify the workflow");
+                Ok(())
+            }
+        }
+    }
+}
