@@ -4,11 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, ensure};
-use bus::LocalBus;
 use content::{BootstrapOptions, PackDir, bootstrap, checks, pack_dir, register};
-use coordinator::LocalCoordinator;
-use domain::{Services, Settings};
-use model::{SystemClock, WorkflowLanguage};
+use domain::{Parts, Rbac, Services, Settings};
+use model::WorkflowLanguage;
 use serde_json::Value;
 use store::{SqliteOptions, SqliteStore};
 use workflow::orquesta::InspectionFault;
@@ -18,8 +16,8 @@ use crate::command::print;
 use crate::system_packs;
 
 /// Prints the invalid files of the pack in `directory`, and fails if there are any. Also warns about actions that can
-/// be registered, but will fail. The system packs are registered in a new store first, because a pack may use their
-/// trigger types.
+/// be registered, but will fail, and about timers that will fire at another time than they say. The system packs are
+/// registered in a new store first, because a pack may use their trigger types.
 pub async fn run(directory: &Path) -> Result<()> {
     let path = directory.canonicalize().with_context(|| format!("can't read {}", directory.display()))?;
     let scratch = tempfile::Builder::new().prefix("squall-validate-").tempdir()?;
@@ -31,14 +29,11 @@ pub async fn run(directory: &Path) -> Result<()> {
         runner_types: crate::run::runner_types(),
         ..Settings::default()
     };
-    let services = Services::new(
+    let services = Services::new(Parts::single_node(
         Arc::new(SqliteStore::open(SqliteOptions::new(data_dir.join("store.db"))).await?),
-        Arc::new(LocalBus::default()),
-        Arc::new(LocalCoordinator::new()),
-        Arc::new(SystemClock),
         settings,
-        None,
-    );
+        Rbac::Off,
+    ));
     bootstrap(&services, &BootstrapOptions { system_packs_dir, data_dir }).await?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let dir = PackDir { name, path };
@@ -46,7 +41,7 @@ pub async fn run(directory: &Path) -> Result<()> {
     for error in &errors {
         print(error)?;
     }
-    for fault in tokio::task::spawn_blocking(move || action_faults(&dir)).await? {
+    for fault in tokio::task::spawn_blocking(move || [action_faults(&dir), rule_faults(&dir)].concat()).await? {
         print(&format!("Warning: {fault}"))?;
     }
     ensure!(errors.is_empty(), "{} invalid files in the pack {}", errors.len(), pack.name);
@@ -75,6 +70,16 @@ fn action_faults(pack: &PackDir) -> Vec<String> {
         faults.extend(found.into_iter().map(|fault| format!("{shown}: {fault}")));
     }
     faults
+}
+
+/// Returns the warnings about the timers of valid rules.
+fn rule_faults(pack: &PackDir) -> Vec<String> {
+    let warning = |file: &Path| {
+        let rule = checks::rule(&pack_dir::read_object(file).ok()?, &pack.name).ok()?;
+        let warning = model::timer::warning(&rule.trigger_type, &rule.trigger_parameters)?;
+        Some(format!("{}: {warning}", pack.relative(file)))
+    };
+    pack.metadata_files("rules").into_iter().filter_map(|file| warning(&file)).collect()
 }
 
 fn workflow_faults(runner: &str, bytes: Vec<u8>) -> Vec<String> {

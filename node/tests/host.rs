@@ -86,8 +86,13 @@ fn invalid_files_of_a_pack_are_named() {
     let (valid, text) = validate();
     assert!(valid && text.contains("Warning: actions/soon.py: No such file"), "{text}");
     assert!(text.contains("Warning: actions/flow.txt: tasks.a: Additional properties are not allowed"), "{text}");
-    write("actions/now.yaml", "name: now\nrunner_type: nothing\n");
     std::fs::create_dir(pack.join("rules")).unwrap();
+    let trigger = "trigger: {type: core.st2.DateTimer, parameters: {date: '2027-01-01 10:00 CET', timezone: UTC}}";
+    write("rules/once.yaml", &format!("name: once\n{trigger}\naction: {{ref: core.noop}}\n"));
+    let (valid, text) = validate();
+    assert!(valid, "{text}");
+    assert!(text.contains("Warning: rules/once.yaml: the name of the time zone"), "{text}");
+    write("actions/now.yaml", "name: now\nrunner_type: nothing\n");
     let trigger = "trigger: {type: core.st2.IntervalTimer, parameters: {unit: second, delta: 1}}";
     write("rules/often.yaml", &format!("name: often\n{trigger}\naction: {{ref: core.noop}}\n"));
     let (valid, text) = validate();

@@ -101,6 +101,10 @@ impl Decider {
         self.due.first().map(|(at, _)| *at)
     }
 
+    pub(super) fn contains(&self, id: Id) -> bool {
+        self.timers.contains_key(&id)
+    }
+
     pub(super) fn ids(&self) -> Vec<Id> {
         self.timers.keys().copied().collect()
     }

@@ -251,6 +251,11 @@ impl Engine {
                 return;
             }
         };
+        if !self.decider.contains(trigger.id)
+            && let Some(warning) = model::timer::warning(&trigger.type_ref, &trigger.parameters)
+        {
+            tracing::warn!(trigger = trigger.reference, "{warning}");
+        }
         let type_name = trigger.type_ref.split_once('.').map_or(trigger.type_ref.as_str(), |(_, name)| name);
         let definition = Definition {
             trigger: trigger.id,

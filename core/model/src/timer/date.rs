@@ -1,7 +1,7 @@
 //! Parsing of date timers.
 
-use chrono::NaiveDate;
-use chrono_tz::Tz;
+use chrono::{NaiveDate, TimeZone};
+use chrono_tz::{OffsetName, Tz};
 use pycompat::dates::PartialDate;
 
 use super::zone;
@@ -20,6 +20,20 @@ pub(super) fn parse(text: &str, zone: Tz) -> Result<Timestamp, String> {
         None => zone::instant(zone, local),
     };
     Ok(Timestamp::from_micros(seconds * 1_000_000 + i64::from(utc.timestamp_subsec_micros())))
+}
+
+/// Returns a warning if the text names another zone than `zone`, in which [`parse`] reads it nevertheless.
+pub(super) fn zone_warning(text: &str, zone: Tz) -> Option<String> {
+    PartialDate::parse(text).filter(|date| date.has_ignored_zone)?;
+    let at = parse(text, zone).ok()?.to_datetime();
+    let offset = zone.offset_from_utc_datetime(&at.naive_utc());
+    let names_zone = text.split(|c: char| !c.is_alphabetic()).any(|word| offset.abbreviation() == Some(word));
+    (!names_zone).then(|| {
+        format!(
+            "the name of the time zone in date \"{text}\" is ignored, so the timer fires at that time in {zone}; \
+             set the parameter \"timezone\", such as \"Europe/Berlin\", or write an offset, such as +01:00"
+        )
+    })
 }
 
 #[cfg(test)]
@@ -54,6 +68,22 @@ mod tests {
         assert_eq!(read("Tue 2026-12-22").unwrap(), "2026-12-22 00:00:00");
         for text in ["", "am", "tomorrow", "2026-13-01", "25:00"] {
             assert!(read(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn ignored_zone_name_is_reported_unless_it_names_the_timers_zone() {
+        for (text, zone, is_reported) in [
+            ("2027-01-01 10:00 CET", Tz::UTC, true),
+            ("Fri, 25 Dec 2026 10:00:00 EST", Tz::Europe__Berlin, true),
+            ("2027-07-01 10:00 CET", Tz::Europe__Berlin, true),
+            ("2027-01-01 10:00 CET", Tz::Europe__Berlin, false),
+            ("2027-01-01 10:00 +0100 CET", Tz::UTC, false),
+            ("2027-01-01 10:00 CET +0100", Tz::UTC, false),
+            ("1 Jan 2027 10:00 GMT", Tz::Europe__Berlin, false),
+            ("1 JAN 2027 10:00 AM", Tz::UTC, false),
+        ] {
+            assert_eq!(zone_warning(text, zone).is_some(), is_reported, "{text} in {zone}");
         }
     }
 }

@@ -53,6 +53,13 @@ pub fn check(type_ref: &str, parameters: &Object) -> Result<(), String> {
     Schedule::parse(type_ref, parameters, Timestamp::default()).map(drop)
 }
 
+/// Returns a warning about parameters that are valid, as in StackStorm, but don't mean what they say: a date with the
+/// name of a time zone, such as `CET`.
+pub fn warning(type_ref: &str, parameters: &Object) -> Option<String> {
+    let date = parameters.get("date").and_then(Value::as_str).filter(|_| type_ref == DATE)?;
+    date::zone_warning(date, zone::from_parameters(parameters).ok()?)
+}
+
 impl Schedule {
     /// Compiles a timer trigger's parameters. Intervals count from `created_at`.
     ///

@@ -20,7 +20,13 @@ pub fn parse(text: &str) -> Option<PartialDate> {
         }
         None => None,
     };
-    let date = PartialDate { weekday: reader.weekday, time, offset: reader.offset, ..fields::resolve(&reader.fields)? };
+    let date = PartialDate {
+        weekday: reader.weekday,
+        time,
+        offset: reader.offset,
+        has_ignored_zone: reader.has_zone_name && reader.offset.is_none(),
+        ..fields::resolve(&reader.fields)?
+    };
     (date != PartialDate::default()).then_some(date)
 }
 
@@ -40,6 +46,7 @@ struct Reader<'a> {
     weekday: Option<Weekday>,
     clock: Option<Clock>,
     offset: Option<FixedOffset>,
+    has_zone_name: bool,
 }
 
 impl Reader<'_> {
@@ -172,6 +179,7 @@ impl Reader<'_> {
 
     /// Reads a zone's name. An offset that is attached to it counts westward, as in POSIX: `GMT+3` is `-03:00`.
     fn zone(&mut self, name: Token) -> Option<()> {
+        self.has_zone_name = true;
         if let [Mark(sign @ ('+' | '-')), rest @ ..] = self.rest {
             self.rest = rest;
             return self.offset(*sign == '-');

@@ -17,6 +17,8 @@ pub struct PartialDate {
     pub time: Option<NaiveTime>,
     /// Offset from UTC. Names of other zones are ignored.
     pub offset: Option<FixedOffset>,
+    /// The text names a zone such as `CET`, and no offset.
+    pub has_ignored_zone: bool,
 }
 
 impl PartialDate {
