@@ -14,6 +14,17 @@ async fn stop_all(groups: &[RaftGroup]) {
     futures::future::join_all(groups.iter().map(RaftGroup::shutdown)).await;
 }
 
+/// Waits until a client with these files can call each of three nodes.
+async fn wait_until_nodes_accept(cluster: &Cluster, client: &TlsFiles) {
+    let began = std::time::Instant::now();
+    for node in 0..3 {
+        while let Err(error) = admin::status(&cluster.address(node).to_string(), client).await {
+            assert!(began.elapsed() < TEST_TIMEOUT, "{error}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foreign_expired_and_misnamed_certificates_are_rejected() {
     let cluster = Cluster::new(4);
@@ -74,19 +85,16 @@ async fn replaced_certificates_are_used_without_a_restart() {
     let both = std::fs::read_to_string(cluster.ca().join("ca.pem")).unwrap()
         + &std::fs::read_to_string(second.join("ca.pem")).unwrap();
     std::fs::write(cluster.ca().join("ca.pem"), both).unwrap();
-    tokio::time::sleep(Duration::from_millis(2_500)).await;
+    let client = tempfile::tempdir().unwrap();
+    pki::issue(&second, client.path(), "n0", &[]).unwrap();
+    let of_new = TlsFiles { cert: client.path().join("n0.pem"), key: client.path().join("n0.key"), ..cluster.tls(0) };
+    wait_until_nodes_accept(&cluster, &of_new).await;
     for node in 0..3 {
         pki::issue(&second, &cluster.path(node), &Cluster::name(node), &[]).unwrap();
     }
     // A client that trusts only the new authority can connect once the nodes use it.
     let only_new = TlsFiles { ca: second.join("ca.pem"), ..cluster.tls(0) };
-    let began = std::time::Instant::now();
-    for node in 0..3 {
-        while let Err(error) = admin::status(&cluster.address(node).to_string(), &only_new).await {
-            assert!(began.elapsed() < TEST_TIMEOUT, "{error}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    }
+    wait_until_nodes_accept(&cluster, &only_new).await;
     wait_until_replicas_match(&groups).await;
     stop_all(&groups).await;
 }

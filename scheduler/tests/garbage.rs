@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::clock::TestClock;
 use crate::common::{Bench, Role, eventually, lease};
+use crate::fence_observer::FenceObserver;
 use crate::intercept::{Intercept, Intercepted};
-use bus::LocalBus;
-use coordinator::LocalCoordinator;
-use domain::{DomainError, Services, Settings};
+use domain::{DomainError, Parts, Rbac, Services, Settings};
 use model::{
-    AuditEntry, BulkOperation, ChatMessage, Clock, Collection, ConfigDuration, EnforcedRule, EnforcementStatus,
-    Execution, GarbageClock, Id, InstanceStatus, KeyValue, Object, OutputChunk, OutputType, Resource, ResourceSnapshot,
+    AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, EnforcedRule, EnforcementStatus, Execution,
+    GarbageClock, Id, InstanceStatus, KeyValue, Object, OutputChunk, OutputType, Resource, ResourceSnapshot,
     ResultValue, RuleEnforcement, Scope, Status, Timestamp, Token, TriggerInstance, Versioned,
 };
 use parking_lot::Mutex;
@@ -185,36 +185,15 @@ async fn is_gone(bench: &Bench, execution: &Execution) -> Option<()> {
     bench.services.store.read::<Execution>(execution.id).await.unwrap().is_none().then_some(())
 }
 
-/// A clock that only changes when a test sets it.
-#[derive(Debug, Clone)]
-struct TestClock(Arc<Mutex<Timestamp>>);
-
-impl TestClock {
-    fn advance(&self, by: Duration) {
-        let mut now = self.0.lock();
-        *now = now.saturating_add(by);
-    }
-}
-
-impl Clock for TestClock {
-    fn now(&self) -> Timestamp {
-        *self.0.lock()
-    }
-}
-
 /// The clock of a machine that was restored, or has no battery, may leap.
 #[tokio::test]
 async fn a_clock_that_leaps_ahead_deletes_no_history() {
     let bench = Bench::new().await;
-    let clock = TestClock(Arc::new(Mutex::new(bench.services.now())));
-    let node = Services::new(
-        bench.store.clone(),
-        Arc::new(LocalBus::default()),
-        Arc::new(LocalCoordinator::new()),
-        Arc::new(clock.clone()),
-        Settings::default(),
-        None,
-    );
+    let clock = TestClock::new(bench.services.now());
+    let node = Services::new(Parts {
+        clock: Arc::new(clock.clone()),
+        ..Parts::single_node(bench.store.clone(), Settings::default(), Rbac::Off)
+    });
     let young = execution(&bench, Status::Succeeded, DAY).await;
     let first = execution(&bench, Status::Succeeded, 3 * DAY).await;
     let often = GarbageSettings { interval: ConfigDuration::millis(10), ..settings() };
@@ -321,7 +300,7 @@ impl domain::workflows::WorkflowService for Kept {
         Ok(*left > 0)
     }
 
-    async fn inspect(&self, _: &str) -> Result<Vec<serde_json::Value>, DomainError> {
+    async fn inspect(&self, _: &str) -> Result<Vec<api::workflows::WorkflowFault>, DomainError> {
         Ok(Vec::new())
     }
 
@@ -335,7 +314,7 @@ impl domain::workflows::WorkflowService for Kept {
         Ok(None)
     }
 
-    async fn view(&self, _: Id) -> Result<Option<serde_json::Value>, DomainError> {
+    async fn view(&self, _: Id) -> Result<Option<api::workflows::WorkflowView>, DomainError> {
         Ok(None)
     }
 }
@@ -343,7 +322,7 @@ impl domain::workflows::WorkflowService for Kept {
 #[tokio::test]
 async fn failed_deletion_does_not_block_later_documents() {
     let bench = Bench::new().await;
-    assert!(bench.services.workflows.set(Arc::new(Kept::default())).is_ok());
+    let bench = bench.with_workflows(Arc::new(Kept::default()));
     let mut broken = Vec::new();
     for days in 10..14 {
         let made = execution(&bench, Status::Succeeded, days * DAY).await;
@@ -374,7 +353,7 @@ async fn failed_deletion_does_not_block_later_documents() {
 async fn workflows_go_before_their_executions() {
     let bench = Bench::new().await;
     let kept = Arc::new(Kept::default());
-    assert!(bench.services.workflows.set(kept.clone()).is_ok());
+    let bench = bench.with_workflows(kept.clone());
     let mut ids = Vec::new();
     for days in 4..8 {
         let made = execution(&bench, Status::Succeeded, days * DAY).await;
@@ -439,15 +418,20 @@ async fn expired_key_is_deleted_during_long_purge() {
 }
 
 #[tokio::test]
-async fn a_deposed_collector_deletes_nothing() {
+async fn fenced_collector_deletes_nothing() {
     let bench = Bench::new().await;
     execution(&bench, Status::Failed, 4 * DAY).await;
     let before = bench.total::<Execution>().await;
     let mut newer = store::Batch::with_fence(store::Fence { name: "garbage-collector".to_owned(), epoch: 9 });
     newer.insert(&model::timer::TimerCursor::new(Timestamp::default()));
     bench.services.store.commit(newer).await.unwrap();
-    let role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings(), lease(8), cancel));
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    let observer = FenceObserver::new(bench.store.clone());
+    let former = bench.through(observer.store()).services;
+    let fenced = Role::start(|cancel| run_garbage_collector(former, settings(), lease(8), cancel));
+    observer.wait_for_rejection().await;
+    fenced.stop().await;
     assert_eq!(bench.total::<Execution>().await, before);
-    role.stop().await;
+    let holder = Role::start(|cancel| run_garbage_collector(bench.services.clone(), settings(), lease(9), cancel));
+    eventually("the holder deletes", || async { (bench.total::<Execution>().await < before).then_some(()) }).await;
+    holder.stop().await;
 }

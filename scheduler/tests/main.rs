@@ -2,8 +2,10 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod clock;
 mod common;
 mod dead_letters;
+mod fence_observer;
 mod garbage;
 mod handovers;
 #[path = "../../ports/store/tests/intercept/mod.rs"]

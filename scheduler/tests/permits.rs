@@ -17,7 +17,7 @@ use coordinator::{
     AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant, GrantStream, LocalCoordinator, PermitHolder,
 };
 use domain::executions::cancel;
-use domain::{Services, Settings};
+use domain::{Parts, Rbac, Services, Settings};
 use model::{Execution, GrantedPermit, Id, Permit, Policy, Session, Status, SystemClock, Timestamp};
 use scheduler::{RecoverySettings, ScheduleSettings, run_backup_scheduler, run_scheduler};
 use serde_json::json;
@@ -90,11 +90,48 @@ impl Bus for LossyBus {
     }
 }
 
+/// A coordinator that counts the requests and checks that have failed.
+#[derive(Debug)]
+struct CountingCoordinator {
+    inner: LocalCoordinator,
+    failures: Arc<AtomicU64>,
+}
+
+impl CountingCoordinator {
+    fn count<T>(&self, outcome: Result<T, CoordinatorError>) -> Result<T, CoordinatorError> {
+        self.failures.fetch_add(u64::from(outcome.is_err()), Ordering::SeqCst);
+        outcome
+    }
+}
+
+#[async_trait]
+impl Coordinator for CountingCoordinator {
+    async fn acquire(&self, request: AcquireRequest) -> Result<AcquireOutcome, CoordinatorError> {
+        self.count(self.inner.acquire(request).await)
+    }
+    async fn release(&self, key: &str, request: &str) -> Result<(), CoordinatorError> {
+        self.inner.release(key, request).await
+    }
+    async fn restore(&self, key: &str, limit: u32, holders: &[PermitHolder]) -> Result<(), CoordinatorError> {
+        self.inner.restore(key, limit, holders).await
+    }
+    async fn holders(&self, key: &str) -> Result<Vec<(String, Grant)>, CoordinatorError> {
+        self.count(self.inner.holders(key).await)
+    }
+    fn grants(&self) -> GrantStream {
+        self.inner.grants()
+    }
+    async fn health_check(&self) -> Result<(), CoordinatorError> {
+        self.inner.health_check().await
+    }
+}
+
 /// Three nodes that share store, bus and coordinator. Each has its own caches and its own releaser of permits.
 struct Cluster {
     bench: Bench,
     bus: Arc<LossyBus>,
     coordinator: LocalCoordinator,
+    coordinator_failures: Arc<AtomicU64>,
     nodes: Vec<Bench>,
     schedulers: Vec<Option<Role>>,
     random: Arc<Random>,
@@ -108,14 +145,21 @@ impl Cluster {
         let inner = Arc::new(LocalBus::default());
         let bus = Arc::new(LossyBus { inner, random: random.clone(), one_of: AtomicU64::new(0) });
         let coordinator = LocalCoordinator::new();
+        let coordinator_failures = Arc::<AtomicU64>::default();
         let node = |_| {
             let (store, clock) = (bench.store.clone(), Arc::new(SystemClock));
-            let coordinator = Arc::new(coordinator.clone());
-            let services = Services::new(store.clone(), bus.clone(), coordinator, clock, settings.clone(), None);
+            let coordinator =
+                Arc::new(CountingCoordinator { inner: coordinator.clone(), failures: coordinator_failures.clone() });
+            let services = Services::new(Parts {
+                bus: bus.clone(),
+                coordinator,
+                clock,
+                ..Parts::single_node(store.clone(), settings.clone(), Rbac::Off)
+            });
             Bench { services, store, dir: bench.dir.clone() }
         };
         let nodes: Vec<Bench> = (0..3).map(node).collect();
-        let mut cluster = Self { bench, bus, coordinator, nodes, schedulers: Vec::new(), random };
+        let mut cluster = Self { bench, bus, coordinator, coordinator_failures, nodes, schedulers: Vec::new(), random };
         cluster.schedulers = (0..3).map(|n| Some(cluster.scheduler(n))).collect();
         cluster
     }
@@ -383,10 +427,11 @@ async fn limited_executions_wait_for_the_coordinator() {
     bench.becomes(free.id, Status::Succeeded).await;
     let waits = bench.becomes(limited.id, Status::Delayed).await;
     assert_eq!(waits.waits_for.len(), 1);
-    tokio::time::sleep(Duration::from_millis(500)).await;
     let before = cluster.bench.store.read::<Execution>(limited.id).await.unwrap().unwrap();
     assert_eq!(before.status, Status::Delayed);
-    tokio::time::sleep(Duration::from_millis(1_500)).await;
+    let failures = || cluster.coordinator_failures.load(Ordering::SeqCst);
+    let enough = failures() + 3;
+    eventually("the scheduler tries again", || async { (failures() >= enough).then_some(()) }).await;
     // Waiting doesn't write to the store.
     assert_eq!(cluster.bench.store.read::<Execution>(limited.id).await.unwrap().unwrap().rev, before.rev);
     cluster.coordinator.set_available(true);
@@ -428,8 +473,10 @@ async fn lost_execution_runs_while_coordinator_is_silent() {
     let bench = Bench::with(settings.clone(), bus::LocalBusOptions::default()).await;
     let lost = bench.request("p.noop", json!({})).await;
     // The new bus doesn't have the job.
-    let (bus, clock) = (Arc::new(LocalBus::default()), Arc::new(SystemClock));
-    let services = Services::new(bench.store.clone(), bus, Arc::new(SilentCoordinator), clock, settings, None);
+    let services = Services::new(Parts {
+        coordinator: Arc::new(SilentCoordinator),
+        ..Parts::single_node(bench.store.clone(), settings, Rbac::Off)
+    });
     let after = Bench { services, store: bench.store.clone(), dir: bench.dir.clone() };
     let _scheduler = Role::start(|cancel| run_scheduler(after.services.clone(), ScheduleSettings::default(), cancel));
     let _recovery = recovery(&after.services);

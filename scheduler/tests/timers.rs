@@ -2,20 +2,36 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::clock::TestClock;
 use crate::common;
 use crate::common::{Bench, Role, eventually, lease};
+use crate::fence_observer::FenceObserver;
+use domain::{Parts, Rbac, Services};
 use model::timer::TimerCursor;
 use model::{Duty, Id, Lease, Resource, Timestamp, Trigger, TriggerInstance};
 use scheduler::{TimerSettings, run_timers};
 use serde_json::json;
-use store::{Batch, Fence, Query, StoreExt};
+use store::{Batch, Fence, Query, Store, StoreExt};
 use tokio::sync::watch;
 
 fn engine(bench: &Bench, leases: watch::Receiver<Option<Lease>>) -> Role {
     let settings = TimerSettings { cursor_interval: Duration::from_millis(500), ..TimerSettings::default() };
     Role::start(|cancel| run_timers(bench.services.clone(), settings, leases, Arc::default(), cancel))
+}
+
+/// Returns a bench whose services use `store`, and a clock that stands still until the test advances it.
+fn with_test_clock(bench: Bench, store: Arc<dyn Store>) -> (Bench, TestClock) {
+    let (own, clock) = (&bench.services, TestClock::new(bench.services.now()));
+    let (bus, coordinator, settings) = (own.bus.clone(), own.coordinator.clone(), own.settings.clone());
+    let services = Services::new(Parts {
+        bus,
+        coordinator,
+        clock: Arc::new(clock.clone()),
+        ..Parts::single_node(store, settings, Rbac::Off)
+    });
+    (Bench { services, ..bench }, clock)
 }
 
 fn is(condition: bool) -> Option<()> {
@@ -56,40 +72,55 @@ async fn add_date(bench: &Bench) -> (String, Timestamp) {
 #[tokio::test]
 async fn every_slot_fires_once_over_restarts() {
     let bench = Bench::new().await;
+    let store = bench.store.clone();
+    let (bench, clock) = with_test_clock(bench, store);
     let rule = bench.add_timer("each", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     let timer = trigger(&bench, &rule.trigger).await;
-    let end = Instant::now() + Duration::from_secs(7);
-    let mut epoch = 0;
-    while Instant::now() < end {
-        epoch += 1;
+    let due = || usize::try_from(bench.services.now().saturating_duration_since(timer.created_at).as_secs()).unwrap();
+    let is_up_to_date = || async { is(bench.instances_of(&rule.trigger).await.len() >= due()) };
+    let has_cursor = async || bench.store.read::<TimerCursor>(TimerCursor::singleton_id()).await.unwrap().is_some();
+    for epoch in 1..=30 {
+        clock.advance(Duration::from_millis(700));
         let role = engine(&bench, lease(epoch));
-        tokio::time::sleep(Duration::from_millis(300 + 170 * epoch % 900)).await;
+        if epoch % 3 == 0 {
+            eventually("it caught up", is_up_to_date).await;
+            // The later engines start from a cursor, which is stored with a tick that comes after the timers are read.
+            while epoch == 15 && !has_cursor().await {
+                assert!(due() < 20, "no cursor is stored");
+                clock.advance(Duration::from_secs(1));
+                eventually("it fires", is_up_to_date).await;
+            }
+        } else {
+            // The others are aborted at different points of their start.
+            tokio::time::sleep(Duration::from_micros(300 * epoch)).await;
+        }
         role.kill().await;
-        tokio::time::sleep(Duration::from_millis(130 * epoch % 700)).await;
     }
-    let role = engine(&bench, lease(epoch + 1));
-    eventually("it caught up", || async { is(bench.instances_of(&rule.trigger).await.len() >= 7) }).await;
-    role.stop().await;
     let instances = bench.instances_of(&rule.trigger).await;
-    assert!(assert_series(&timer, &instances, 1_000_000) >= 7);
+    assert_eq!(assert_series(&timer, &instances, 1_000_000), due());
     let payload = &instances[0].payload;
     assert!(payload["executed_at"].as_str().unwrap().ends_with("+00:00") && payload["schedule"].is_null());
     assert_eq!(instances[0].trace_context.as_ref().unwrap()["trace_tag"], format!("st2.IntervalTimer-{}", timer.name));
-    assert!(bench.services.store.read::<TimerCursor>(TimerCursor::singleton_id()).await.unwrap().is_some());
 }
 
-/// An engine that has lost the duty fires nothing, and stops.
+/// The tick of an engine that has lost the duty is rejected, and the new holder fires it.
 #[tokio::test]
-async fn a_deposed_holder_fires_nothing() {
+async fn fenced_holder_fires_nothing() {
     let bench = Bench::new().await;
+    let observer = FenceObserver::new(bench.store.clone());
+    let (bench, clock) = with_test_clock(bench, observer.store());
     let rule = bench.add_timer("each", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     let mut newer = Batch::with_fence(Fence { name: Duty::Timers.as_str().to_owned(), epoch: 7 });
     newer.insert(&TimerCursor::new(Timestamp::default()));
     bench.services.store.commit(newer).await.unwrap();
-    let role = engine(&bench, lease(6));
-    tokio::time::sleep(Duration::from_millis(2_300)).await;
+    clock.advance(Duration::from_millis(1_500));
+    let fenced = engine(&bench, lease(6));
+    observer.wait_for_rejection().await;
+    fenced.stop().await;
     assert_eq!(bench.instances_of(&rule.trigger).await.len(), 0);
-    role.stop().await;
+    let holder = engine(&bench, lease(7));
+    eventually("the holder fires", || async { is(bench.instances_of(&rule.trigger).await.len() == 1) }).await;
+    holder.stop().await;
 }
 
 /// Timers are created, changed and deleted while the engine works; an interval counts from its trigger's creation.
@@ -112,11 +143,19 @@ async fn rules_that_come_and_go_are_followed() {
     }
     domain::rules::delete(&bench.services, rule.id, None).await.unwrap();
     domain::rules::delete(&bench.services, cron.id, None).await.unwrap();
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    let before = bench.total::<TriggerInstance>().await;
-    tokio::time::sleep(Duration::from_millis(1_500)).await;
-    assert_eq!(bench.total::<TriggerInstance>().await, before);
+    // The engine learns of this timer after the deletions, and the others would be due between two of its ticks.
+    let last = bench.add_timer("last", model::timer::CRON, json!({"second": "*/1", "timezone": "UTC"})).await;
+    eventually("a later timer", || async { is(!bench.instances_of(&last.trigger).await.is_empty()) }).await;
+    let known = bench.services.now();
+    let has_fired_after = async |trigger: &str, time: Timestamp| {
+        bench.instances_of(trigger).await.iter().any(|instance| instance.occurrence_time > time)
+    };
+    let period_later = known.saturating_add(Duration::from_secs(1));
+    eventually("a whole period", || async { is(has_fired_after(&last.trigger, period_later).await) }).await;
     role.stop().await;
+    for deleted in [&rule.trigger, &cron.trigger] {
+        assert!(!has_fired_after(deleted, known).await, "{deleted}");
+    }
 }
 
 #[tokio::test]
@@ -162,10 +201,11 @@ async fn a_cursor_from_the_future_holds_no_timer_up() {
 #[tokio::test]
 async fn a_date_that_passed_meanwhile_fires_once_on_recovery() {
     let bench = Bench::new().await;
-    let (once, date) = add_date(&bench).await;
+    let store = bench.store.clone();
+    let (bench, clock) = with_test_clock(bench, store);
+    let (once, _) = add_date(&bench).await;
     // The date is so far back that the tick counts as missed.
-    let late = date.saturating_add(Duration::from_millis(1_200));
-    eventually("that time comes", || async { is(bench.services.now() > late) }).await;
+    clock.advance(Duration::from_secs(5));
     for epoch in 1..4 {
         let role = engine(&bench, lease(epoch));
         eventually("it fires", || async { is(bench.instances_of(&once).await.len() == 1) }).await;

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bus::{Change, Event, LocalBus};
+use bus::{Change, Event};
 use domain::action_token::ActionTokens;
 use domain::triggers::register_type;
-use domain::{Services, Settings};
+use domain::{Parts, Rbac, Services, Settings};
 use model::{
-    Config, Id, Lease, Object, Resource, SensorReport, SensorState, SensorType, SystemClock, Trigger, TriggerInstance,
-    TriggerType, Versioned,
+    Config, Id, Lease, Object, Resource, SensorReport, SensorState, SensorType, Trigger, TriggerInstance, TriggerType,
+    Versioned,
 };
 use parking_lot::Mutex;
 use runners::python_script::interpreter;
@@ -92,9 +92,7 @@ impl Bed {
             ..Settings::default()
         };
         let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
-        let bus = Arc::new(LocalBus::default());
-        let coordinator = Arc::new(coordinator::LocalCoordinator::new());
-        let services = Services::new(wrap(Arc::new(store)), bus, coordinator, Arc::new(SystemClock), settings, None);
+        let services = Services::new(Parts::single_node(wrap(Arc::new(store)), settings, Rbac::Off));
         let mut options = SensorOptions {
             stop_grace: Duration::from_secs(2),
             respawn: RespawnOptions {
@@ -218,6 +216,13 @@ impl Bed {
             assert!(Instant::now() < deadline, "{what}: {:?}", self.states.all());
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
+    }
+
+    /// Waits until the container has acted on all changes so far: it has started a sensor that is added after them.
+    pub async fn wait_until_changes_apply(&self) {
+        self.add_sensor("Last", "\nclass Last(Rest, Sensor):\n    def run(self): time.sleep(3600)\n", json!({})).await;
+        self.own("p.Last", 1, LONG);
+        self.running("p.Last").await;
     }
 
     pub async fn status(&self, reference: &str, what: &str, is: impl Fn(&SensorReport) -> bool) -> SensorReport {

@@ -90,7 +90,7 @@ async fn new_code_restarts_its_sensor_alone() {
     let one = restarted(&bed, "p.One", one).await;
     // Written again with the same content.
     bed.write_sensor("One", &format!("import helper\n{}", waiting("One")));
-    tokio::time::sleep(std::time::Duration::from_millis(800)).await;
+    bed.wait_until_changes_apply().await;
     assert_eq!(bed.running("p.One").await.pid, Some(one));
     std::fs::write(&helper, "A = 2\n").unwrap();
     restarted(&bed, "p.One", one).await;
@@ -103,7 +103,7 @@ async fn registration_of_the_same_changes_nothing_and_a_config_changes_all_of_it
     bed.change_row("p.One", |row| row.description = Some("another text".to_owned())).await;
     bed.announce::<SensorType>(Change::Update, model::Id::of_content(b"x"), "p.Two");
     bed.announce::<Pack>(Change::Update, model::Id::of_content(b"x"), "p");
-    tokio::time::sleep(std::time::Duration::from_millis(600)).await;
+    bed.wait_until_changes_apply().await;
     assert_eq!((bed.running("p.One").await.pid, bed.running("p.Two").await.pid), (Some(one), Some(two)));
     bed.change_row("p.One", |row| row.trigger_types.clear()).await;
     let one = restarted(&bed, "p.One", one).await;

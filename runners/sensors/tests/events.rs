@@ -1,8 +1,7 @@
 //! Events, triggers and configuration: the interface between a sensor and the node.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use async_trait::async_trait;
 use bus::Change;
@@ -126,11 +125,16 @@ class Hearing(Rest, Sensor):
 struct Flaky {
     inner: Arc<dyn Store>,
     away: Arc<AtomicBool>,
+    failed_calls: Arc<AtomicU64>,
 }
 
 impl Flaky {
     fn check_away(&self) -> Result<(), StoreError> {
-        if self.away.load(Ordering::SeqCst) { Err(StoreError::Unavailable("away".to_owned())) } else { Ok(()) }
+        if !self.away.load(Ordering::SeqCst) {
+            return Ok(());
+        }
+        self.failed_calls.fetch_add(1, Ordering::SeqCst);
+        Err(StoreError::Unavailable("away".to_owned()))
     }
 }
 
@@ -162,11 +166,13 @@ impl Intercept for Flaky {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn while_the_store_is_away_dispatch_waits_and_nothing_is_lost_or_doubled() {
-    let away = Arc::new(AtomicBool::new(false));
-    let handle = away.clone();
-    let Some(bed) = Bed::with(|inner| Arc::new(Intercepted(Flaky { inner, away: handle })), |_| {}).await else {
-        return;
+    let (away, failed_calls) = (Arc::<AtomicBool>::default(), Arc::<AtomicU64>::default());
+    let mut reliable = None;
+    let wrap = |inner: Arc<dyn Store>| -> Arc<dyn Store> {
+        reliable = Some(inner.clone());
+        Arc::new(Intercepted(Flaky { inner, away: away.clone(), failed_calls: failed_calls.clone() }))
     };
+    let Some(bed) = Bed::with(wrap, |_| {}).await else { return };
     let returned = bed.directory.path().join("returned");
     let text = format!(
         "
@@ -184,13 +190,13 @@ class Steady(Rest, Sensor):
     bed.own("p.Steady", 1, LONG);
     bed.events(3).await;
     away.store(true, Ordering::SeqCst);
-    tokio::time::sleep(Duration::from_millis(700)).await;
-    let before: u64 = bed.text(&returned).parse().unwrap();
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    assert_eq!(bed.text(&returned).parse::<u64>().unwrap(), before, "dispatch returns only when it is durable");
+    bed.until("the node tries again", async || (failed_calls.load(Ordering::SeqCst) >= 5).then_some(())).await;
+    let before: usize = bed.until("a number is written", async || bed.text(&returned).parse().ok()).await;
+    let stored = reliable.unwrap().find_all::<TriggerInstance>(&Query::eq("trigger", "p.event")).await.unwrap();
+    assert!(before <= stored.len(), "dispatch returns only when it is durable: {before} > {}", stored.len());
     assert_eq!(bed.running("p.Steady").await.restarts, 0);
     away.store(false, Ordering::SeqCst);
-    let events = bed.events(usize::try_from(before).unwrap() + 10).await;
+    let events = bed.events(before + 10).await;
     let numbers: Vec<u64> = events.iter().map(|event| event["n"].as_u64().unwrap()).collect();
     assert_eq!(numbers, (1..=numbers.len() as u64).collect::<Vec<_>>());
 }

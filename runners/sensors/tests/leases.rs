@@ -149,7 +149,7 @@ async fn an_owner_of_the_past_is_refused_and_ends() {
     assert_eq!(bed.payloads("p.event").await.len(), stored, "no event of the old owner was taken");
     // A change doesn't start it again under that epoch, but a newer epoch does.
     bed.change_row("p.Stubborn", |row| row.poll_interval = Some(5)).await;
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    bed.wait_until_changes_apply().await;
     assert_eq!(bed.states.get("p.Stubborn"), Some(status));
     bed.own("p.Stubborn", 7, LONG);
     assert_eq!(bed.status("p.Stubborn", "it runs", |s| s.state == SensorState::Running).await.epoch, 7);
@@ -185,14 +185,14 @@ async fn a_lease_that_lapsed_may_come_back_and_is_released_when_it_does_not() {
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(bed.released.lock().is_empty(), "it may come back");
     lapse(&bed).await;
+    let disowned = Instant::now();
     bed.disown("p.Stubborn");
     bed.until("released", async || (!bed.released.lock().is_empty()).then_some(())).await;
     // The group has not processed the release yet, so that another node might start the sensor at any moment.
     bed.own("p.Stubborn", 3, LONG);
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    assert_eq!(bed.states.get("p.Stubborn"), None);
-    // The release was lost, so that the sensor still belongs to this node.
+    // The release was lost, so that the sensor still belongs to this node after a cooldown.
     bed.running("p.Stubborn").await;
+    assert!(disowned.elapsed() >= Duration::from_secs(6), "{:?}", disowned.elapsed());
     assert_eq!(*bed.released.lock(), [("p.Stubborn".to_owned(), 3)]);
 }
 

@@ -70,6 +70,7 @@ async fn a_killed_process_comes_back_and_one_that_returned_rests() {
     bed.add_sensor("Done", "\nclass Done(Rest, Sensor):\n    def run(self): self.send(done=True)\n", json!({})).await;
     bed.own("p.Waiting", 1, LONG);
     bed.own("p.Done", 1, LONG);
+    bed.status("p.Done", "it rests", |status| status.state == SensorState::Exited).await;
     let told = [(Signal::SIGKILL, "the process was killed by signal 9"), (Signal::SIGTERM, "exit code 143")];
     for (restarts, (signal, error)) in (1..).zip(told) {
         let first = bed.running("p.Waiting").await;
@@ -79,8 +80,7 @@ async fn a_killed_process_comes_back_and_one_that_returned_rests() {
         assert_eq!(again.restarts, restarts);
         assert!(again.last_error.as_deref().is_some_and(|last| last.contains(error)), "{again:?}");
     }
-    bed.status("p.Done", "it rests", |status| status.state == SensorState::Exited).await;
-    tokio::time::sleep(Duration::from_millis(700)).await;
+    // The other sensor has been restarted twice since this one returned.
     assert_eq!(bed.events(1).await.len(), 1);
     // It only starts again after a change.
     bed.change_row("p.Done", |row| row.poll_interval = Some(5)).await;
