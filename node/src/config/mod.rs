@@ -7,6 +7,7 @@ mod auth;
 mod chatops;
 mod check;
 mod cluster;
+mod defaults;
 mod error;
 mod limits;
 mod load;
@@ -23,9 +24,6 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use ::chatops::{ChatOptions, ServiceKind};
-use domain::Settings;
-use figment::Figment;
-use figment::providers::Serialized;
 use gateway::SameSite;
 use model::ConfigDuration;
 use runners::remote::options::SshOptions;
@@ -78,33 +76,6 @@ pub struct Config {
     pub raft: Raft,
     pub telemetry: Telemetry,
     pub log: Log,
-}
-
-impl Default for Config {
-    #[expect(clippy::expect_used, reason = "the text is part of the binary")]
-    fn default() -> Self {
-        let table: toml::Table = toml::from_str(include_str!("defaults.toml")).expect("the defaults are valid");
-        // The same way as a configuration file: the type's code for another format would add to the program.
-        domain_defaults().merge(Serialized::defaults(&table)).extract().expect("the defaults are complete")
-    }
-}
-
-/// Returns the defaults of the keys that become the domain's [`Settings`].
-fn domain_defaults() -> Figment {
-    let settings = Settings::default();
-    Figment::new()
-        .merge(Serialized::default("workflow.max_depth", settings.max_workflow_depth))
-        .merge(Serialized::default("workflow.max_recursive_calls", settings.max_recursive_calls))
-        .merge(Serialized::default("workflow.evaluate_untrusted_text", settings.evaluate_untrusted_text))
-        .merge(Serialized::default("rbac.filter_executions", settings.filter_executions))
-        .merge(Serialized::default("api.mask_secrets", settings.mask_secrets))
-        .merge(Serialized::default("system.user", settings.system_user))
-        .merge(Serialized::default("system.validate_trigger_payload", settings.validate_trigger_payload))
-        .merge(Serialized::default("system.validate_trigger_parameters", settings.validate_trigger_parameters))
-        .merge(Serialized::default("system.validate_output_schema", settings.validate_output_schema))
-        .merge(Serialized::default("keyvalue.max_user_size", settings.max_user_datastore_size))
-        .merge(Serialized::default("runners.stream_output", settings.stream_output))
-        .merge(Serialized::default("runners.max_result_size", settings.max_result_size))
 }
 
 impl Config {
