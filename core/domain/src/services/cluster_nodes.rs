@@ -1,4 +1,4 @@
-//! What the domain needs to know about the nodes of its cluster.
+//! The nodes of the cluster, as the domain sees them.
 
 /// This node and its peers.
 pub trait ClusterNodes: Send + Sync + std::fmt::Debug {

@@ -129,7 +129,7 @@ json_struct! {
 }
 
 json_struct! {
-    /// What policies have done with earlier executions of a request.
+    /// The effects of policies on earlier executions of a request.
     pub struct PolicyStates {
         retry: Box<RetryState> = "retry",
         ..rest: OtherMembers,
