@@ -3,6 +3,8 @@
 //! The program reads the password from its standard input, never from its arguments, and exits with 0 if it is right.
 //! This way PAM and other libraries need neither linking nor root privileges in this process.
 
+use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::process::Stdio;
 
@@ -19,6 +21,8 @@ use super::{AuthBackend, AuthenticatedUser, BackendError, Result};
 const MAX_CONCURRENT_PROGRAMS: usize = 8;
 /// Lowest exit code that means a failure of the program, not a wrong password (`pwauth` and shells use these codes).
 const FIRST_FAILURE_EXIT_CODE: i32 = 50;
+/// Bit of a file's mode with which it runs as its owner.
+const SETUID: u32 = 0o4000;
 
 /// Format in which the program receives user and password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -54,16 +58,49 @@ impl Default for HelperOptions {
     }
 }
 
+impl HelperOptions {
+    /// Returns `true` if the program is setuid, but this process can't gain the privileges of its owner. Such a program
+    /// usually rejects every password.
+    fn is_setuid_ignored(&self) -> bool {
+        let (Ok(program), Ok(status)) = (fs::metadata(&self.program), fs::read_to_string("/proc/self/status")) else {
+            return false;
+        };
+        program.mode() & SETUID != 0 && cannot_become(program.uid(), &status)
+    }
+}
+
+/// Returns `true` if a process with this `/proc/PID/status` isn't the user, and setuid programs don't change that.
+fn cannot_become(user: u32, status: &str) -> bool {
+    let field = |name: &str, column: usize| {
+        status.lines().find_map(|line| line.strip_prefix(name)?.split_whitespace().nth(column)?.parse::<u32>().ok())
+    };
+    field("NoNewPrivs:", 0) == Some(1) && field("Uid:", 1) != Some(user)
+}
+
 /// Authentication backend that runs a program for each login.
 #[derive(Debug)]
 pub struct HelperBackend {
     options: HelperOptions,
     running: Semaphore,
+    is_setuid_ignored: bool,
 }
 
 impl HelperBackend {
     pub fn new(options: HelperOptions) -> Self {
-        Self { options, running: Semaphore::new(MAX_CONCURRENT_PROGRAMS) }
+        let is_setuid_ignored = options.is_setuid_ignored();
+        let backend = Self { options, running: Semaphore::new(MAX_CONCURRENT_PROGRAMS), is_setuid_ignored };
+        backend.warn_if_setuid_is_ignored();
+        backend
+    }
+
+    fn warn_if_setuid_is_ignored(&self) {
+        if self.is_setuid_ignored {
+            tracing::warn!(
+                program = %self.options.program.display(),
+                "auth.pam.program is setuid, but the node runs with NoNewPrivileges, so the program may reject correct \
+                 passwords; enable the systemd drop-in setuid-programs.conf (docs/guides/authentication.md)"
+            );
+        }
     }
 
     fn fail(&self, reason: impl std::fmt::Display) -> BackendError {
@@ -110,6 +147,9 @@ impl AuthBackend for HelperBackend {
         let timeout = self.options.timeout.0;
         let answer = tokio::time::timeout(timeout, self.ask(user, password)).await;
         let is_right = answer.map_err(|_| self.fail(format!("no answer within {timeout:?}")))??;
+        if !is_right {
+            self.warn_if_setuid_is_ignored();
+        }
         Ok(is_right.then(|| AuthenticatedUser::without_groups(user)))
     }
 }
@@ -152,6 +192,14 @@ mod tests {
         }
         let missing = HelperBackend::new(HelperOptions { program: "/nowhere".into(), ..HelperOptions::default() });
         assert!(missing.authenticate("ana", "secret").await.is_err());
+    }
+
+    #[test]
+    fn no_new_privileges_matters_only_for_other_users() {
+        let status = |user: u32, flag: u8| format!("Name:\tsquall\nUid:\t7\t{user}\t7\t7\nNoNewPrivs:\t{flag}\n");
+        assert!(cannot_become(0, &status(996, 1)));
+        assert!(!cannot_become(0, &status(996, 0)));
+        assert!(!cannot_become(0, &status(0, 1)));
     }
 
     #[tokio::test]
