@@ -35,8 +35,9 @@ fn judge(nodes: &[ClusterNode], status: &ClusterStatus, now: Timestamp) -> Vec<F
         let text = format!("{voters} voters tolerate no more failures than {} would", voters.saturating_sub(1));
         findings.push(Finding::warning("group", text, "Add a voter, or remove one."));
     }
-    if nodes.iter().all(|node| node.cordon.is_some() || !node.is_up) {
-        findings.push(Finding::failure("nodes", "no node takes new executions", "Start or uncordon one."));
+    if !nodes.iter().any(takes_executions) {
+        let advice = "Start or uncordon a node with the role runner.";
+        findings.push(Finding::failure("nodes", "no node takes new executions", advice));
     }
     let versions = BTreeSet::from_iter(nodes.iter().filter_map(|node| Some(node.state.as_ref()?.version.as_str())));
     if versions.len() > 1 || status.version < raft::state::COMMAND_VERSION {
@@ -55,6 +56,11 @@ fn judge(nodes: &[ClusterNode], status: &ClusterStatus, now: Timestamp) -> Vec<F
         findings.push(Finding::ok("nodes", format!("all {} are ready, and every duty has a holder", nodes.len())));
     }
     findings
+}
+
+fn takes_executions(node: &ClusterNode) -> bool {
+    let is_runner = node.state.as_ref().is_none_or(|state| state.slots > 0);
+    node.is_up && node.cordon.is_none() && is_runner
 }
 
 fn judge_node(node: &ClusterNode, now: Timestamp) -> Vec<Finding> {
@@ -114,8 +120,12 @@ mod tests {
     #[test]
     fn each_mistake_is_named() {
         type Change = fn(&mut Value, &mut Value);
-        let cases: [(Change, &str); 9] = [
+        let cases: [(Change, &str); 10] = [
             (|_, _| {}, "ok    nodes"),
+            (
+                |nodes, _| (0..3).for_each(|node| nodes[node]["state"]["slots"] = json!(0)),
+                "FAIL  nodes: no node takes new executions",
+            ),
             (|_, status| status["leader"] = Value::Null, "FAIL  group: this node reaches no leader"),
             (|nodes, _| nodes[1]["is_up"] = json!(false), "FAIL  nodes: b is down"),
             (|nodes, _| nodes[1]["is_voter"] = json!(false), "WARN  group: 2 voters"),
