@@ -8,23 +8,32 @@ use store::{StoreError, StoreExt};
 
 use crate::Services;
 
-/// Maximum memory of a document that waits in a queue with its job. Larger ones are read when their turn has come.
-const MAX_HINT_BYTES: usize = 48 << 10;
-
 /// A document whose size depends on users' data.
 pub trait JobDocument: Resource {
-    /// Returns the memory that work on this data takes.
+    /// Number of copies of the data that work on it holds at a time.
+    const COPIES: usize;
+    /// Maximum footprint of a document that waits in a queue with its job. Larger ones are read when their turn has come.
+    const MAX_HINT_BYTES: usize;
+
+    /// Returns the memory that the data takes.
     fn footprint(&self) -> usize;
 }
 
 impl JobDocument for TriggerInstance {
+    // Matching and rendering work on copies of their own.
+    const COPIES: usize = 3;
+    const MAX_HINT_BYTES: usize = 16 << 10;
+
     fn footprint(&self) -> usize {
-        // Matching and rendering work on copies of their own.
-        3 * footprint(&self.payload)
+        footprint(&self.payload)
     }
 }
 
 impl JobDocument for Execution {
+    // The document as it was read, as it was claimed and as it ends, and the parameters that the runner gets.
+    const COPIES: usize = 4;
+    const MAX_HINT_BYTES: usize = 48 << 10;
+
     fn footprint(&self) -> usize {
         let result = match &self.result {
             Some(ResultValue::Inline(result)) => footprint(result),
@@ -37,7 +46,7 @@ impl JobDocument for Execution {
 
 /// Returns the document if it is small enough to go with its job.
 pub fn hint<T: JobDocument>(document: Arc<Versioned<T>>) -> Option<Arc<Versioned<T>>> {
-    (document.doc.footprint() <= MAX_HINT_BYTES).then_some(document)
+    (document.doc.footprint() <= T::MAX_HINT_BYTES).then_some(document)
 }
 
 /// Returns the document of a job: its hint, or else the stored one, which is charged to the current budget. Waits while
@@ -50,6 +59,6 @@ pub async fn load<T: JobDocument>(
     if let Some(hint) = hint {
         return Ok(Some(hint.clone()));
     }
-    let size = |found: &Option<Versioned<T>>| found.as_ref().map_or(0, |found| found.doc.footprint());
+    let size = |found: &Option<Versioned<T>>| found.as_ref().map_or(0, |found| T::COPIES * found.doc.footprint());
     Ok(budget::load(|| services.store.read::<T>(id), size).await?.map(Arc::new))
 }

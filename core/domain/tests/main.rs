@@ -7,6 +7,7 @@ mod crash_guard;
 mod executions;
 #[path = "../../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
+mod jobs;
 mod resources;
 mod results;
 mod running_claims;
