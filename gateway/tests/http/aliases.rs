@@ -227,4 +227,5 @@ async fn saving_an_alias_requires_the_right_to_run_its_action() {
     }
     let refused = rbac::call(&server, "ana", Method::PUT, "/v1/actionalias/acme.say", Some(alias("other.noop"))).await;
     assert!(refused.status == 403 && refused.fault().contains("to use action other.noop"), "{}", refused.text);
+    assert_eq!(refused.json()["permission"], "action_execute");
 }

@@ -192,5 +192,6 @@ pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
         ApiError::forbidden(format!(
             "User \"{user}\" doesn't have required (action_execute) permission to use action {action}"
         ))
+        .permission(Permission::ActionExecute)
     })
 }
