@@ -91,8 +91,12 @@ fn operation(route: &Route, path: &str, generator: &mut SchemaGenerator) -> Valu
     if route.spec.access == RouteAccess::Public {
         operation["security"] = if is_login { json!([{"password": []}]) } else { json!([]) };
     }
-    if let Some(content) = content(route.body.media, api::schema::of_request(route.body.schema)) {
-        operation["requestBody"] = json!({"required": route.body.media == Media::Text, "content": content});
+    let body = api::schema::of_request(route.body.schema);
+    // An absent body reads as an empty object.
+    let is_required =
+        route.body.media == Media::Text || body.as_ref().is_some_and(|body| body.get("required").is_some());
+    if let Some(content) = content(route.body.media, body) {
+        operation["requestBody"] = json!({"required": is_required, "content": content});
     }
     operation
 }

@@ -70,6 +70,7 @@ mod tests {
             operation(path, method)["requestBody"]["content"]["application/json"]["schema"].clone()
         };
         let action = body("/api/v1/actions", "post");
+        assert_eq!(operation("/api/v1/actions", "post")["requestBody"]["required"], true);
         assert_eq!(action["required"], json!(["name", "runner_type"]));
         assert_eq!(action["properties"]["name"], json!({"type": "string"}));
         assert_eq!(action["properties"]["data_files"]["items"]["required"], json!(["content", "file_path"]));
