@@ -16,4 +16,5 @@ mod recovery;
 mod rule_trials;
 mod rules;
 mod schedule;
+mod silent_coordinator;
 mod timers;

@@ -4,13 +4,12 @@
 //! `SQUALL_TEST_SEED` replays the random choices of a run.
 
 use std::collections::HashMap;
-use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::common;
-use crate::common::{Bench, Role, eventually, lease, object, recovery, run_actions};
+use crate::common::{Bench, Role, eventually, lease, object, run_actions};
 use async_trait::async_trait;
 use bus::{Bus, BusError, Consumer, DeadLetter, Event, Job, LocalBus, Queue, Subscription, Topic};
 use coordinator::{
@@ -438,50 +437,6 @@ async fn limited_executions_wait_for_the_coordinator() {
     let since = Instant::now();
     bench.becomes(limited.id, Status::Succeeded).await;
     assert!(since.elapsed() < Duration::from_secs(15), "{:?}", since.elapsed());
-}
-
-/// A coordinator that never answers.
-#[derive(Debug)]
-struct SilentCoordinator;
-
-#[async_trait]
-impl Coordinator for SilentCoordinator {
-    async fn acquire(&self, _: AcquireRequest) -> Result<AcquireOutcome, CoordinatorError> {
-        pending().await
-    }
-    async fn release(&self, _: &str, _: &str) -> Result<(), CoordinatorError> {
-        pending().await
-    }
-    async fn restore(&self, _: &str, _: u32, _: &[PermitHolder]) -> Result<(), CoordinatorError> {
-        pending().await
-    }
-    async fn holders(&self, _: &str) -> Result<Vec<(String, Grant)>, CoordinatorError> {
-        pending().await
-    }
-    fn grants(&self) -> GrantStream {
-        LocalCoordinator::new().grants()
-    }
-    async fn health_check(&self) -> Result<(), CoordinatorError> {
-        pending().await
-    }
-}
-
-/// Recovery finds lost work without an answer of the coordinator.
-#[tokio::test]
-async fn lost_execution_runs_while_coordinator_is_silent() {
-    let settings = Settings { redrive_after: Duration::from_millis(300), ..Settings::default() };
-    let bench = Bench::with(settings.clone(), bus::LocalBusOptions::default()).await;
-    let lost = bench.request("p.noop", json!({})).await;
-    // The new bus doesn't have the job.
-    let services = Services::new(Parts {
-        coordinator: Arc::new(SilentCoordinator),
-        ..Parts::single_node(bench.store.clone(), settings, Rbac::Off)
-    });
-    let after = Bench { services, store: bench.store.clone(), dir: bench.dir.clone() };
-    let _scheduler = Role::start(|cancel| run_scheduler(after.services.clone(), ScheduleSettings::default(), cancel));
-    let _recovery = recovery(&after.services);
-    let (_runner, _) = run_actions(&after.services, 4, Duration::ZERO);
-    after.becomes(lost.id, Status::Succeeded).await;
 }
 
 /// The store is authoritative: a coordinator that grants too much is corrected, and no execution runs beside the
