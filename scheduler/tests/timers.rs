@@ -21,7 +21,7 @@ fn engine(bench: &Bench, leases: watch::Receiver<Option<Lease>>) -> Role {
     Role::start(|cancel| run_timers(bench.services.clone(), settings, leases, Arc::default(), cancel))
 }
 
-/// Returns a bench whose services use `store`, and a clock that stands still until the test advances it.
+/// Returns a bench whose services use `store`, and a clock that is paused until the test advances it.
 fn with_test_clock(bench: Bench, store: Arc<dyn Store>) -> (Bench, TestClock) {
     let (own, clock) = (&bench.services, TestClock::new(bench.services.now()));
     let (bus, coordinator, settings) = (own.bus.clone(), own.coordinator.clone(), own.settings.clone());

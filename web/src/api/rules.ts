@@ -20,7 +20,7 @@ function isCriterion(value: unknown): value is Criterion {
   return isFields(value) && typeof value.type === "string" && typeof (value.condition ?? "") === "string";
 }
 
-/** The server stores any object as criteria. An entry that is no criterion becomes one without an operator. */
+/** The server stores any object as criteria. An invalid entry becomes a criterion without an operator. */
 function criteriaOf(stored: api.Rule["criteria"]): Criteria {
   const entries = Object.entries(stored).map(([field, value]): [string, Criterion] => [
     field,
