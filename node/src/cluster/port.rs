@@ -15,6 +15,8 @@ const PROTECTED_SINCE: u16 = 4;
 const MISTRAL_SINCE: u16 = 5;
 /// Version of the group's commands since which nodes respect cordons and the leases of runners.
 const CORDONS_SINCE: u16 = 6;
+/// Version of the group's commands since which nodes apply the flow control of rules, webhooks' settings and approvals.
+const FLOW_CONTROL_SINCE: u16 = 7;
 
 impl Membership {
     /// Returns `true` if the group doesn't renew this node's session, although nothing is wrong with the node itself.
@@ -59,6 +61,10 @@ impl domain::ClusterNodes for Membership {
 
     fn all_know_cordons(&self) -> bool {
         self.group.agreed_version() >= CORDONS_SINCE
+    }
+
+    fn all_have_flow_control(&self) -> bool {
+        self.group.agreed_version() >= FLOW_CONTROL_SINCE
     }
 
     fn has_runner(&self) -> bool {

@@ -20,7 +20,8 @@ use super::{NodeId, Secret};
 ///   encrypted parameters in the store.
 /// * 5: the duty `chatops`, and duties that a session accepts later.
 /// * 6: sessions that stop draining. From here on, all nodes also respect cordons and the leases of runners in the store.
-pub const COMMAND_VERSION: u16 = 6;
+/// * 7: no new command. From here on, all nodes apply the flow control of rules, the settings of webhooks, and approvals.
+pub const COMMAND_VERSION: u16 = 7;
 
 /// A change of the [`State`](super::State). Every command can be repeated safely.
 ///

@@ -105,11 +105,11 @@ mod tests {
 
     #[test]
     fn newer_and_damaged_formats_are_rejected() {
-        let newer = br#"{"format":7,"state":{"whatever":1}}"#;
-        assert!(matches!(State::from_snapshot(newer), Err(SnapshotError::Format(7))));
+        let newer = br#"{"format":99,"state":{"whatever":1}}"#;
+        assert!(matches!(State::from_snapshot(newer), Err(SnapshotError::Format(99))));
         assert!(matches!(State::from_snapshot(b"{"), Err(SnapshotError::Damaged(_))));
-        let newer = r#"{"v":7,"command":{"new_thing":{}}}"#;
-        assert!(serde_json::from_str::<Proposal>(newer).unwrap_err().to_string().contains("version 7"));
+        let newer = r#"{"v":99,"command":{"new_thing":{}}}"#;
+        assert!(serde_json::from_str::<Proposal>(newer).unwrap_err().to_string().contains("version 99"));
     }
 
     #[test]

@@ -23,6 +23,11 @@ pub trait ClusterNodes: Send + Sync + std::fmt::Debug {
         true
     }
 
+    /// Returns `true` once every node applies the flow control of rules, the settings of webhooks, and approvals.
+    fn all_have_flow_control(&self) -> bool {
+        true
+    }
+
     /// Returns `false` if it is known that no node takes executions.
     fn has_runner(&self) -> bool {
         true

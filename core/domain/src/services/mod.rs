@@ -13,7 +13,6 @@ use coordinator::Coordinator;
 use model::{Clock, Execution, Id, Resource, Status, Timestamp, TriggerInstance, Versioned};
 use store::Store;
 
-use crate::Result;
 use crate::aliases::CompiledAliases;
 use crate::catalog::Catalog;
 use crate::compiled::Compiled;
@@ -24,6 +23,7 @@ use crate::jobs::hint;
 use crate::key_rotation::KeyDistribution;
 use crate::permits::PermitReleaser;
 use crate::workflows::WorkflowService;
+use crate::{DomainError, Result};
 
 pub use backlog::Backlog;
 pub use cluster_nodes::ClusterNodes;
@@ -109,6 +109,15 @@ impl Services {
     /// Returns `true` if tokens are stored hashed and secret parameters encrypted: as soon as all nodes can read them.
     pub fn writes_protected(&self) -> bool {
         self.nodes.as_ref().is_none_or(|nodes| nodes.all_read_protected())
+    }
+
+    /// Fails while some node would ignore `feature`, which is part of the flow control of rules, of the settings of
+    /// webhooks, or of approvals.
+    pub fn require_upgraded_nodes(&self, feature: &str) -> Result<()> {
+        if self.nodes.as_ref().is_none_or(|nodes| nodes.all_have_flow_control()) {
+            return Ok(());
+        }
+        Err(DomainError::Invalid(format!("{feature} can't be used until all nodes of the cluster are upgraded.")))
     }
 
     /// Publishes a committed change of a resource. Every node then drops what it has cached of the collection.
