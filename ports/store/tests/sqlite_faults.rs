@@ -141,12 +141,12 @@ impl Drop for SmallDisk {
 
 /// Writes documents until all are rejected; returns the acknowledged ones. After the first rejection the store reuses
 /// the log's space, so one isn't enough.
-async fn fill(store: &SqliteStore) -> Vec<Id> {
+async fn fill(store: &SqliteStore, at_once: usize) -> Vec<Id> {
     let mut acknowledged = Vec::new();
     let body = "x".repeat(4_000);
     let mut refused_in_a_row = 0;
     for _ in 0..100_000 {
-        let ids: Vec<Id> = (0..8).map(|_| fresh()).collect();
+        let ids: Vec<Id> = (0..at_once).map(|_| fresh()).collect();
         let outcomes = join_all(ids.iter().map(|id| store.commit(batch([insert(*id, &body, vec![])])))).await;
         let done = ids.iter().zip(&outcomes).filter(|(_, outcome)| outcome.is_ok()).map(|(id, _)| *id);
         let before = acknowledged.len();
@@ -163,6 +163,16 @@ async fn fill(store: &SqliteStore) -> Vec<Id> {
     panic!("the disk never filled up");
 }
 
+/// How many writes share a transaction depends on timing. One in each is the case that logs the most.
+#[tokio::test]
+async fn the_log_leaves_most_of_a_small_disk_to_documents() {
+    let Some(disk) = SmallDisk::mount("10m") else { return };
+    let store = open(&disk.folder.path().join("squall.db")).await;
+    let documents = fill(&store, 1).await.len();
+    assert!(documents * 4_000 > 5 << 20, "{documents} documents");
+    store.close().await;
+}
+
 #[tokio::test]
 async fn a_full_disk_refuses_writes_until_there_is_space() {
     let Some(disk) = SmallDisk::mount("16m") else { return };
@@ -170,9 +180,9 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     std::fs::write(&ballast, vec![0; 6 << 20]).unwrap();
     let path = disk.folder.path().join("squall.db");
     let store = open(&path).await;
-    let mut acknowledged = fill(&store).await;
-    // The log was moved into the database before writes failed, so documents take up a good part of the disk.
-    assert!(acknowledged.len() * 4_000 > 2 << 20, "{} documents", acknowledged.len());
+    let mut acknowledged = fill(&store, 8).await;
+    // The log was moved into the database before writes failed, so documents take up most of the 10 MiB.
+    assert!(acknowledged.len() * 4_000 > 5 << 20, "{} documents", acknowledged.len());
     // A smaller write may still succeed, so both results of the readiness check are correct.
     assert!(matches!(store.health_check().await, Ok(()) | Err(StoreError::Full(_))));
     // Reads still work.
@@ -186,7 +196,7 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     let more = fresh();
     store.commit(batch([insert(more, "{}", vec![])])).await.unwrap();
     acknowledged.push(more);
-    acknowledged.extend(fill(&store).await);
+    acknowledged.extend(fill(&store, 8).await);
     store.close().await;
     let store = open(&path).await;
     let there: BTreeSet<Id> = all(&store).await.into_iter().map(|document| document.id).collect();

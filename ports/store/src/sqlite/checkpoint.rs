@@ -4,6 +4,9 @@
 //! connection copies them while the writer continues. The log can only restart once all of it was copied, and a busy
 //! writer keeps adding to it. So rounds are repeated until little is left, which the writer then copies itself between
 //! two transactions.
+//!
+//! Copying needs space. A log that has filled the disk can't be copied, although most of its pages are outdated, so it is
+//! kept short where little space is left.
 
 use std::thread::JoinHandle;
 
@@ -22,6 +25,11 @@ const MAX_ROUNDS: u32 = 4;
 const MAX_WAL_BYTES: u64 = 96 << 20;
 /// Approximate size that a write adds to the log besides its document: a page of the table and one of an index.
 const WAL_OVERHEAD_BYTES_PER_WRITE: u64 = 2 * 4_096;
+/// Number of bytes that are logged between two checks of the free space.
+const SPACE_CHECK_BYTES: u64 = 256 << 10;
+/// The log is copied at once unless the disk has room for this many of its size. Small transactions log several times
+/// as much as is estimated.
+const MIN_FREE_LOGS: u64 = 16;
 
 const COPY: &str = "PRAGMA wal_checkpoint(PASSIVE)";
 
@@ -33,13 +41,15 @@ pub(super) struct Checkpoints {
     logged: u64,
     /// Estimated number of bytes in the log since it restarted.
     length: u64,
+    /// Estimated number of bytes logged since the free space was checked.
+    unchecked: u64,
     round: Option<JoinHandle<rusqlite::Result<()>>>,
     rounds: u32,
 }
 
 impl Checkpoints {
     pub(super) const fn new(options: ConnectOptions) -> Self {
-        Self { options, logged: 0, length: 0, round: None, rounds: 0 }
+        Self { options, logged: 0, length: 0, unchecked: 0, round: None, rounds: 0 }
     }
 
     /// Records the size of a transaction.
@@ -47,10 +57,20 @@ impl Checkpoints {
         let logged = requests as u64 * WAL_OVERHEAD_BYTES_PER_WRITE + bytes as u64;
         self.logged += logged;
         self.length += logged;
+        self.unchecked += logged;
     }
 
     /// Starts, continues or finishes a checkpoint if necessary. Called between two transactions.
     pub(super) fn checkpoint_if_due(&mut self, connection: &Connection) {
+        if self.check_for_lack_of_space() {
+            self.wait_for_checkpoint();
+            // The writer reports a full disk.
+            if let Err(error) = run(connection, COPY) {
+                tracing::debug!(%error, "a checkpoint failed");
+            }
+            (self.logged, self.length, self.rounds) = (0, 0, 0);
+            return;
+        }
         let pressing = self.length >= MAX_WAL_BYTES;
         match self.round.take() {
             None if self.logged >= CHECKPOINT_THRESHOLD_BYTES => self.begin(),
@@ -75,6 +95,15 @@ impl Checkpoints {
         if let Some(round) = self.round.take() {
             finished(round);
         }
+    }
+
+    /// Returns `true` if a check is due, and finds the log too long for the free space.
+    fn check_for_lack_of_space(&mut self) -> bool {
+        if self.unchecked < SPACE_CHECK_BYTES {
+            return false;
+        }
+        self.unchecked = 0;
+        self.options.free_bytes().is_some_and(|free| free / MIN_FREE_LOGS < self.length)
     }
 
     fn begin(&mut self) {
