@@ -41,7 +41,7 @@ dist: deps ## Make packages for Debian, Red Hat, other Linux systems and contain
 	@scripts/build-web.sh
 	@scripts/build-dist.sh $(ARCH)
 
-run: build ## Start a single box and watch a timer rule's executions; Ctrl-C stops it
+run: build ## Start a single box with the demo, which responds to sample alerts; Ctrl-C stops it
 	@exec "$(CARGO_TARGET_DIR)/release/squall" dev --demo --log-level warn --data-dir "$(DATA_DIR)"
 
 cluster: ## Start three nodes, their servers and a load balancer on this machine, to try

@@ -34,6 +34,8 @@ if [ "$what" = test ]; then
     [ -x /usr/sbin/sshd ] || packages+=(openssh-server)
     # Remote commands as root, for users that only the tests' sshd knows.
     command -v sudo >/dev/null || packages+=(sudo)
+    # A sender of webhooks.
+    command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
     # An LDAP server for logins.
     command -v slapd >/dev/null || [ -x /usr/sbin/slapd ] || packages+=(slapd)
     # A pooler in front of PostgreSQL.

@@ -2,9 +2,9 @@
 
 use crate::args::{self, flag, option};
 use crate::command::Command;
-use crate::resources::{Resource, find};
+use crate::resources::{Resource, WEBHOOK_SETTINGS, find};
 use crate::{
-    actions, aliases, api_keys, executions, inquiries, keys, packs, resource_commands, run_action, sensors,
+    actions, aliases, api_keys, executions, inquiries, keys, packs, resource_commands, rules, run_action, sensors,
     service_registry, session, trace, triggers, workflows,
 };
 
@@ -38,10 +38,14 @@ fn resource_group(resource: &'static Resource) -> Command {
         "inquiry" => inquiries::commands(),
         "key" => keys::commands(),
         "pack" => packs::commands(),
+        "rule" => rules::commands(),
         "sensor" => sensors::commands(),
         "trace" => trace::commands(),
         "trigger" => triggers::commands(),
         "trigger-instance" => triggers::instance_commands(),
+        "webhook" => {
+            vec![Command::group("settings", WEBHOOK_SETTINGS.about, resource_commands::commands(&WEBHOOK_SETTINGS))]
+        }
         _ => Vec::new(),
     });
     Command::group(resource.name, resource.about, commands)

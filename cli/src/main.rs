@@ -33,6 +33,7 @@ mod params;
 mod prompt;
 mod resource_commands;
 mod resources;
+mod rules;
 mod run_action;
 mod sensors;
 mod service_registry;

@@ -13,6 +13,7 @@ use crate::context::{Context, load_file};
 use crate::error::{Error, Result, if_found};
 use crate::output::{Format, execution, table, trace, value};
 use crate::resources::{ListArguments, Resource, Verb};
+use crate::rules;
 use crate::terminal::{print_advice, print_line, print_line_to_stderr, shows_advice};
 
 /// Attributes that are shown first for a resource that was created or changed.
@@ -83,7 +84,7 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
         true => &["ref", "trigger.ref", "action.ref", "enabled"],
         false => resource.columns,
     };
-    let columns = context.attributes().unwrap_or_else(|| usual.to_vec());
+    let mut columns = context.attributes().unwrap_or_else(|| usual.to_vec());
     let listing = &resource.listing;
     let limit = context.matches.number("last").unwrap_or(50);
     let mut query = ListQuery::default();
@@ -119,6 +120,9 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
         let now = Utc::now();
         documents = documents.iter().map(|document| execution::for_list(document, now)).collect();
     }
+    if context.attributes().is_none() && !everything {
+        rules::explain_list(resource, context.style.format, &mut documents, &mut columns);
+    }
     let columns = if everything { value::union(&documents) } else { columns };
     // StackStorm's client prints the headers of these lists even if there are no rows
     let shown = match listing.reversed {
@@ -126,6 +130,7 @@ async fn list(context: &Context, resource: &Resource) -> Result<()> {
         false => context.show_list(&documents, &columns),
     };
     note(context, resource, total, count, limit, shown.as_deref());
+    rules::advise_of_brakes(context, resource, &documents).await;
     Ok(())
 }
 
@@ -162,7 +167,9 @@ async fn get(context: &Context, resource: &Resource) -> Result<()> {
         if resource.name == "webhook" {
             name_webhook(&mut document);
         }
-        context.show(&document, resource.order, resource.exact);
+        let order = [resource.order, rules::explanations(resource, std::slice::from_ref(&document))].concat();
+        context.show(&document, &order, resource.exact);
+        rules::advise_of_brakes(context, resource, &[document]).await;
     }
     Ok(())
 }

@@ -289,6 +289,19 @@ tests:
               runbook: docs/operations/alerts.md#squallcrashloop
   - interval: 1m
     input_series:
+      - series: squall_rules_suspended{instance="n1"}
+        values: 0x9 1x9
+    alert_rule_test:
+      - {alertname: SquallRuleSuspended, eval_time: 9m}
+      - alertname: SquallRuleSuspended
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A rule is suspended"
+              runbook: docs/operations/alerts.md#squallrulesuspended
+  - interval: 1m
+    input_series:
       - series: squall_sensor_failures_total{instance="n1"}
         values: _x10 1x9
     alert_rule_test:

@@ -138,6 +138,13 @@ groups:
         annotations:
           summary: "Work that seems to crash nodes was given up"
           runbook: docs/operations/alerts.md#squallcrashloop
+      - alert: SquallRuleSuspended
+        expr: max by (job) (squall_rules_suspended) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A rule is suspended"
+          runbook: docs/operations/alerts.md#squallrulesuspended
       - alert: SquallSensorFails
         # The series appears with its first event, which `increase` misses.
         expr: |

@@ -1,17 +1,36 @@
 //! Look-up of resources by what paths and bodies call them.
 
 use domain::Services;
+use domain::jobs::memory_for;
 use model::{ApiKey, Execution, Id, Resource, Versioned};
-use store::{Order, Query, StoreError, StoreExt};
+use store::{Document, Order, Query, StoreError, StoreExt};
 
 type Found<T> = Result<Option<Versioned<T>>, StoreError>;
 
+/// Number of parsed copies of a document for which the node must have room: one, and what the handler makes of it.
+const COPIES: usize = 2;
+/// Memory up to which a document is parsed without waiting for other work.
+const MAX_UNCHARGED_BYTES: usize = 8 << 20;
+
+/// Parses a document, a large one when the node has room for it. The memory doesn't stay charged, because requests that
+/// read several documents would wait for each other.
+pub async fn parse<T: Resource>(document: Document) -> Result<Versioned<T>, StoreError> {
+    let bytes = memory_for(&document, COPIES);
+    if bytes <= MAX_UNCHARGED_BYTES {
+        return document.into_resource();
+    }
+    let parsing = async {
+        budget::reserve(bytes).await;
+        domain::jobs::parse(&document)
+    };
+    budget::unit(parsing).await
+}
+
 /// Finds a resource by id; a text that is no id names none.
 pub async fn by_id<T: Resource>(services: &Services, text: &str) -> Found<T> {
-    match text.parse::<Id>() {
-        Ok(id) => services.store.read::<T>(id).await,
-        Err(_) => Ok(None),
-    }
+    let Ok(id) = text.parse::<Id>() else { return Ok(None) };
+    let Some(document) = services.store.get(T::COLLECTION, id).await? else { return Ok(None) };
+    parse(document).await.map(Some)
 }
 
 /// Finds a resource of a pack: a text with a dot is a ref, any other an id.

@@ -5,20 +5,24 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
+use axum::body::HttpBody;
 use axum::extract::{OriginalUri, Request};
 use axum::response::{IntoResponse, Response};
 use budget::{Budget, LimitExceeded};
 use bytes::Bytes;
 use domain::conflict_retries::ConflictRetries;
+use domain::flow_control::lineage::on_behalf_of;
 use http::header::{CACHE_CONTROL, ETAG, IF_NONE_MATCH, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, Method, StatusCode, Uri};
+use hyper::body::SizeHint;
+use model::WebhookSettings;
 use tracing::Instrument;
 
 use crate::audit::AuditedCall;
 use crate::auth::rate::QuotaGuard;
 use crate::auth::trusted_proxies::network;
-use crate::auth::{Identity, authorization, origin};
+use crate::auth::{Authentication, Identity, authorization, origin, signatures};
 use crate::http::context::Caller;
 use crate::http::query::{Params, PathParams};
 use crate::http::route::{Callers, Route, RouteAccess, Service};
@@ -36,9 +40,30 @@ pub(crate) struct HandledBy {
     pub user: Option<String>,
 }
 
+/// A request that has passed the checks that don't need its body.
+struct AdmittedRequest {
+    ctx: RequestContext,
+    /// Session cookie to set.
+    cookie: Option<String>,
+    /// Slot among the requests whose bodies are being received.
+    upload: Option<QuotaGuard>,
+    /// Settings with which the body's signature must be verified before the handler runs.
+    unverified: Option<Arc<WebhookSettings>>,
+    /// Slot among the large bodies whose signature isn't verified yet.
+    large_upload: Option<QuotaGuard>,
+}
+
 pub async fn handle(shared: Arc<Shared>, route: &'static Route, params: PathParams, request: Request) -> Response {
     let mut handled = HandledBy { route: route.pattern, user: None };
-    let mut response = serve(shared, route, params, request, &mut handled.user).await.into_response();
+    let mut outcome = serve(shared, route, params, request, &mut handled.user).await;
+    // Senders such as Alertmanager repeat a request after 503, but drop it after 429.
+    if let Err(error) = &mut outcome
+        && error.status == StatusCode::TOO_MANY_REQUESTS
+        && routes::is_webhook(route)
+    {
+        error.status = StatusCode::SERVICE_UNAVAILABLE;
+    }
+    let mut response = outcome.into_response();
     response.extensions_mut().insert(handled);
     response
 }
@@ -56,9 +81,9 @@ async fn serve(
     // Callers without login are counted by address.
     let address = caller.client.map(|client| network(client).to_string()).unwrap_or_default();
     let audited = Arc::new(AuditedCall::new(route, caller, &params));
-    let admitted = admit(&shared, route, params, parts, &address, &audited).await;
+    let admitted = admit(&shared, route, params, parts, body.size_hint(), &address, &audited).await;
     *user = audited.user();
-    let (mut ctx, cookie, upload) = match admitted {
+    let AdmittedRequest { mut ctx, cookie, upload, unverified, large_upload } = match admitted {
         Ok(admitted) => admitted,
         Err(error) => {
             if matches!(error.status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {
@@ -80,14 +105,26 @@ async fn serve(
     }
     drop(upload);
     let is_stream = route.service == Service::Stream;
-    let slots = (!is_stream).then(|| shared.admission.process(is_public.then_some(&*address))).transpose()?;
+    let anonymous = (is_public || unverified.is_some()).then_some(&*address);
+    let slots = (!is_stream).then(|| shared.admission.process(anonymous)).transpose()?;
+    if let Some(settings) = unverified {
+        if let Err(error) = signatures::verify(&mut ctx, &settings).await {
+            shared.audit.record(&audited, error.status).await;
+            return Err(error);
+        }
+        *user = audited.user();
+    }
+    drop(large_upload);
     let gateway = shared.clone();
     let work = async move {
-        let reply = match (budget.run(call(ctx, &uri)).await, budget.exceeded()) {
-            // Whatever the handler made of it, the same request may succeed later.
-            (Err(error), Some(limit @ LimitExceeded::Node)) if error.status.is_client_error() => Err(body::over(limit)),
-            (reply, _) => reply,
-        };
+        let reply =
+            match (budget.run(domain::jobs::beside_other_tasks(Box::pin(call(ctx, &uri)))).await, budget.exceeded()) {
+                // Whatever the handler made of it, the same request may succeed later.
+                (Err(error), Some(limit @ LimitExceeded::Node)) if error.status.is_client_error() => {
+                    Err(body::over(limit))
+                }
+                (reply, _) => reply,
+            };
         drop(budget);
         let status = reply.as_ref().map_or_else(|error| error.status, |reply| reply.status);
         gateway.audit.record(&audited, status).await;
@@ -106,16 +143,16 @@ async fn serve(
     change.await.map_err(ApiError::internal)?
 }
 
-/// Checks everything that doesn't need the body. Returns the request without its body, the session cookie to set, and a
-/// slot among the requests whose bodies are being received.
+/// Checks everything that doesn't need the body, of which `size` has the announced length.
 async fn admit(
     shared: &Arc<Shared>,
     route: &'static Route,
     params: PathParams,
-    parts: Parts,
+    mut parts: Parts,
+    size: SizeHint,
     address: &str,
     audited: &Arc<AuditedCall>,
-) -> Result<(RequestContext, Option<String>, Option<QuotaGuard>)> {
+) -> Result<AdmittedRequest> {
     shared.check_readiness()?;
     // A parameter isn't UTF-8.
     let params = Params(Arc::new(params.map_err(|_| ApiError::no_route())?));
@@ -124,24 +161,19 @@ async fn admit(
     }
     let query = Query::parse(parts.uri.query());
     let admission = &shared.admission;
-    let (identity, cookie) = match route.spec.access {
-        RouteAccess::Public => {
-            admission.charge(address, Instant::now())?;
-            (Identity::default(), None)
-        }
-        _ => match shared.authenticator.identify(&parts.headers, &query).await {
-            Ok((identity, cookie)) => {
-                audited.set_user(&identity.user);
-                audited.note_secrets(&query, identity.is_admin());
-                admission.charge(&identity.user, Instant::now())?;
-                (identity, cookie)
-            }
-            // Tokens and keys are too long to be guessed, unlike passwords, which have a throttle of their own.
-            Err(error) => {
-                admission.charge(address, Instant::now())?;
-                return Err(error);
-            }
-        },
+    let authentication = authenticate(shared, route, &params, &mut parts.headers, &query).await;
+    if let Ok(Authentication::Login { identity, .. }) = &authentication {
+        audited.set_user(&identity.user);
+        audited.note_secrets(&query, identity.is_admin());
+        admission.charge(&identity.user, Instant::now())?;
+    } else {
+        // Tokens and keys are too long to be guessed, unlike passwords, which have a throttle of their own.
+        admission.charge(address, Instant::now())?;
+    }
+    let (access, identity, cookie, unverified) = match authentication? {
+        Authentication::Login { identity, cookie } => (route.spec.access, identity, cookie, None),
+        Authentication::Anonymous => (RouteAccess::Public, Identity::default(), None, None),
+        Authentication::Signature(settings) => (RouteAccess::Public, Identity::default(), None, Some(settings)),
     };
     shared.hosts.check(&parts, shared.options.auth.enabled, &shared.cors)?;
     origin::check(&route.method, &parts, &shared.cors)?;
@@ -150,17 +182,19 @@ async fn admit(
     if !can_use_route {
         return Err(ApiError::forbidden("This API key can only be used to send to its webhooks."));
     }
-    require_access(shared, route.spec.access, &identity, &params).await?;
+    require_access(shared, access, &identity, &params).await?;
     if identity.is_action && route.spec.callers == Callers::People {
         return Err(ApiError::forbidden("An action's token can't be used for this request."));
     }
-    let upload = match route.spec.access {
+    let upload = match access {
         _ if route.method == Method::GET => None,
         RouteAccess::Public => Some(admission.receive_anonymous(address)?),
         // The node's own actions and sensors connect without an address, all as one user.
         _ if audited.caller.peer.is_none() => None,
         _ => Some(admission.receive(&identity.user, address)?),
     };
+    let is_large = size.upper().is_none_or(|bytes| bytes > MAX_PUBLIC_BODY_BYTES as u64);
+    let large_upload = (unverified.is_some() && is_large).then(|| admission.receive_unverified(address)).transpose()?;
     let ctx = RequestContext {
         gateway: shared.clone(),
         route,
@@ -169,11 +203,29 @@ async fn admit(
         headers: parts.headers,
         body: Bytes::new(),
         identity,
+        signed: None,
         derived_id: None,
         audit: audited.clone(),
         is_permitted: Arc::default(),
     };
-    Ok((ctx, cookie, upload))
+    Ok(AdmittedRequest { ctx, cookie, upload, unverified, large_upload })
+}
+
+async fn authenticate(
+    shared: &Shared,
+    route: &Route,
+    params: &Params,
+    headers: &mut HeaderMap,
+    query: &Query,
+) -> Result<Authentication> {
+    if route.spec.access == RouteAccess::Public {
+        return Ok(Authentication::Anonymous);
+    }
+    if routes::is_webhook(route) {
+        return Box::pin(signatures::authenticate(shared, params.get("hook"), headers, query)).await;
+    }
+    let (identity, cookie) = shared.authenticator.identify(headers, query).await?;
+    Ok(Authentication::Login { identity, cookie })
 }
 
 /// Returns 403 unless the caller has the access that the route requires.
@@ -197,7 +249,8 @@ async fn call(mut ctx: RequestContext, uri: &Uri) -> Result<Reply> {
     let (shared, route) = (ctx.gateway.clone(), ctx.route);
     let services = &shared.options.services;
     let known = ctx.headers.get(IF_NONE_MATCH).filter(|_| route.method == Method::GET).cloned();
-    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| route.spec.access != RouteAccess::Public);
+    let has_user = route.spec.access != RouteAccess::Public && ctx.signed.is_none();
+    let key = idempotency::key(&ctx.headers, &route.method)?.filter(|_| has_user);
     let has_secrets = ["show_secrets", "decrypt"].iter().any(|name| ctx.query.flag(name).unwrap_or(false));
     let reply = match key {
         None => run(ctx).await?,
@@ -245,7 +298,7 @@ async fn run(ctx: RequestContext) -> Result<Reply> {
 /// Calls the handler once. If it had to check a permission and hasn't, its answer is withheld.
 async fn run_handler(ctx: RequestContext) -> Result<Reply> {
     let (route, is_permitted) = (ctx.route, ctx.is_permitted.clone());
-    let reply = (route.handler)(ctx).await?;
+    let reply = on_behalf_of(ctx.identity.execution, (route.handler)(ctx)).await?;
     require_check(route.spec.access, is_permitted.load(Ordering::Relaxed)).map(|()| reply)
 }
 

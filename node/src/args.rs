@@ -72,7 +72,7 @@ pub enum WorkflowCommand {
 
 #[derive(Debug, Subcommand)]
 pub enum RuleCommand {
-    /// Show whether a rule matches a trigger instance, criterion by criterion, without running anything.
+    /// Replay recent events through a rule, or check one event criterion by criterion, without running anything.
     ///
     /// The exit code is 0 if it matches, 1 if it doesn't, and 2 after an error. If both are files, no node is needed.
     Test(RuleTestArguments),
@@ -87,11 +87,17 @@ pub struct RuleTestArguments {
     #[arg(long, value_name = "PACK.NAME", group = "which_rule")]
     pub rule_ref: Option<String>,
     /// File with the trigger instance: {trigger: PACK.NAME, payload: {…}} (YAML or JSON).
-    #[arg(long, value_name = "FILE", group = "which_event", required_unless_present = "trigger_instance_id")]
+    #[arg(long, value_name = "FILE", group = "which_event")]
     pub trigger_instance: Option<PathBuf>,
     /// ID of a trigger instance on the server, as listed by st2 trigger-instance list.
     #[arg(long, value_name = "ID", group = "which_event")]
     pub trigger_instance_id: Option<String>,
+    /// Replay this many of the latest events of the rule's trigger, at most 1000. Without an event, the default is 50.
+    #[arg(long, value_name = "COUNT", group = "which_event", value_parser = clap::value_parser!(u64).range(1..=1000))]
+    pub last: Option<u64>,
+    /// Assume that each execution of a replay takes this long, such as 5m.
+    #[arg(long, value_name = "DURATION", conflicts_with = "trigger_instance")]
+    pub execution_duration: Option<model::ConfigDuration>,
     /// URL of the API.
     #[arg(long, value_name = "URL", env = "ST2_API_URL")]
     pub url: Option<String>,
@@ -322,7 +328,7 @@ pub struct DevArguments {
     /// Configuration file (TOML).
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Enable an example rule with a timer, and print executions when they complete.
+    /// Register the pack `demo`, which responds to sample alerts, and print executions when they complete.
     #[arg(long)]
     pub demo: bool,
     #[command(flatten)]

@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
 use domain::Services;
-use model::{ConfigDuration, Execution, ResultValue, Rule};
+use model::{ConfigDuration, Execution, ResultValue};
 use runners::shell::args::quote;
-use store::{Query, StoreExt};
 use tokio::fs::try_exists;
 use tokio::task::JoinHandle;
 
@@ -19,8 +18,6 @@ use crate::listen::{Addresses, reachable};
 
 /// Time that a node without running actions needs to stop.
 const SLOW_STOP_DELAY: Duration = Duration::from_secs(1);
-
-const DEMO_RULE: &str = "examples.sample_rule_with_timer";
 
 /// Prints a line. Errors are ignored, because standard output may be closed.
 fn say(text: &str) {
@@ -112,26 +109,19 @@ fn line(execution: &Execution) -> String {
     format!("{at} {} {} in {took:.1} ms{cause}  {output}", execution.action, execution.status)
 }
 
-/// Registers the examples and enables their timer rule. Failures are only logged.
-pub async fn enable_demo_rule(services: &Services) {
-    let examples =
-        content::RegisterRequest { packs: Some(vec!["examples".to_owned()]), kinds: None, fail_on_failure: false };
-    if let Err(error) = content::register(services, &examples).await {
-        tracing::warn!(%error, "the examples can't be registered");
-    }
-    let found = services.store.find_first::<Rule>(&Query::eq("ref", DEMO_RULE)).await;
-    let Ok(Some(mut rule)) = found else {
-        tracing::warn!(rule = DEMO_RULE, "the demo's rule isn't registered");
-        return;
-    };
-    if rule.enabled {
-        return;
-    }
-    rule.doc.enabled = true;
-    match services.store.update(rule).await {
-        Ok(_) => services.catalog.forget::<Rule>(),
-        Err(error) => tracing::warn!(rule = DEMO_RULE, %error, "the demo's rule can't be enabled"),
-    }
+/// Registers the demo's pack. Returns `false` after a failure, which is logged.
+pub async fn register_demo(services: &Services) -> bool {
+    let packs = Some(vec![content::DEMO_PACK.to_owned()]);
+    let request = content::RegisterRequest { packs, kinds: None, fail_on_failure: true };
+    let registered = content::register(services, &request).await;
+    registered.inspect_err(|error| tracing::error!(%error, "the pack demo can't be registered")).is_ok()
+}
+
+/// Prints the commands that start the demo.
+pub fn introduce_demo() {
+    say(
+        "Then send a sample alert, and see what waits for your approval:\n  st2 run demo.send_alerts\n  st2 inquiry list\n",
+    );
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ use crate::{console, signals, start_guards, system_packs};
 pub struct RunOptions {
     /// Print the node's addresses and first steps to standard output.
     pub greet: bool,
-    /// Enable the example timer rule and print executions as they end.
+    /// Register the pack `demo` and print executions as they end.
     pub demo: bool,
 }
 
@@ -99,6 +99,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
     let mut roles = Roles::start(&wiring, ownership, exporter, listeners, local)?;
     let begin = async { tokio::join!(membership.begin(), publish_node_report(&services, &config, &name, &addresses)) };
     stop.run_until_cancelled(begin).await;
+    let has_demo = extras.demo && console::register_demo(&services).await;
     addresses.write(&data.root)?;
     tracing::info!(data_dir = %data.root.display(), %addresses, "the node is ready");
 
@@ -108,8 +109,8 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
     } else if let AdminPassword::Generated { file, .. } = &admin {
         tracing::info!(user = ADMIN, file = %file.display(), "created the first administrator and a password file");
     }
-    if extras.demo {
-        console::enable_demo_rule(&services).await;
+    if has_demo {
+        console::introduce_demo();
     }
 
     let outcome = roles.until(stop).await;

@@ -7,6 +7,7 @@
 //! A new runner is a folder here and a line in [`registry`].
 
 pub mod announcement;
+pub mod approval;
 mod blocking_read;
 mod chat_result;
 pub mod host;

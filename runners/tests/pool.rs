@@ -35,6 +35,14 @@ async fn noop_succeeds_with_every_status_in_the_log() {
 }
 
 #[tokio::test]
+async fn negative_timeout_lets_a_command_run() {
+    let bed = Bed::new().await;
+    bed.add_core().await;
+    let (status, result) = bed.run("core.local", json!({"cmd": "sleep 0.1; echo done", "timeout": -1})).await;
+    assert_eq!((status, &result["stdout"]), (Status::Succeeded, &json!("done")));
+}
+
+#[tokio::test]
 async fn a_runner_that_is_not_here_fails_clearly() {
     let bed = Bed::new().await;
     bed.add_action("p.flow", "orquesta", "workflows/flow.yaml", json!({})).await;

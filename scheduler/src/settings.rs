@@ -13,11 +13,13 @@ pub struct RulesSettings {
     pub executions_per_commit: usize,
     /// Number of triggers whose compiled rules are cached.
     pub cached_triggers: usize,
+    /// Number of keys for which one rule may keep state.
+    pub max_keys: u64,
 }
 
 impl Default for RulesSettings {
     fn default() -> Self {
-        Self { concurrency: 64, executions_per_commit: 200, cached_triggers: 20_000 }
+        Self { concurrency: 64, executions_per_commit: 200, cached_triggers: 20_000, max_keys: 250_000 }
     }
 }
 
@@ -99,7 +101,7 @@ pub struct GarbageSettings {
     pub tokens_ttl: Option<ConfigDuration>,
     /// Time to live of the audit log's entries, and of records of changes of many executions.
     pub audit_ttl: Option<ConfigDuration>,
-    /// Let inquiries that got no response within their time to live end with the status `timeout`.
+    /// Let inquiries that got no response within the default time to live end with the status `timeout`.
     pub purge_inquiries: bool,
     /// Delay between collections of different kinds.
     #[serde(skip)]

@@ -80,6 +80,7 @@ async fn instance(bench: &Bench, status: InstanceStatus, at: Timestamp) -> Id {
         trace_context: None,
         check_at: (!processed).then_some(at),
         failure_reason: None,
+        caused_by: None,
     };
     bench.services.store.insert(&instance).await.unwrap();
     id
@@ -123,6 +124,9 @@ async fn only_what_is_over_and_old_goes() {
             rule: EnforcedRule { reference: "r.r".to_owned(), id: Id::fresh(now), uid: "rule:r:r".to_owned() },
             enforced_at: now.saturating_sub(age),
             status: EnforcementStatus::Succeeded,
+            key: None,
+            reason: None,
+            count: None,
         };
         bench.services.store.insert(&record).await.unwrap();
         let token = Token {

@@ -81,6 +81,7 @@ async fn add_timers(bench: &Bench) -> BTreeMap<String, i64> {
             type_ref: model::timer::INTERVAL.to_owned(),
             parameters,
             ref_count: 1,
+            restarted_at: None,
             created_at,
         };
         anchors.insert(trigger.reference.clone(), created_at.as_micros());

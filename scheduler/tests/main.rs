@@ -6,8 +6,10 @@ mod clock;
 mod common;
 mod dead_letters;
 mod fence_observer;
+mod flow_control;
 mod garbage;
 mod handovers;
+mod inquiries;
 #[path = "../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
 mod permits;

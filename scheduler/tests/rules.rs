@@ -34,7 +34,7 @@ async fn a_matching_event_makes_one_execution_with_its_cause() {
     let executions = bench.executions_of(instance.id).await;
     assert_eq!(executions.len(), 1);
     let execution = &executions[0];
-    assert_eq!(execution.parameters, common::object(json!({"name": "It's go-5", "count": 5})));
+    assert_eq!(*execution.parameters, common::object(json!({"name": "It's go-5", "count": 5})));
     assert_eq!(execution.context.to_object()["user"], "stanley");
     assert_eq!(execution.context.to_object()["rule"], json!({"id": rule.id, "name": "one"}));
     assert_eq!(execution.context.to_object()["trigger_instance"], json!({"id": instance.id, "name": null}));

@@ -182,7 +182,8 @@ async fn cancel_mode_cancels_what_does_not_fit() {
     let second = bench.request("p.noop", json!({})).await;
     let canceled = bench.becomes(second.id, Status::Canceled).await;
     assert_eq!(statuses(&canceled), ["requested", "canceling", "canceled"]);
-    assert_eq!(canceled.result, None);
+    let message = "Canceled by policy p.one: its threshold of 1 was reached.";
+    assert_eq!(canceled.result, Some(model::ResultValue::Inline(json!({"message": message, "policy": "p.one"}))));
     seen.lock().held = false;
     bench.becomes(first.id, Status::Succeeded).await;
     role.stop().await;

@@ -214,6 +214,87 @@ async fn a_date_that_passed_meanwhile_fires_once_on_recovery() {
     assert_eq!(bench.instances_of(&once).await.len(), 1);
 }
 
+#[tokio::test]
+async fn catch_up_decides_what_fires_after_downtime() {
+    let bench = Bench::new().await;
+    let store = bench.store.clone();
+    let (bench, clock) = with_test_clock(bench, store);
+    let date = bench.services.now().saturating_add(Duration::from_secs(60)).to_string();
+    let mut expected = Vec::new();
+    for (index, (kind, parameters, count)) in [
+        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1}), 1),
+        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "all"}), 5),
+        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "none"}), 0),
+        (model::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "latest"}), 1),
+        // The limit, and the ticks within the window.
+        (model::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "all"}), 1_006),
+        (model::timer::DATE, json!({"date": date}), 0),
+        (model::timer::DATE, json!({"date": date, "catch_up": "latest"}), 1),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        expected.push((bench.add_timer(&format!("t{index}"), kind, parameters).await, count));
+    }
+    clock.advance(Duration::from_secs(5 * 3_600 + 1_805));
+    let started = bench.services.now();
+    let settings = TimerSettings {
+        cursor_interval: Duration::ZERO,
+        reload_interval: Duration::from_millis(50),
+        ..TimerSettings::default()
+    };
+    let role = Role::start(|cancel| run_timers(bench.services.clone(), settings, lease(1), Arc::default(), cancel));
+    eventually("the cursor passes the last tick", || async {
+        is(bench.store.read::<TimerCursor>(TimerCursor::singleton_id()).await.unwrap()?.at >= started)
+    })
+    .await;
+    role.stop().await;
+    for (rule, count) in expected {
+        assert_eq!(bench.instances_of(&rule.trigger).await.len(), count, "{}", rule.name);
+    }
+}
+
+#[tokio::test]
+async fn timer_without_enabled_rule_stops_and_misses_nothing() {
+    let bench = Bench::new().await;
+    let store = bench.store.clone();
+    let (bench, clock) = with_test_clock(bench, store);
+    let each_second = json!({"unit": "seconds", "delta": 1, "catch_up": "all"});
+    let first = bench.add_timer("first", model::timer::INTERVAL, each_second.clone()).await;
+    let second = bench.add_timer("second", model::timer::INTERVAL, each_second.clone()).await;
+    let switch = async |rule: &model::Rule, enabled: bool| {
+        let mut input = Bench::rule(&rule.name, model::timer::INTERVAL, json!({}), "p.noop", json!({}));
+        (input.rule.enabled, input.trigger_parameters) = (enabled, common::object(each_second.clone()));
+        domain::rules::replace(&bench.services, rule.id, None, input).await.unwrap();
+    };
+    // Lets time pass. A new date timer then fires only after the engine has learned of all earlier changes.
+    let pass = async |millis: u64| {
+        let date = bench.services.now().saturating_add(Duration::from_millis(millis - 50));
+        let name = format!("at{}", date.as_micros());
+        let marker = bench.add_timer(&name, model::timer::DATE, json!({"date": date.to_string()})).await;
+        clock.advance(Duration::from_millis(millis));
+        eventually("the date fires", || async { is(bench.instances_of(&marker.trigger).await.len() == 1) }).await;
+    };
+    let ticks = async || bench.instances_of(&first.trigger).await.len();
+
+    let role = engine(&bench, lease(1));
+    switch(&first, false).await;
+    pass(1_100).await;
+    eventually("the other rule keeps the timer running", || async { is(ticks().await == 1) }).await;
+    switch(&second, false).await;
+    pass(100).await;
+    pass(5_000).await;
+    role.stop().await;
+    assert_eq!(ticks().await, 1);
+
+    clock.advance(Duration::from_secs(600));
+    switch(&first, true).await;
+    let role = engine(&bench, lease(2));
+    pass(1_000).await;
+    role.stop().await;
+    assert_eq!(ticks().await, 2);
+}
+
 /// Run with `--release -- --ignored --nocapture`: 10,000 timers of their own, about 1,000 ticks a second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "a measurement"]
@@ -239,6 +320,7 @@ async fn jitter_of_ten_thousand_timers() {
                 type_ref: model::timer::INTERVAL.to_owned(),
                 parameters,
                 ref_count: 1,
+                restarted_at: None,
                 created_at,
             };
             ids.insert(trigger.id());

@@ -13,6 +13,7 @@
 mod api;
 pub mod file_server;
 mod node;
+pub mod npm;
 pub mod oversized;
 pub mod recorded;
 pub mod repo;

@@ -1,9 +1,11 @@
 //! Chat commands without a separate bot: from what a person writes at a chat service to the answers in the channel.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use chatops::ServiceKind;
 use chatops::stand_in::{KINDS, StandIn, authenticator_code};
-use e2e::{Api, Node, NodeOptions};
+use e2e::{Api, Node, NodeOptions, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -105,5 +107,38 @@ async fn people_need_a_nickname_or_a_default_user() -> Result<()> {
     service.write("1700000000.3", "!help nosuchword");
     let posted = service.posted(2).await;
     ensure!(posted[1].text.contains("There are no such commands."), "{posted:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn people_with_a_nickname_decide_approvals() -> Result<()> {
+    const TIMEOUT: Duration = Duration::from_secs(60);
+    let service = StandIn::start(ServiceKind::Slack).await;
+    let (_node, api) = start(&service).await?;
+    let tags = json!([{"name": "second_factor", "value": "required"}]);
+    api.post("/v1/actions", &json!({"pack": "default", "name": "guarded", "runner_type": "approval", "tags": tags}))
+        .await?;
+    let pending = async |action: &str| {
+        let id = api.run(action, json!({"title": "Restart web1?"})).await?;
+        eventually("it waits", TIMEOUT, || async { api.get(&format!("/v1/inquiries/{id}")).await.ok() }).await;
+        anyhow::Ok(id)
+    };
+    let ask = async |number: usize, command: &str, answer: &str| {
+        service.write(&format!("1700000000.{number}"), command);
+        let posted = service.posted(number).await;
+        ensure!(posted.last().is_some_and(|posted| posted.text.contains(answer)), "{command}: {posted:?}");
+        Ok(())
+    };
+    let (first, second) = (pending("core.approve").await?, pending("core.approve").await?);
+    ask(1, &format!("!approve {first}"), "the nickname `slack: U1`").await?;
+    let users = json!({"users": [{"username": "st2admin", "nicknames": {"slack": "U1"}}]});
+    ensure!(api.call(Method::PUT, "/v1/rbac/definitions", Some(&users)).await?.status == 200);
+    ask(2, &format!("!Approve {first}"), "Approved: Restart web1?").await?;
+    ask(3, &format!("!reject {first}"), "was already approved by st2admin").await?;
+    ask(4, &format!("!reject  {second} not now"), "Rejected: Restart web1?").await?;
+    ask(5, &format!("!approve {}", pending("default.guarded").await?), "This needs your second factor").await?;
+    ask(6, "!help reject", "`!reject ID [COMMENT]`").await?;
+    assert_eq!(api.finished(&first, TIMEOUT).await["status"], "succeeded");
+    assert_eq!(api.finished(&second, TIMEOUT).await["result"]["error"], "Rejected by st2admin: not now");
     Ok(())
 }

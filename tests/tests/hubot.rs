@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use e2e::{Api, Node};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
@@ -70,19 +70,7 @@ impl Bot {
 
 /// Returns the client's module, which is installed once beside the binaries.
 fn client() -> Result<PathBuf> {
-    let beside = e2e::binary("squall");
-    let dir = beside.parent().and_then(std::path::Path::parent).context("the target directory")?.join("npm-st2client");
-    let module = dir.join("node_modules/st2client");
-    // Tests run as separate processes, and may get here at the same time.
-    let lock = std::fs::File::create(dir.with_extension("lock"))?;
-    lock.lock()?;
-    if !module.exists() {
-        std::fs::create_dir_all(&dir)?;
-        let install = ["install", "--no-audit", "--no-fund", "--no-save", "--prefix"];
-        let done = std::process::Command::new("npm").args(install).arg(&dir).arg(CLIENT).output()?;
-        ensure!(done.status.success(), "npm: {}", String::from_utf8_lossy(&done.stderr));
-    }
-    Ok(module)
+    Ok(e2e::npm::install(CLIENT)?.join("node_modules/st2client"))
 }
 
 fn alias(name: &str, action: &str, more: Value) -> Value {

@@ -41,4 +41,5 @@ mod sshd;
 mod stopping;
 mod telemetry;
 mod web_ui;
+mod webhooks;
 mod workflows;

@@ -190,3 +190,48 @@ async fn lists_read_long_executions_a_few_at_a_time() -> Result<()> {
     }
     assert_peak_is_bounded(&node)
 }
+
+/// Requests an execution, again and again while the node has no memory for the request.
+async fn request_until_accepted(api: &Api, body: &Value) {
+    eventually("the execution is accepted", TEST_TIMEOUT, || async {
+        let reply = api.raw(Method::POST, "/v1/executions", body).await.ok()?;
+        assert!(reply.status == 201 || reply.text.contains("limits.node_memory"), "{:.500}", reply.text);
+        (reply.status == 201).then_some(())
+    })
+    .await;
+}
+
+/// Waits until `count` executions match a query.
+async fn until_count(api: &Api, query: &str, count: usize) {
+    // A page behind the last one has the total, and reads no execution.
+    let path = format!("/v1/executions?{query}&offset=1000");
+    eventually(&format!("{count} executions have {query}"), TEST_TIMEOUT, || async {
+        let reply = api.call(Method::GET, &path, None).await.ok()?;
+        (reply.headers.get("x-total-count")? == &count.to_string()).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_executions_take_turns_and_let_small_ones_pass() -> Result<()> {
+    // A sixteenth of the default memory, and fewer slots than executions that wait.
+    let env = [("LIMITS__WORK_MEMORY", 16 << 20), ("LIMITS__NODE_MEMORY", 32 << 20), ("RUNNERS__MAX_CONCURRENT", 8)];
+    let env = env.map(|(name, value): (&str, usize)| (format!("SQUALL_{name}"), value.to_string())).to_vec();
+    let node = Node::start_with(NodeOptions { env }).await?;
+    let api = node.admin().await?;
+    let action = json!({"name": "take", "runner_type": "local-shell-cmd", "parameters": {"rows": {"type": "array"}}});
+    api.post("/v1/actions", &action).await?;
+    let gate = tempfile::NamedTempFile::new()?;
+    let cmd = format!("while [ -e {} ]; do sleep 0.1; done", gate.path().display());
+    // Nearly the largest body that these limits allow.
+    let parameters = json!({"cmd": cmd, "timeout": 600, "rows": vec![json!({"a": 0}); 7_000]});
+    let body = Value::from(json!({"action": "default.take", "parameters": parameters}).to_string());
+    futures::future::join_all((0..AT_ONCE).map(|_| request_until_accepted(&api, &body))).await;
+    let all_wait = || async { (node.log().matches("waiting for memory").count() >= AT_ONCE - 2).then_some(()) };
+    eventually("all but two wait", TEST_TIMEOUT, all_wait).await;
+    assert_works(&api).await?;
+    until_count(&api, "action=default.take&status=running", 2).await;
+    gate.close()?;
+    until_count(&api, "action=default.take&status=succeeded", AT_ONCE).await;
+    Ok(())
+}

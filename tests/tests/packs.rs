@@ -55,3 +55,15 @@ async fn system_actions_run() -> Result<()> {
     assert_eq!(instances.as_array().map(Vec::len), Some(1));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn demo_is_registered_only_by_name() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    api.post("/v1/packs/register", &json!({})).await?;
+    assert_eq!(api.get_raw("/v1/packs/demo").await?.status, 404);
+    api.post("/v1/packs/register", &json!({"packs": ["demo"]})).await?;
+    api.post("/v1/packs/register", &json!({})).await?;
+    assert_eq!(api.get("/v1/rules/demo.disk_full").await?["enabled"], true);
+    Ok(())
+}

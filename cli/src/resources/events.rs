@@ -6,7 +6,10 @@ use api::triggers::{
     CreateTriggerType, DeleteTriggerType, GetTimer, GetTriggerType, ListTimers, ListTriggerTypes, TimerListQuery,
     TriggerTypeListQuery, UpdateTriggerType,
 };
-use api::webhooks::{GetWebhook, ListWebhooks};
+use api::webhooks::{
+    CreateWebhookSettings, DeleteWebhookSettings, GetWebhook, GetWebhookSettings, ListWebhookSettings, ListWebhooks,
+    UpdateWebhookSettings, WebhookSettingsListQuery,
+};
 use api_client::IntoRequest;
 
 use super::{Endpoints, ListArguments, ListOption, Listing, OF_PACK, Resource, Verb, split};
@@ -60,7 +63,7 @@ pub static WEBHOOK: Resource = Resource {
     name: "webhook",
     title: "Webhook",
     nouns: ["webhook", "webhooks"],
-    about: "Show webhooks",
+    about: "Show webhooks, and manage their settings",
     id: "url",
     verbs: &[Verb::List, Verb::Get],
     columns: &["url", "type", "description"],
@@ -75,6 +78,31 @@ pub static WEBHOOK: Resource = Resource {
         })
     },
     endpoints: Endpoints::new(|url| GetWebhook { url }.into()),
+};
+
+pub static WEBHOOK_SETTINGS: Resource = Resource {
+    name: "webhook settings",
+    title: "Webhook",
+    nouns: ["webhook's settings", "the settings of webhooks"],
+    about: "Manage the settings with which webhooks verify signatures",
+    id: "ref-or-id",
+    verbs: &[Verb::List, Verb::Get, Verb::Create, Verb::Update, Verb::Delete, Verb::Enable, Verb::Disable],
+    columns: &["ref", "url", "sender", "enabled"],
+    order: &["id", "ref", "pack", "name", "description", "enabled", "url", "sender", "secret_keys"],
+    exact: false,
+    listing: Listing {
+        options: &[OF_PACK],
+        ..Listing::new(|ListArguments { list, matches }| {
+            let query = WebhookSettingsListQuery { list, pack: matches.text("pack"), url: None };
+            Ok(ListWebhookSettings.query(&query).into())
+        })
+    },
+    endpoints: Endpoints {
+        get: |reference| GetWebhookSettings { reference }.into(),
+        create: Some(|| CreateWebhookSettings.into()),
+        update: Some(|reference| UpdateWebhookSettings { reference }.into()),
+        delete: Some(|reference, _| DeleteWebhookSettings { reference }.into()),
+    },
 };
 
 pub static TIMER: Resource = Resource {

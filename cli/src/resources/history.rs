@@ -104,7 +104,7 @@ pub static INQUIRY: Resource = Resource {
     about: "Show inquiries and respond to them",
     id: "id",
     verbs: &[Verb::List, Verb::Get],
-    columns: &["id", "roles", "users", "route", "ttl"],
+    columns: &["id", "roles", "users", "route", "ttl", "question", "workflow.action"],
     order: &["id", "roles", "users", "route", "ttl", "schema"],
     exact: true,
     listing: Listing {
@@ -113,7 +113,7 @@ pub static INQUIRY: Resource = Resource {
         reversed: true,
         slash: true,
         ..Listing::new(|ListArguments { list, .. }| {
-            let query = InquiryListQuery { list, view: None };
+            let query = InquiryListQuery { list, view: Some("row".to_owned()), state: None };
             Ok(ListInquiries.query(&query).into())
         })
     },
@@ -215,6 +215,7 @@ pub static RULE_ENFORCEMENT: Resource = Resource {
             ListOption::value("--trigger-instance", "List only enforcements for this trigger instance"),
             ListOption::value("--execution", "List only the enforcement that requested this execution"),
             ListOption::value("--rule", "List only enforcements of this rule"),
+            ListOption::value("--status", "List only succeeded, failed, suppressed or deferred enforcements"),
             AFTER,
             BEFORE,
         ],
@@ -225,6 +226,7 @@ pub static RULE_ENFORCEMENT: Resource = Resource {
                 execution: matches.text("execution"),
                 rule_ref: matches.text("rule"),
                 rule_id: None,
+                status: matches.text("status"),
                 enforced_at_gt: matches.text("timestamp-gt"),
                 enforced_at_lt: matches.text("timestamp-lt"),
             };

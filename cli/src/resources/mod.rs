@@ -10,6 +10,7 @@ use api_client::AnyRequest;
 
 pub use self::access::KEY;
 pub use self::content::{ACTION, PACK};
+pub use self::events::WEBHOOK_SETTINGS;
 pub use self::history::{EXECUTION, TRACE};
 use crate::args::Matches;
 use crate::error::{Error, Result};

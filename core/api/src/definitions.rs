@@ -25,6 +25,7 @@ pub static RULE: LazyLock<Value> = LazyLock::new(|| load("rule"));
 pub static ALIAS: LazyLock<Value> = LazyLock::new(|| load("alias"));
 pub static POLICY: LazyLock<Value> = LazyLock::new(|| load("policy"));
 pub static SENSOR: LazyLock<Value> = LazyLock::new(|| load("sensor"));
+pub static WEBHOOK_SETTINGS: LazyLock<Value> = LazyLock::new(|| load("webhook_settings"));
 pub static PACK: LazyLock<Value> = LazyLock::new(|| load("pack"));
 
 /// Declares request bodies that the handler validates like the file of a pack.
@@ -59,6 +60,8 @@ definitions! {
     RuleDefinition = RULE;
     /// A trigger type, as in `triggers/*.yaml`.
     TriggerTypeDefinition = TRIGGER_TYPE;
+    /// A webhook's settings, as in `webhooks/*.yaml`.
+    WebhookSettingsDefinition = WEBHOOK_SETTINGS;
 }
 
 #[cfg(test)]
@@ -67,7 +70,7 @@ mod tests {
 
     #[test]
     fn schemas_can_be_read() {
-        for schema in [&ACTION, &TRIGGER_TYPE, &RULE, &ALIAS, &POLICY, &SENSOR, &PACK] {
+        for schema in [&ACTION, &TRIGGER_TYPE, &RULE, &ALIAS, &POLICY, &SENSOR, &WEBHOOK_SETTINGS, &PACK] {
             assert!(schema["properties"].is_object());
         }
     }

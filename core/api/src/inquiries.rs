@@ -1,6 +1,6 @@
 //! Inquiries: executions that wait for a person's response.
 
-use model::{Id, Object, Timestamp};
+use model::{Id, Object, Status, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Number;
@@ -12,6 +12,8 @@ endpoints! {
     ListInquiries: Api GET "/inquiries", query: InquiryListQuery => Vec<InquiryEntry>;
     GetInquiry { id }: Api GET "/inquiries/{id}" => Inquiry;
     RespondToInquiry { id }: Api PUT "/inquiries/{id}", body: InquiryResponse => InquiryResponse;
+    ApproveInquiry { id }: Api POST "/inquiries/{id}/approve", body: DecisionInput => Approval;
+    RejectInquiry { id }: Api POST "/inquiries/{id}/reject", body: DecisionInput => Approval;
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -20,6 +22,8 @@ pub struct InquiryListQuery {
     pub list: ListQuery,
     /// `row` adds who asks, for which workflow, and whether the caller may respond.
     pub view: Option<String>,
+    /// `pending` (the default), or `completed` for past inquiries, the newest first.
+    pub state: Option<String>,
 }
 
 /// An execution that waits for a person's response.
@@ -37,6 +41,31 @@ pub struct Inquiry {
     pub roles: Vec<String>,
     /// JSON Schema of the response.
     pub schema: Object,
+    /// Present if the inquiry is an approval.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<Approval>,
+}
+
+/// The subject of an approval, and the decision once there is one. The execution's result has the same members.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Approval {
+    pub title: String,
+    pub details: String,
+    /// `false` if the user who started the workflow may not decide.
+    pub allow_requester: bool,
+    /// `true` only once a person has approved.
+    pub approved: bool,
+    pub decided_by: Option<String>,
+    pub decided_at: Option<Timestamp>,
+    pub comment: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DecisionInput {
+    /// Reason for the decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub comment: Option<String>,
 }
 
 /// An inquiry with what people need to know before they respond.
@@ -44,6 +73,12 @@ pub struct Inquiry {
 pub struct InquiryRow {
     #[serde(flatten)]
     pub inquiry: Inquiry,
+    /// The title of an approval, or the descriptions in the schema, as one line.
+    pub question: String,
+    /// Status of the execution.
+    pub status: Status,
+    pub completed_at: Option<Timestamp>,
+    pub responded_by: Option<String>,
     pub asked_at: Timestamp,
     pub expires_at: Option<Timestamp>,
     pub asked_by: Option<String>,
@@ -67,8 +102,8 @@ pub struct InquiringWorkflow {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum InquiryEntry {
-    Row(InquiryRow),
-    Plain(Inquiry),
+    Row(Box<InquiryRow>),
+    Plain(Box<Inquiry>),
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

@@ -27,6 +27,7 @@ pub mod policies;
 pub mod purge;
 pub mod rbac;
 pub mod root;
+pub mod rule_brakes;
 pub mod rule_enforcements;
 pub mod rules;
 pub mod runner_types;

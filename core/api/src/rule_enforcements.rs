@@ -31,6 +31,8 @@ pub struct RuleEnforcementListQuery {
     pub rule_id: Option<String>,
     /// Id of the trigger instance.
     pub trigger_instance: Option<String>,
+    /// `succeeded`, `failed`, `suppressed` or `deferred`.
+    pub status: Option<String>,
     /// Only those after this time.
     pub enforced_at_gt: Option<String>,
     /// Only those before this time.
@@ -56,16 +58,32 @@ pub struct RuleEnforcement {
     pub rule: EnforcedRule,
     pub enforced_at: Timestamp,
     pub status: EnforcementStatus,
+    /// The rule's key; absent if it has none, or if the record is about several keys.
+    pub key: Option<String>,
+    /// Explanation of what flow control decided, with one line for each key.
+    pub reason: Option<String>,
+    /// Number of events or elements that the record is about; absent if that is one.
+    pub count: Option<u64>,
 }
 
 impl From<model::RuleEnforcement> for RuleEnforcement {
     /// Leaves out an empty failure reason, and shows a record that has one as failed.
     fn from(stored: model::RuleEnforcement) -> Self {
-        let model::RuleEnforcement { id, trigger_instance_id, execution_id, failure_reason, rule, enforced_at, status } =
-            stored;
+        let model::RuleEnforcement {
+            id,
+            trigger_instance_id,
+            execution_id,
+            failure_reason,
+            rule,
+            enforced_at,
+            status,
+            key,
+            reason,
+            count,
+        } = stored;
         let failure_reason = failure_reason.filter(|reason| !reason.is_empty());
         let status = if failure_reason.is_some() { EnforcementStatus::Failed } else { status };
-        Self { id, trigger_instance_id, execution_id, failure_reason, rule, enforced_at, status }
+        Self { id, trigger_instance_id, execution_id, failure_reason, rule, enforced_at, status, key, reason, count }
     }
 }
 

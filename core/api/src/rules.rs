@@ -1,6 +1,6 @@
 //! Rules, their types, and dry runs.
 
-use model::{Id, Invocation, Object, Tag, Timestamp};
+use model::{ConfigDuration, FlowControl, Id, Invocation, Object, Tag, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -67,6 +67,8 @@ pub struct Rule {
     pub trigger: Option<RuleTrigger>,
     /// Maps a field such as `trigger.name` to `{type, pattern}`.
     pub criteria: Object,
+    #[serde(flatten)]
+    pub flow: FlowControl,
     pub action: RuleAction,
     pub enabled: bool,
     /// Its `user` is the one who last wrote the rule through the API.
@@ -95,7 +97,12 @@ impl Rule {
                 description: None,
             }),
             criteria: rule.criteria,
-            action: RuleAction { reference, parameters: ExecutionParameters::ByName(parameters), description: None },
+            flow: rule.flow,
+            action: RuleAction {
+                reference,
+                parameters: ExecutionParameters::ByName(parameters.into()),
+                description: None,
+            },
             enabled: rule.enabled,
             context: rule.context,
             tags: rule.tags,
@@ -152,6 +159,9 @@ pub struct RuleTrialInput {
     /// Number of trigger instances to try: 50 by default, and at most 1000.
     #[schemars(range(min = 1))]
     pub limit: Option<u64>,
+    /// Time for which each execution is assumed to run, such as `5m`. By default, it is that of the rule's actual execution
+    /// for the event, or else one minute.
+    pub execution_duration: Option<ConfigDuration>,
 }
 
 #[skip_serializing_none]
@@ -168,7 +178,7 @@ pub struct RuleTrials {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct RuleTrial {
     pub result: TrialResult,
-    /// Why the rule fails.
+    /// Why the rule fails, or why it is suppressed or deferred.
     pub reason: Option<String>,
     /// Null if the response would be too large.
     pub criteria: Option<Vec<TriedCriterion>>,
@@ -179,10 +189,29 @@ pub struct RuleTrial {
     pub rule: String,
     pub trigger_instance: Id,
     pub occurrence_time: Timestamp,
+    /// The decisions about the event's elements; only for rules with flow control, as far as they fit into the response.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub decisions: Vec<TrialDecision>,
+}
+
+/// A decision of flow control in a dry run.
+#[skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct TrialDecision {
+    pub result: TrialResult,
+    /// Time of the decision. One in the future assumes that no further event arrives.
+    pub at: Timestamp,
+    /// Index in the list that `for_each` names.
+    pub item: Option<usize>,
+    pub key: Option<String>,
+    pub reason: Option<String>,
+    /// The action's parameters, with secrets masked; absent if the caller may not view its executions.
+    pub parameters: Option<Object>,
 }
 
 /// Outcome of a rule for one trigger instance: it `fires`; it `fails`, because it can't be matched or its action can't be
-/// run; it `refuses`, because its criteria don't match; or, as a backstop rule, it `yields` to a standard rule.
+/// run; it `refuses`, because its criteria don't match; as a backstop rule, it `yields` to a standard rule; or the
+/// event is `suppressed` or `deferred`, as in rule enforcements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TrialResult {
@@ -190,6 +219,8 @@ pub enum TrialResult {
     Fails,
     Refuses,
     Yields,
+    Suppressed,
+    Deferred,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

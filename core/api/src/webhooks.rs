@@ -1,8 +1,14 @@
 //! Webhooks: triggers of a type that has the URL as a parameter.
 
+pub use model::WebhookSettings;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::Empty;
+use crate::definitions::WebhookSettingsDefinition;
 use crate::endpoint::endpoints;
+use crate::list::ListQuery;
 use crate::triggers::Trigger;
 
 endpoints! {
@@ -10,4 +16,19 @@ endpoints! {
     GetWebhook { url }: Api GET "/webhooks/{url}" => Trigger;
     /// The body is an object or an array, and the response repeats it. The webhook `st2` takes `{trigger, payload}`.
     SendWebhook { hook }: Api POST "/webhooks/{hook...}", body: Value => Value, status: ACCEPTED;
+    ListWebhookSettings: Api GET "/webhooksettings", query: WebhookSettingsListQuery => Vec<WebhookSettings>;
+    CreateWebhookSettings: Api POST "/webhooksettings", body: WebhookSettingsDefinition => WebhookSettings,
+        status: CREATED;
+    GetWebhookSettings { reference }: Api GET "/webhooksettings/{ref}" => WebhookSettings;
+    UpdateWebhookSettings { reference }: Api PUT "/webhooksettings/{ref}", body: WebhookSettingsDefinition
+        => WebhookSettings;
+    DeleteWebhookSettings { reference }: Api DELETE "/webhooksettings/{ref}" => Empty, status: NO_CONTENT;
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct WebhookSettingsListQuery {
+    #[serde(flatten)]
+    pub list: ListQuery,
+    pub pack: Option<String>,
+    pub url: Option<String>,
 }

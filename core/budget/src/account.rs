@@ -5,6 +5,7 @@ use std::future::poll_fn;
 use std::time::{Duration, Instant};
 
 use crate::limits::{LimitExceeded, give_back, limits, overdraw, try_draw};
+use crate::overdraft::Overdraft;
 use crate::workers::offer_worker;
 
 /// Budgets draw on the node's memory in steps of this size, so ordinary work never touches the shared counter.
@@ -22,8 +23,8 @@ struct Account {
     spent: Duration,
     /// The latest limit that it reached.
     exceeded: Option<LimitExceeded>,
-    /// Set once it has waited for the node's memory as long as it may.
-    is_overdue: bool,
+    /// Set once it has waited for the node's memory as long as it may, and its turn has come.
+    overdraft: Option<Overdraft>,
 }
 
 thread_local! {
@@ -66,6 +67,9 @@ impl Budget {
 impl Drop for Budget {
     fn drop(&mut self) {
         give_back(self.0.drawn);
+        if let Some(overdraft) = self.0.overdraft {
+            overdraft.release();
+        }
     }
 }
 
@@ -170,7 +174,7 @@ impl Account {
         }
         let more = in_steps(used) - self.drawn;
         if more > 0 && !try_draw(self.drawn, more) {
-            if used > guaranteed && !self.is_overdue {
+            if used > guaranteed && self.overdraft.is_none() {
                 return Err(LimitExceeded::Node);
             }
             overdraw(more);
@@ -180,9 +184,17 @@ impl Account {
     }
 }
 
-/// Lets the current budget exceed the node's memory from now on.
-pub(crate) fn set_overdue() {
-    with_current(|account, _| account.is_overdue = true);
+/// Lets the current budget exceed the node's memory from now on. Returns `false` while it is another budget's turn.
+pub(crate) fn try_begin_overdraft() -> bool {
+    let has_begun = with_current(|account, _| {
+        account.overdraft = account.overdraft.or_else(Overdraft::try_acquire);
+        account.overdraft.is_some()
+    });
+    has_begun.unwrap_or(true)
+}
+
+pub(crate) fn has_budget() -> bool {
+    CURRENT.get().is_some()
 }
 
 /// Fails if the current budget has no time left. Long computations call this often, which also keeps them from stalling

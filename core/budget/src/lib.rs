@@ -10,6 +10,7 @@
 mod account;
 pub mod json;
 mod limits;
+mod overdraft;
 mod waiting;
 mod workers;
 

@@ -4,14 +4,12 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::account::{Budget, charge_beyond, mark, observe, remaining, set_overdue};
+use crate::account::{Budget, charge_beyond, has_budget, mark, observe, remaining, try_begin_overdraft};
 use crate::limits::{LimitExceeded, limits, node_usage};
+use crate::overdraft::OVERDRAFT_DELAY;
 
 /// Time for which work that can be rejected waits.
 const HOLD_TIMEOUT: Duration = Duration::from_millis(500);
-/// Time for which work that must not fail waits. Then it exceeds the node's memory: those who hold it may be waiting,
-/// too.
-const OVERDRAFT_DELAY: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Charges memory for work that is being admitted. Fails with [`LimitExceeded::Node`] if the node doesn't have it soon.
@@ -31,7 +29,10 @@ pub async fn compute<T>(mut work: impl FnMut() -> T) -> T {
     let (before, mut since) = (mark(), None);
     loop {
         match observe(&mut work) {
-            (_, Some(LimitExceeded::Node)) if !has_passed(&mut since, OVERDRAFT_DELAY * 2) => before.refund(),
+            // Without a budget, no turn at exceeding the node's memory ends the wait.
+            (_, Some(LimitExceeded::Node)) if has_budget() || !has_passed(&mut since, OVERDRAFT_DELAY * 2) => {
+                before.refund();
+            }
             (outcome, _) => return outcome,
         }
         wait_for_room(limits().work_memory, &mut since).await;
@@ -40,21 +41,15 @@ pub async fn compute<T>(mut work: impl FnMut() -> T) -> T {
 
 /// Like [`compute`], as a unit of work on a thread that may block.
 pub fn compute_blocking<T>(mut work: impl FnMut() -> T) -> T {
-    let mut since = None;
+    let (mut budget, mut since) = (Budget::default(), None);
     loop {
-        let is_overdue = has_passed(&mut since, OVERDRAFT_DELAY);
-        let mut budget = Budget::default();
-        let outcome = budget.enter(|| {
-            if is_overdue {
-                set_overdue();
-            }
-            work()
-        });
-        if is_overdue || budget.exceeded() != Some(LimitExceeded::Node) {
+        let outcome = budget.enter(&mut work);
+        if budget.exceeded() != Some(LimitExceeded::Node) {
             return outcome;
         }
-        drop((outcome, budget));
-        while !has_room(limits().work_memory) && !has_passed(&mut since, OVERDRAFT_DELAY) {
+        drop(outcome);
+        budget = Budget::default();
+        while !budget.enter(|| try_end_wait(limits().work_memory, &mut since)) {
             std::thread::sleep(POLL_INTERVAL);
         }
     }
@@ -88,17 +83,19 @@ pub async fn reserve(bytes: usize) {
     }
 }
 
-/// Waits until the node has room. After [`OVERDRAFT_DELAY`] in all, lets the budget exceed the limit.
 async fn wait_for_room(bytes: usize, since: &mut Option<Instant>) {
     loop {
         sleep(POLL_INTERVAL).await;
-        if has_passed(since, OVERDRAFT_DELAY) {
-            return set_overdue();
-        }
-        if has_room(bytes) {
+        if try_end_wait(bytes, since) {
             return;
         }
     }
+}
+
+/// Returns `true` if the node has room, or if the budget has waited for [`OVERDRAFT_DELAY`] and gets a turn at exceeding
+/// the limit.
+fn try_end_wait(bytes: usize, since: &mut Option<Instant>) -> bool {
+    (has_passed(since, OVERDRAFT_DELAY) && try_begin_overdraft()) || has_room(bytes)
 }
 
 /// Returns `true` if the node has `bytes` left, or no other budget has drawn any.

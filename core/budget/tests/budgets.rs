@@ -1,8 +1,9 @@
 //! Budgets, alone and together. The node's memory belongs to the process, so this is a single test.
 
 use std::cell::Cell;
+use std::time::Duration;
 
-use budget::{Budget, LimitExceeded, Limits, charge, compute, hold, load, node_usage, transient, unit};
+use budget::{Budget, LimitExceeded, Limits, charge, compute, hold, load, node_usage, reserve, transient, unit};
 
 const WORK: usize = Limits::DEFAULT.work_memory;
 
@@ -47,4 +48,23 @@ async fn budgets_add_up_and_share_the_node() {
     assert_eq!((outcome, computed.get()), (Ok(()), 2));
     assert_eq!((value, read.get()), (Ok(WORK / 8), 2));
     assert_eq!(node_usage(), 0);
+
+    overdue_work_takes_turns().await;
+}
+
+/// Takes the 30 seconds after which work is overdue.
+async fn overdue_work_takes_turns() {
+    let mut holders = [Budget::default(), Budget::default()];
+    for holder in &mut holders {
+        assert_eq!(holder.run(hold(WORK)).await, Ok(()));
+    }
+    let work = || {
+        unit(async {
+            reserve(WORK).await;
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            node_usage()
+        })
+    };
+    let all: tokio::task::JoinSet<usize> = (0..16).map(|_| work()).collect();
+    assert_eq!(all.join_all().await, [3 * WORK; 16]);
 }

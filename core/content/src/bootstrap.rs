@@ -21,8 +21,11 @@ pub struct BootstrapOptions {
     pub data_dir: PathBuf,
 }
 
+/// The pack of `squall dev --demo`. Its rule is enabled, so it is registered only by name, and not with all packs.
+pub const DEMO_PACK: &str = "demo";
+
 /// System packs that are only registered on request, as in `st2 pack register examples`.
-const OPTIONAL_PACKS: [&str; 1] = ["examples"];
+const OPTIONAL_PACKS: [&str; 2] = ["examples", DEMO_PACK];
 
 /// First and longest delay after a conflict with another node.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(20);

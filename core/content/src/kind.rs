@@ -11,15 +11,16 @@ pub enum Kind {
     Alias,
     PolicyType,
     Policy,
+    Webhook,
     Config,
 }
 
 impl Kind {
     /// Kinds of resources that packs define, in the order of their registration.
-    pub(crate) const IN_PACKS: [Kind; 7] =
-        [Kind::Trigger, Kind::Sensor, Kind::Action, Kind::Rule, Kind::Alias, Kind::Policy, Kind::Config];
+    pub(crate) const IN_PACKS: [Kind; 8] =
+        [Kind::Trigger, Kind::Sensor, Kind::Action, Kind::Rule, Kind::Alias, Kind::Policy, Kind::Webhook, Kind::Config];
 
-    const ALL: [(Kind, &'static str, &'static str); 10] = [
+    const ALL: [(Kind, &'static str, &'static str); 11] = [
         (Kind::Runner, "runner", "runners"),
         (Kind::Action, "action", "actions"),
         (Kind::Trigger, "trigger", "triggers"),
@@ -29,6 +30,7 @@ impl Kind {
         (Kind::Alias, "alias", "aliases"),
         (Kind::PolicyType, "policy_type", "policy_types"),
         (Kind::Policy, "policy", "policies"),
+        (Kind::Webhook, "webhook", "webhooks"),
         (Kind::Config, "config", "configs"),
     ];
 

@@ -25,7 +25,7 @@ pub mod system_user;
 pub mod unregister;
 mod upsert;
 
-pub use bootstrap::{BootstrapOptions, bootstrap};
+pub use bootstrap::{BootstrapOptions, DEMO_PACK, bootstrap};
 pub use config_sync::configure;
 pub use install::{InstallContext, InstallError, InstallRequest, Installed};
 pub use kind::Kind;

@@ -108,7 +108,7 @@ pub fn read_yaml(path: &Path) -> Result<Value, String> {
     yaml::load(&read_text(path)?).map_err(|error| error.to_string())
 }
 
-fn read_text(path: &Path) -> Result<String, String> {
+pub(crate) fn read_text(path: &Path) -> Result<String, String> {
     let size = path.metadata().map_err(|error| error.to_string())?.len();
     if size > MAX_FILE_SIZE {
         return Err(format!("the file has {size} bytes, more than the limit of {MAX_FILE_SIZE}: split it up"));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use domain::rules::RuleInput;
-use domain::{DomainError, Result, Services, rules, triggers};
+use domain::{DomainError, Result, Services, rules, triggers, webhooks};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
 use model::{Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, TriggerType};
@@ -211,6 +211,11 @@ impl PackRegistration<'_> {
             Kind::Policy => {
                 let policy = checks::policy(&content, pack, now)?;
                 self.store(file, by_name(&policy.name), policy).await
+            }
+            Kind::Webhook => {
+                let settings = checks::webhook_settings(&content, pack, now)?;
+                webhooks::check_storable(services, &settings, &settings.reference).await?;
+                self.store(file, by_name(&settings.name), settings).await
             }
             Kind::Config => self.config(file, &content).await,
             Kind::Runner | Kind::RuleType | Kind::PolicyType => Ok(()),

@@ -9,7 +9,7 @@ use model::Object;
 use crate::install::error::blocking;
 use crate::kind::Kind;
 use crate::overrides::Overrides;
-use crate::pack_dir::{PackDir, read_metadata};
+use crate::pack_dir::{PackDir, read_metadata, read_text};
 
 #[derive(Debug)]
 pub struct Metadata {
@@ -63,7 +63,13 @@ pub async fn read(dir: PackDir, base_path: PathBuf, pack_dirs: Vec<PathBuf>) -> 
 
 fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf]) -> PackFiles {
     let metadata = |path: PathBuf| Metadata::new(dir.relative(&path), inside(&dir, &path));
-    let files = |kind: Kind| -> Vec<Metadata> { dir.metadata_files(kind.plural()).into_iter().map(metadata).collect() };
+    let files = |kind: Kind| -> Vec<Metadata> {
+        dir.metadata_files(kind.plural())
+            .into_iter()
+            .map(metadata)
+            .filter(|file| kind != Kind::Webhook || defines_webhook(&dir, file))
+            .collect()
+    };
     // The configuration is no part of the pack.
     let kinds = Kind::IN_PACKS.into_iter().filter(|kind| *kind != Kind::Config);
     let resources = kinds.map(|kind| (kind, files(kind))).collect();
@@ -99,6 +105,21 @@ fn inside(dir: &PackDir, path: &Path) -> Result<(Object, Option<String>), String
         (Ok(_), Ok(_)) => Err("the file is a link that points outside the pack".to_owned()),
         (_, Err(error)) | (Err(error), _) => Err(error.to_string()),
     }
+}
+
+/// Returns `true` if a file in `webhooks/` is meant as the settings of a webhook. Packs written for StackStorm may keep
+/// anything in that folder.
+fn defines_webhook(dir: &PackDir, file: &Metadata) -> bool {
+    let is_meant = match &file.content {
+        Ok(content) => {
+            content.contains_key("secret_keys") || content.get("sender").is_some_and(|name| name.is_string())
+        }
+        Err(_) => read_text(&dir.path.join(&file.path)).is_ok_and(|text| text.contains("secret_keys")),
+    };
+    if !is_meant {
+        tracing::warn!(pack = dir.name, file = file.path, "ignored: the file has neither sender nor secret_keys");
+    }
+    is_meant
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use model::{Id, Pack, PackDeployment, RunnerType};
 use store::{Query, StoreExt};
 
+use crate::bootstrap::DEMO_PACK;
 use crate::install::error::blocking;
 use crate::install::pack_path::is_revision;
 use crate::install::{edit, packs_root};
@@ -50,6 +51,9 @@ impl RegistrationCounts {
             Kind::Alias => &mut counts.aliases,
             Kind::PolicyType => &mut counts.policy_types,
             Kind::Policy => &mut counts.policies,
+            // Packs without webhooks get the same response as from StackStorm.
+            Kind::Webhook if by == 0 => return,
+            Kind::Webhook => &mut counts.webhooks,
             Kind::Config => &mut counts.configs,
         };
         *count.get_or_insert(0) += by;
@@ -133,7 +137,10 @@ async fn located(services: &Services, names: Option<&[String]>) -> Result<Vec<(P
             let dirs = services.settings.pack_dirs.clone();
             let on_disk = blocking(move || Ok(pack_dir::all(&dirs))).await?;
             let installed = services.store.find_all::<PackDeployment>(&Query::all()).await?;
-            let names = on_disk.into_iter().map(|pack| pack.name);
+            let shipped = services.settings.shipped_packs.as_ref();
+            let is_demo =
+                |pack: &PackDir| pack.name == DEMO_PACK && shipped.is_some_and(|dir| pack.path.starts_with(dir));
+            let names = on_disk.into_iter().filter(|pack| !is_demo(pack)).map(|pack| pack.name);
             let names: BTreeSet<String> =
                 names.chain(installed.into_iter().map(|deployment| deployment.doc.pack)).collect();
             names.into_iter().collect()

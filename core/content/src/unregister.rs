@@ -3,7 +3,7 @@
 use domain::{DomainError, Result, Services, rules};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, Rule, SensorOutput, SensorType, Trigger,
-    TriggerType,
+    TriggerType, WebhookSettings,
 };
 use store::{Condition, Query, StoreExt};
 
@@ -22,6 +22,7 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
         for rule in services.store.find_all::<Rule>(&of_pack).await? {
             remove_rule(services, rule.id).await?;
         }
+        all::<WebhookSettings>(services, &of_pack).await?;
         all::<TriggerType>(services, &of_pack).await?;
         all::<Trigger>(services, &of_pack).await?;
         all::<Policy>(services, &of_pack).await?;

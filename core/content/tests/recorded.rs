@@ -124,7 +124,19 @@ async fn rows_are_as_recorded() {
     compare(services, shared, ("aliases/002-list-pack.json", "ref"), &[], alias).await;
     compare(services, shared, ("policies/005-list.json", "ref"), &[], to_object::<Policy>).await;
 
-    let trigger_type = to_object::<TriggerType>;
+    // Leaves out the properties that StackStorm doesn't have.
+    let trigger_type = |trigger_type: &TriggerType| {
+        let mut trigger_type = trigger_type.clone();
+        if let Some(Value::Object(parameters)) = trigger_type.parameters_schema.get_mut("properties") {
+            parameters.remove("catch_up");
+        }
+        if trigger_type.name == "st2.generic.inquiry"
+            && let Some(Value::Object(payload)) = trigger_type.payload_schema.get_mut("properties")
+        {
+            payload.retain(|name, _| name != "title" && name != "web_url");
+        }
+        to_object(&trigger_type)
+    };
     for file in ["003-triggertypes-get.json", "004-triggertypes-get-golden.json"] {
         // Rows that don't come from a file have no `metadata_file`.
         compare(services, shared, (&format!("triggers/{file}"), "ref"), &["metadata_file"], trigger_type).await;

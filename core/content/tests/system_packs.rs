@@ -318,8 +318,8 @@ async fn packs_that_ran_on_stackstorm_register_unchanged() {
         let expected = match kind.as_str() {
             // The recorded pack had one more action, which an earlier test had created.
             "actions" => continue,
-            // StackStorm 3.9 has no runners for Mistral; here there are `mistral-v2` and `mistral-api`.
-            "runners" => count.as_u64().unwrap() + 2,
+            // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api` and `approval`.
+            "runners" => count.as_u64().unwrap() + 3,
             _ => count.as_u64().unwrap(),
         };
         assert_eq!(counts[kind], expected, "{kind}: {counts}");

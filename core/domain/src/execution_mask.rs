@@ -21,7 +21,7 @@ pub struct ExecutionMask<'a> {
     pub action: Arc<ResourceSnapshot>,
     pub runner: Arc<ResourceSnapshot>,
     /// Parameters, with secrets masked by the schemas; `None` if everything is shown.
-    masked: Option<Object>,
+    masked: Option<Arc<Object>>,
     /// Masks all secrets by value.
     pub masker: Masker,
 }
@@ -51,7 +51,7 @@ impl<'a> ExecutionMask<'a> {
                 Masker::hiding_all()
             }
         };
-        let masked = Some(hidden.unwrap_or_else(|| execution.parameters.clone()));
+        let masked = Some(hidden.map_or_else(|| execution.parameters.clone(), Arc::new));
         Self { services, execution, action, runner, masked, masker }
     }
 
@@ -59,14 +59,18 @@ impl<'a> ExecutionMask<'a> {
         if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
             return ExecutionParameters::Masked(MASK.to_owned());
         }
-        ExecutionParameters::ByName(self.parameters_by_name())
+        ExecutionParameters::ByName(match &self.masked {
+            Some(masked) if self.masker.is_empty() => masked.clone(),
+            None if self.execution.secrets.is_none() => self.execution.parameters.clone(),
+            _ => Arc::new(self.parameters_by_name()),
+        })
     }
 
     pub fn parameters_by_name(&self) -> Object {
         let Some(masked) = &self.masked else {
             let clear = secrets::parameters(self.services, self.execution).unwrap_or_else(|error| {
                 tracing::warn!(%error, "can't decrypt the secret parameters; showing them masked");
-                Cow::Borrowed(&self.execution.parameters)
+                Cow::Borrowed(&*self.execution.parameters)
             });
             return clear.into_owned();
         };

@@ -1,12 +1,21 @@
 //! The documents that jobs are about, and the memory that they take.
 
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::Arc;
 
-use budget::json::{footprint, object_footprint};
+use budget::json::{footprint, measure, object_footprint};
 use model::{Execution, Id, Resource, ResultValue, TriggerInstance, Versioned};
-use store::{StoreError, StoreExt};
+use store::{Document, StoreError};
 
 use crate::Services;
+
+/// Size in bytes up to which a document needs so little memory that it isn't measured before it is parsed.
+const SMALL_DOCUMENT_BYTES: usize = 8 << 10;
+
+/// Size of a document, and memory of a unit of work, from which a single step takes many milliseconds.
+const SLOW_DOCUMENT_BYTES: usize = 256 << 10;
+const SLOW_WORK_BYTES: usize = 16 << 20;
 
 /// A document whose size depends on users' data.
 pub trait JobDocument: Resource {
@@ -30,8 +39,8 @@ impl JobDocument for TriggerInstance {
 }
 
 impl JobDocument for Execution {
-    // The document as it was read, as it was claimed and as it ends, and the parameters that the runner gets.
-    const COPIES: usize = 4;
+    // The document, the parameters that the runner gets, and the form in which it passes them on.
+    const COPIES: usize = 3;
     const MAX_HINT_BYTES: usize = 48 << 10;
 
     fn footprint(&self) -> usize {
@@ -40,7 +49,8 @@ impl JobDocument for Execution {
             _ => 0,
         };
         let cause = self.cause.as_ref().map_or(0, |cause| footprint(&cause.trigger_instance));
-        object_footprint(&self.parameters) + self.context.footprint() + result + cause
+        let follow_up = self.notify.as_ref().map_or(0, footprint) + self.callback.as_ref().map_or(0, object_footprint);
+        object_footprint(&self.parameters) + self.context.footprint() + result + cause + follow_up
     }
 }
 
@@ -59,6 +69,32 @@ pub async fn load<T: JobDocument>(
     if let Some(hint) = hint {
         return Ok(Some(hint.clone()));
     }
-    let size = |found: &Option<Versioned<T>>| found.as_ref().map_or(0, |found| T::COPIES * found.doc.footprint());
-    Ok(budget::load(|| services.store.read::<T>(id), size).await?.map(Arc::new))
+    let size = |found: &Option<Document>| found.as_ref().map_or(0, |found| memory_for(found, T::COPIES));
+    let found = budget::load(|| services.store.get(T::COLLECTION, id), size).await?;
+    Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
+}
+
+/// Returns the memory to charge for parsed copies of a stored document. That is at most half of a budget: the document
+/// was accepted before, and the work on it needs the rest.
+pub fn memory_for(document: &Document, copies: usize) -> usize {
+    if document.body.len() <= SMALL_DOCUMENT_BYTES {
+        return 0;
+    }
+    measure(document.body.as_bytes()).bytes.saturating_mul(copies).min(budget::limits().work_memory / 2)
+}
+
+/// Parses a document, a large one without holding up other tasks. The caller bounds how many are parsed at once.
+pub fn parse<T: Resource>(document: &Document) -> Result<Versioned<T>, StoreError> {
+    let parse = || document.to_resource();
+    if document.body.len() < SLOW_DOCUMENT_BYTES { parse() } else { budget::uninterruptible(parse) }
+}
+
+/// Runs work inside its budget. While it holds much memory, another thread may take over the worker's other tasks:
+/// copying and serializing large values would delay the runtime's timers, and with them the node's leases.
+pub fn beside_other_tasks<F: Future>(mut work: Pin<Box<F>>) -> impl Future<Output = F::Output> {
+    poll_fn(move |context| {
+        let is_slow = budget::limits().work_memory - budget::remaining() >= SLOW_WORK_BYTES;
+        let mut poll = || work.as_mut().poll(context);
+        if is_slow { budget::uninterruptible(poll) } else { poll() }
+    })
 }

@@ -22,6 +22,7 @@ pub mod error;
 pub mod execution_mask;
 pub mod execution_view;
 pub mod executions;
+pub mod flow_control;
 pub mod jobs;
 pub mod key_rotation;
 pub mod masking;
@@ -35,8 +36,10 @@ pub mod rule_trials;
 pub mod rules;
 pub mod runner_leases;
 pub mod services;
+pub mod stopped_timers;
 pub mod token_permissions;
 pub mod triggers;
+pub mod webhooks;
 pub mod workflows;
 
 pub use chat::ChatReceiver;

@@ -9,9 +9,13 @@ use model::schema::MASK;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Minimum length in bytes of texts that are masked by value. Shorter ones, such as `1` or `true`, occur by chance:
-/// masking them would make results unreadable, and show where they are.
-pub const MIN_SECRET_BYTES: usize = 6;
+/// Minimum length in bytes of texts that are masked wherever they occur.
+const MIN_SECRET_BYTES: usize = 6;
+
+/// Minimum length in bytes of short secrets, such as PINs, which are masked unless they are part of a longer word or
+/// number. Shorter texts and [`CONSTANTS`] occur by chance: masking them would make results unreadable, and reveal them.
+const MIN_SHORT_SECRET_BYTES: usize = 4;
+const CONSTANTS: [&str; 4] = ["true", "false", "null", "none"];
 
 /// Maximum length in bytes of texts that are masked by value.
 const MAX_SECRET_BYTES: usize = 64 << 10;
@@ -36,21 +40,35 @@ impl SecretTexts {
 
     /// Adds a text, and each of its lines: programs often print a key with something before each line.
     pub fn add(&mut self, text: &str) {
-        for part in std::iter::once(text).chain(text.lines()).map(str::trim) {
-            let is_mask = part.bytes().all(|byte| byte == b'*');
-            if (MIN_SECRET_BYTES..=MAX_SECRET_BYTES).contains(&part.len()) && !is_mask && self.0.len() < MAX_SECRETS {
-                self.0.insert(part.to_owned());
-            }
+        self.insert(text, MIN_SHORT_SECRET_BYTES);
+        self.add_part(text);
+    }
+
+    /// Like [`add`](Self::add), for a part of a secret. A short part, such as a port beside a password, is no secret.
+    fn add_part(&mut self, text: &str) {
+        std::iter::once(text).chain(text.lines()).for_each(|part| self.insert(part, MIN_SECRET_BYTES));
+    }
+
+    fn insert(&mut self, text: &str, min_bytes: usize) {
+        let text = text.trim();
+        let is_trivial =
+            text.bytes().all(|byte| byte == b'*') || CONSTANTS.iter().any(|word| word.eq_ignore_ascii_case(text));
+        if (min_bytes..=MAX_SECRET_BYTES).contains(&text.len()) && !is_trivial && self.0.len() < MAX_SECRETS {
+            self.0.insert(text.to_owned());
         }
     }
 
     /// Adds all texts and numbers in a secret value.
     pub fn add_value(&mut self, value: &Value) {
+        self.add_texts(value, Self::add);
+    }
+
+    fn add_texts(&mut self, value: &Value, add: fn(&mut Self, &str)) {
         match value {
-            Value::String(text) => self.add(text),
-            Value::Number(number) => self.add(&number.to_string()),
-            Value::Array(items) => items.iter().for_each(|item| self.add_value(item)),
-            Value::Object(fields) => fields.values().for_each(|field| self.add_value(field)),
+            Value::String(text) => add(self, text),
+            Value::Number(number) => add(self, &number.to_string()),
+            Value::Array(items) => items.iter().for_each(|item| self.add_texts(item, Self::add_part)),
+            Value::Object(fields) => fields.values().for_each(|field| self.add_texts(field, Self::add_part)),
             Value::Null | Value::Bool(_) => {}
         }
     }
@@ -78,7 +96,7 @@ impl SecretTexts {
         let mut rest = shown.next().and_then(|begin| clear.strip_prefix(begin)).unwrap_or(clear);
         for part in shown {
             let end = if part.is_empty() { rest.len() } else { rest.find(part).unwrap_or(rest.len()) };
-            self.add(&rest[..end]);
+            self.add_part(&rest[..end]);
             rest = rest.get(end + part.len()..).unwrap_or_default();
         }
     }
@@ -117,10 +135,15 @@ impl Masker {
         Self { hides_all: true, ..Self::default() }
     }
 
+    /// Returns `true` if nothing is masked.
+    pub fn is_empty(&self) -> bool {
+        self.patterns.is_empty() && !self.hides_all
+    }
+
     /// Masks the texts and names in a value, and numbers that are secrets.
     #[must_use]
     pub fn mask(&self, value: Value) -> Value {
-        if self.patterns.is_empty() && !self.hides_all {
+        if self.is_empty() {
             return value;
         }
         match value {
@@ -158,22 +181,19 @@ impl Masker {
 
     fn finds(&self, value: &Value) -> bool {
         match value {
-            Value::String(text) => self.patterns.iter().any(|pattern| text.contains(pattern)),
+            Value::String(text) => self.patterns.iter().any(|pattern| occurrences(pattern, text).next().is_some()),
             Value::Number(number) => self.patterns.contains(&number.to_string()),
             Value::Array(items) => items.iter().any(|item| self.finds(item)),
-            Value::Object(fields) => fields
-                .iter()
-                .any(|(name, field)| self.patterns.iter().any(|pattern| name.contains(pattern)) || self.finds(field)),
+            Value::Object(fields) => fields.iter().any(|(name, field)| {
+                self.patterns.iter().any(|pattern| occurrences(pattern, name).next().is_some()) || self.finds(field)
+            }),
             Value::Null | Value::Bool(_) => false,
         }
     }
 
     /// Returns the places of secrets in order. Those that overlap are one place.
     fn find(&self, text: &str) -> Vec<Range<usize>> {
-        let all = self
-            .patterns
-            .iter()
-            .flat_map(|pattern| text.match_indices(pattern.as_str()).map(|(start, found)| start..start + found.len()));
+        let all = self.patterns.iter().flat_map(|pattern| occurrences(pattern, text));
         let mut all: Vec<Range<usize>> = all.collect();
         all.sort_by_key(|found| found.start);
         let mut places: Vec<Range<usize>> = Vec::with_capacity(all.len());
@@ -223,6 +243,16 @@ impl MaskedStream {
     }
 }
 
+/// Returns the places of a pattern in a text; for a short one, not those inside a longer word or number.
+fn occurrences<'a>(pattern: &'a str, text: &'a str) -> impl Iterator<Item = Range<usize>> + 'a {
+    let is_inside = move |at: usize| {
+        let around = at.checked_sub(1).and_then(|before| text.as_bytes().get(before..=at));
+        around.is_some_and(|pair| pair.iter().all(u8::is_ascii_digit) || pair.iter().all(u8::is_ascii_alphabetic))
+    };
+    let all = text.match_indices(pattern).map(|(start, found)| start..start + found.len());
+    all.filter(move |found| found.len() >= MIN_SECRET_BYTES || !(is_inside(found.start) || is_inside(found.end)))
+}
+
 /// Returns the forms in which programs print a secret.
 fn forms(text: &str) -> [String; 6] {
     let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into())];
@@ -230,7 +260,9 @@ fn forms(text: &str) -> [String; 6] {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
     let url = text.bytes().map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") });
     // What follows the text, such as a line end, changes how its last one or two bytes are encoded.
-    let groups = &text.as_bytes()[..text.len() - text.len() % 3];
+    // Too little of a short secret would be left without them.
+    let end = if text.len() < MIN_SECRET_BYTES { text.len() } else { text.len() - text.len() % 3 };
+    let groups = &text.as_bytes()[..end];
     [text.to_owned(), json, python, url.collect(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
 }
 

@@ -30,7 +30,7 @@ pub struct ResultSizeError {
 }
 
 impl StoredResult {
-    pub(crate) fn inline(result: Value) -> Self {
+    pub fn inline(result: Value) -> Self {
         Self { size: result.to_string().len() as u64, value: Some(ResultValue::Inline(result)) }
     }
 

@@ -36,6 +36,16 @@ pub async fn with_payload<R: Send>(
 
 /// Returns the request for the execution that a rule starts for a trigger instance, without id and cause.
 pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerInstance) -> ExecutionRequest {
+    request_with(services, rule, instance, Object::from_iter([("trigger".to_owned(), instance.payload.clone())]))
+}
+
+/// Like [`execution_request`], but with these variables for the templates.
+pub(crate) fn request_with(
+    services: &Services,
+    rule: &Rule,
+    instance: &TriggerInstance,
+    vars: Object,
+) -> ExecutionRequest {
     // The trace that the instance was sent with, else its own.
     let trace = json!({"id_": instance.trace_id(), "trace_tag": instance.trace_tag()});
     let context = ExecutionContext {
@@ -54,7 +64,7 @@ pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerIns
         context,
         // The sender of an event chooses the tag of its trace.
         untrusted: UntrustedText { in_context: true, ..UntrustedText::default() },
-        vars: Object::from_iter([("trigger".to_owned(), instance.payload.clone())]),
+        vars,
         ..ExecutionRequest::default()
     }
 }

@@ -6,12 +6,14 @@
 use api::executions::ExecutionParameters;
 use expr::criteria::CompiledCriteria;
 use model::schema::{MASK, restore};
-use model::{Id, Invocation, Object, Rule, Trigger, Versioned};
+use model::{Id, Invocation, Object, Rule, RuleBreaker, Trigger, Versioned};
 use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
 use crate::conflict_retries::ConflictRetries;
 use crate::execution_mask::masked_parameters;
+use crate::flow_control::keys::start_watching;
+use crate::stopped_timers;
 use crate::triggers::{check_parameters, find_trigger};
 use crate::{DomainError, Result, Services};
 
@@ -29,12 +31,14 @@ pub struct RuleInput {
 pub async fn create(services: &Services, input: RuleInput) -> Result<Rule> {
     let mut races = ConflictRetries::default();
     loop {
-        let (rule, trigger) = draft(services, &input, None).await?;
+        let (rule, mut trigger) = draft(services, &input, None).await?;
+        stopped_timers::restart(services, &rule, &mut trigger).await?;
         let mut batch = Batch::new();
         use_trigger(&mut batch, &trigger);
         batch.insert(&rule);
+        start_watching(services, &mut batch, None, &rule).await?;
         if races.commit(&*services.store, batch, lost_race).await? {
-            publish(services, rule.id, new_id(&trigger));
+            publish(services, rule.id, changed_id(&trigger));
             return Ok(rule);
         }
     }
@@ -62,19 +66,23 @@ pub async fn replace(services: &Services, id: Id, expected: Option<u64>, input: 
     let mut races = ConflictRetries::default();
     loop {
         let old = read(services, id, expected).await?;
-        let (rule, trigger) = draft(services, &input, Some(&old.doc)).await?;
+        let (rule, mut trigger) = draft(services, &input, Some(&old.doc)).await?;
         if rule == old.doc {
             return Ok(old);
         }
         let mut batch = Batch::new();
         let mut dropped = None;
+        let is_restarted = stopped_timers::restart(services, &rule, &mut trigger).await?;
         if old.trigger != rule.trigger {
             use_trigger(&mut batch, &trigger);
             dropped = leave_trigger(services, &mut batch, &old.trigger).await?;
+        } else if is_restarted {
+            batch.update(&trigger);
         }
         batch.update(&Versioned { rev: old.rev, doc: rule.clone() });
+        start_watching(services, &mut batch, Some(&old.doc), &rule).await?;
         if races.commit(&*services.store, batch, lost_race).await? {
-            publish(services, rule.id, new_id(&trigger).into_iter().chain(dropped));
+            publish(services, rule.id, changed_id(&trigger).into_iter().chain(dropped));
             return Ok(Versioned { rev: old.rev + 1, doc: rule });
         }
     }
@@ -88,7 +96,7 @@ pub async fn delete(services: &Services, id: Id, expected: Option<u64>) -> Resul
         let old = read(services, id, expected).await?;
         let mut batch = Batch::new();
         let dropped = leave_trigger(services, &mut batch, &old.trigger).await?;
-        batch.delete::<Rule>(id, Some(old.rev));
+        batch.delete::<Rule>(id, Some(old.rev)).delete::<RuleBreaker>(id, None);
         if races.commit(&*services.store, batch, lost_race).await? {
             publish(services, id, dropped);
             return Ok(());
@@ -120,6 +128,9 @@ pub fn check_criteria(rule: &Rule) -> Result<()> {
 
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
+    if !input.rule.flow.is_empty() {
+        services.require_upgraded_nodes("The flow control of rules")?;
+    }
     if let Some(trigger_type) = services.catalog.trigger_type(&input.trigger_type).await? {
         check_parameters(services, &trigger_type, &input.trigger_parameters)?;
     }
@@ -158,7 +169,7 @@ fn use_trigger(batch: &mut Batch, trigger: &Versioned<Trigger>) {
 }
 
 /// Removes a rule from its trigger: decrements the number of rules, or deletes the trigger if this was the last one.
-/// Returns the id of a deleted trigger.
+/// Returns the id of a deleted trigger, or of a timer, which may have stopped.
 async fn leave_trigger(services: &Services, batch: &mut Batch, trigger_ref: &str) -> Result<Option<Id>> {
     let Some(mut trigger) = services.store.find_first::<Trigger>(&Query::eq("ref", trigger_ref)).await? else {
         return Ok(None);
@@ -169,18 +180,18 @@ async fn leave_trigger(services: &Services, batch: &mut Batch, trigger_ref: &str
     trigger.doc.ref_count -= 1;
     if trigger.ref_count > 0 {
         batch.update(&trigger);
-        return Ok(None);
+        return Ok(trigger.is_timer().then_some(trigger.id));
     }
     batch.delete::<Trigger>(trigger.id, Some(trigger.rev));
     Ok(Some(trigger.id))
 }
 
-/// Returns the id of a trigger that is created with its rule.
-fn new_id(trigger: &Versioned<Trigger>) -> Option<Id> {
-    (trigger.rev == 0).then_some(trigger.id)
+/// Returns the id of a trigger that is created with its rule, or of a timer, which its rule may stop or restart.
+fn changed_id(trigger: &Versioned<Trigger>) -> Option<Id> {
+    (trigger.rev == 0 || trigger.is_timer()).then_some(trigger.id)
 }
 
-/// Publishes the change of a rule, and of the triggers that were created or deleted with it.
+/// Publishes the change of a rule, and of the triggers that changed with it.
 fn publish(services: &Services, rule: Id, triggers: impl IntoIterator<Item = Id>) {
     triggers.into_iter().for_each(|trigger| services.publish_change::<Trigger>(trigger));
     services.publish_change::<Rule>(rule);
@@ -192,7 +203,7 @@ pub async fn to_api(services: &Services, rule: Rule, show_secrets: bool) -> Resu
     let masked = if show_secrets { None } else { masked(services, &rule.action).await? };
     let mut shown = api::rules::Rule::new(rule, trigger.as_deref());
     match masked {
-        Some(Value::Object(parameters)) => shown.action.parameters = ExecutionParameters::ByName(parameters),
+        Some(Value::Object(parameters)) => shown.action.parameters = ExecutionParameters::ByName(parameters.into()),
         Some(_) => shown.action.parameters = ExecutionParameters::Masked(MASK.to_owned()),
         None => {}
     }

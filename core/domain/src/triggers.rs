@@ -68,7 +68,7 @@ pub async fn dispatch_all(
     Ok(stored)
 }
 
-async fn instance_of(services: &Services, event: NewTriggerInstance) -> Result<TriggerInstance> {
+pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) -> Result<TriggerInstance> {
     let Some(trigger) = services.catalog.trigger(&event.trigger).await? else {
         return Err(DomainError::NotFound(format!("Trigger \"{}\" is not registered.", event.trigger)));
     };
@@ -104,6 +104,7 @@ pub fn pending_instance(
         trace_context,
         check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
         failure_reason: None,
+        caused_by: crate::flow_control::lineage::current_cause(),
     }
 }
 
@@ -195,17 +196,23 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
         validate(&schema, &Value::Object(parameters.clone()))
             .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
+    if system && parameters.contains_key(model::timer::CatchUp::PARAMETER) {
+        services.require_upgraded_nodes("catch_up")?;
+    }
     model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::Invalid)
+}
+
+/// Returns `true` if the lower-case name of a header suggests that its value is a credential.
+pub fn is_credential_header(name: &str) -> bool {
+    ["authorization", "cookie", "token", "secret", "api-key", "password"].iter().any(|part| name.contains(part))
 }
 
 /// Masks the credentials in the headers of a webhook's payload. Rules get them in clear: some compare them.
 pub fn mask_credentials(payload: &mut Value) {
-    const CREDENTIALS: [&str; 6] = ["authorization", "cookie", "token", "secret", "api-key", "password"];
     for place in ["headers", "headers_lower"] {
         let Some(Value::Object(headers)) = payload.get_mut(place) else { continue };
         for (name, value) in headers {
-            let name = name.to_lowercase();
-            if CREDENTIALS.iter().any(|part| name.contains(part)) {
+            if is_credential_header(&name.to_lowercase()) {
                 *value = MASK.into();
             }
         }

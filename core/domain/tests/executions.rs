@@ -303,7 +303,7 @@ async fn a_rerun_takes_the_originals_parameters_and_says_so() {
     let context = model::ExecutionContext::of_user("bea");
     let again =
         rerun(&bench.services, &first, Rerun { parameters: overrides, ..Rerun::default() }, context).await.unwrap();
-    assert_eq!(Value::Object(again.parameters.clone()), json!({"name": "a", "count": 3}));
+    assert_eq!(json!(again.parameters), json!({"name": "a", "count": 3}));
     assert_eq!(again.context.to_object()["re-run"]["ref"], json!(first.id));
     assert_eq!(again.context.to_object()["user"], "bea");
 }

@@ -11,7 +11,7 @@ use crate::common::Bench;
 async fn large_execution_is_charged_with_its_copies() {
     let bench = Bench::new().await;
     bench.add_action("take", json!({"data": {"type": "array"}})).await;
-    let data = json!(vec![json!({"a": 0}); 1_000]);
+    let data = json!(vec![json!({"a": 0}); 2_000]);
     let bytes = budget::json::footprint(&data);
     let execution = request(&bench.services, Bench::asking("p.take", json!({"data": data}))).await.unwrap();
     assert!(jobs::hint(execution.clone()).is_none());
@@ -21,5 +21,5 @@ async fn large_execution_is_charged_with_its_copies() {
         before.charged()
     });
     let charged = charged.await;
-    assert!((4 * bytes..5 * bytes).contains(&charged), "{charged} bytes for {bytes}");
+    assert!((3 * bytes..4 * bytes).contains(&charged), "{charged} bytes for {bytes}");
 }

@@ -5,6 +5,7 @@
 mod common;
 mod crash_guard;
 mod executions;
+mod flow_control;
 #[path = "../../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
 mod jobs;
@@ -12,3 +13,4 @@ mod resources;
 mod results;
 mod running_claims;
 mod secrets;
+mod short_secrets;

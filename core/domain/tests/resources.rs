@@ -28,6 +28,7 @@ fn rule(name: &str, url: &str) -> RuleInput {
         context: Object::new(),
         tags: Vec::new(),
         metadata_file: String::new(),
+        flow: model::FlowControl::default(),
     };
     RuleInput { rule, trigger_type: "t.hook".to_owned(), trigger_parameters: object(json!({"url": url})) }
 }

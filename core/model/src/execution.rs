@@ -69,6 +69,12 @@ pub struct TriggeredBy {
     pub trigger_type: Id,
     /// The trigger instance in API form. Part of the document because few executions share one.
     pub trigger_instance: Value,
+    /// Refs of the other rules whose executions led to the trigger instance, the nearest last.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub upstream_rules: Vec<String>,
+    /// The [`RuleKey`](crate::RuleKey) that waits for the execution to complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule_key: Option<Id>,
 }
 
 /// An action execution.
@@ -88,9 +94,10 @@ pub struct Execution {
     /// Snapshot ids, in the collection `snapshots`.
     pub action_snapshot: Id,
     pub runner_snapshot: Id,
-    /// Where [`secrets`](Self::secrets) are present, secret parameters have masks here.
+    /// Where [`secrets`](Self::secrets) are present, secret parameters have masks here. Shared by all revisions in
+    /// memory, and by their views.
     #[serde(default, skip_serializing_if = "Object::is_empty")]
-    pub parameters: Object,
+    pub parameters: Arc<Object>,
     /// The secret parameters and other texts that are masked, encrypted with the datastore's key.
     pub secrets: Option<String>,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -133,6 +140,8 @@ pub struct Execution {
     pub given_back: u32,
     /// When recovery checks the execution if its status hasn't changed by then; absent once completed.
     pub check_at: Option<Timestamp>,
+    /// Deadline of an inquiry that was given a time to live. Once its workflow was notified, this is also `check_at`.
+    pub expires_at: Option<Timestamp>,
     /// `true` until the work after completion (notifications, action trigger, retry policy) is done.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub postrun_pending: bool,

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
-use crate::{Id, Timestamp};
+use crate::{ConfigDuration, Id, Timestamp};
 
 impl JsonSchema for Id {
     fn inline_schema() -> bool {
@@ -27,6 +27,20 @@ impl JsonSchema for Timestamp {
 
     fn schema_name() -> Cow<'static, str> {
         "Timestamp".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({"type": "string"})
+    }
+}
+
+impl JsonSchema for ConfigDuration {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        "Duration".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {

@@ -21,6 +21,7 @@ pub mod credentials;
 pub mod critical_task;
 pub mod duty;
 pub mod execution;
+pub mod flow_control;
 pub mod garbage_clock;
 pub mod id;
 pub mod idempotency;
@@ -36,6 +37,8 @@ mod recovery_attempt;
 pub mod resource;
 mod result_value;
 pub mod rule;
+mod rule_brake;
+pub mod rule_key;
 pub mod safeguard;
 pub mod schema;
 pub mod secret;
@@ -50,6 +53,7 @@ pub mod timer;
 pub mod trace;
 pub mod trigger;
 pub mod url_mask;
+pub mod webhook;
 mod workflow_language;
 
 pub use action::{Action, ActionAlias, RunnerType, Tag};
@@ -67,6 +71,7 @@ pub use duty::{Duty, Lease, Session, sensor_fence};
 pub use execution::{
     Claim, Execution, ExternalWork, OutputChunk, OutputType, RunnerInfo, StatusChange, TriggeredBy, WorkflowRevisions,
 };
+pub use flow_control::FlowControl;
 pub use garbage_clock::GarbageClock;
 pub use id::{Id, InvalidId};
 pub use keyvalue::{KeyValue, Scope};
@@ -81,6 +86,8 @@ pub use recovery_attempt::{GuardOutcome, RecoveryAttempt};
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
 pub use result_value::ResultValue;
 pub use rule::{EnforcedRule, EnforcementStatus, Invocation, Rule, RuleEnforcement};
+pub use rule_brake::{RuleBreaker, RuleMute, RuleSuspension};
+pub use rule_key::RuleKey;
 pub use safeguard::Safeguard;
 pub use secret::Secret;
 pub use sensor_output::{SensorLine, SensorLogLevel, SensorOutput};
@@ -89,6 +96,7 @@ pub use snapshot::ResourceSnapshot;
 pub use status::Status;
 pub use time::{Clock, SystemClock, Timestamp};
 pub use trigger::{InstanceStatus, Trigger, TriggerInstance, TriggerType};
+pub use webhook::{WebhookDelivery, WebhookSettings};
 pub use workflow_language::WorkflowLanguage;
 
 /// Code that needs the type of each collection; see [`visit_resources`].
@@ -110,8 +118,9 @@ macro_rules! collections {
 
 collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
+    RuleKey, RuleMute, RuleBreaker,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
-    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue,
+    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue, WebhookSettings, WebhookDelivery,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease,

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Tag;
+use crate::flow_control::FlowControl;
 use crate::id::Id;
 use crate::resource::{Object, index, resource, unique};
 use crate::time::Timestamp;
@@ -36,6 +37,8 @@ pub struct Rule {
     /// Maps `trigger.path` to `{type, pattern, …}`.
     #[serde(default)]
     pub criteria: Object,
+    #[serde(flatten)]
+    pub flow: FlowControl,
     pub action: Invocation,
     pub enabled: bool,
     #[serde(default)]
@@ -77,6 +80,12 @@ pub struct EnforcedRule {
     pub uid: String,
 }
 
+impl From<&Rule> for EnforcedRule {
+    fn from(rule: &Rule) -> Self {
+        Self { reference: rule.reference.clone(), id: rule.id, uid: rule.uid.clone() }
+    }
+}
+
 /// Outcome of a rule enforcement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -84,6 +93,10 @@ pub enum EnforcementStatus {
     /// The rule requested an execution.
     Succeeded,
     Failed,
+    /// Flow control, a mute or a suspension kept the rule from firing.
+    Suppressed,
+    /// The rule may fire for the event later. That is recorded as another enforcement.
+    Deferred,
     /// A status that an imported record or a later release has. It is stored and shown unchanged.
     #[serde(untagged)]
     Other(String),
@@ -94,6 +107,8 @@ impl EnforcementStatus {
         match self {
             Self::Succeeded => "succeeded",
             Self::Failed => "failed",
+            Self::Suppressed => "suppressed",
+            Self::Deferred => "deferred",
             Self::Other(name) => name,
         }
     }
@@ -110,6 +125,12 @@ pub struct RuleEnforcement {
     pub rule: EnforcedRule,
     pub enforced_at: Timestamp,
     pub status: EnforcementStatus,
+    /// The rule's key; absent if it has none, or if the record is about several keys.
+    pub key: Option<String>,
+    /// Explanation of what flow control decided, with one line for each key.
+    pub reason: Option<String>,
+    /// Number of events or elements that the record is about; absent if that is one.
+    pub count: Option<u64>,
 }
 
 resource!(RuleEnforcement: "rule_enforcements", |enforcement| {

@@ -58,6 +58,8 @@ pub struct Trigger {
     pub ref_count: i64,
     /// Creation time, from which interval timers count.
     pub created_at: Timestamp,
+    /// For a timer whose rules were all disabled: when it got an enabled rule again. It has no ticks before this time.
+    pub restarted_at: Option<Timestamp>,
 }
 
 impl Trigger {
@@ -76,6 +78,7 @@ impl Trigger {
             type_ref: trigger_type.reference.clone(),
             parameters,
             ref_count: 0,
+            restarted_at: None,
             created_at: now,
         }
     }
@@ -83,6 +86,10 @@ impl Trigger {
     /// Returns `trigger:<pack>:<name>:<hash>`, with the hash of [`parameters_hash`].
     pub fn uid_of(pack: &str, name: &str, parameters: &Object) -> String {
         format!("trigger:{pack}:{name}:{}", parameters_hash(parameters))
+    }
+
+    pub fn is_timer(&self) -> bool {
+        crate::timer::TYPES.contains(&self.type_ref.as_str())
     }
 
     /// Returns the URL of a webhook, without slashes at its ends.
@@ -95,6 +102,7 @@ impl Trigger {
         let mut object = to_object(self);
         object.remove("ref_count");
         object.remove("created_at");
+        object.remove("restarted_at");
         object
     }
 }
@@ -168,6 +176,8 @@ pub struct TriggerInstance {
     /// Reason for the status `processing_failed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure_reason: Option<String>,
+    /// The execution that caused the event, if that is known; not shown by the API.
+    pub caused_by: Option<Id>,
 }
 
 impl TriggerInstance {

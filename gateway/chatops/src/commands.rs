@@ -8,11 +8,13 @@ use api::aliases::{
 };
 use api_client::IntoRequest;
 use domain::aliases::MAX_COMMAND_BYTES;
+use domain::executions::approval;
 use domain::{DomainError, Services};
-use model::{ActionAlias, Backoff, CHAT_ROUTE, Id, Object, User};
+use model::{ActionAlias, Backoff, CHAT_ROUTE, Execution, Id, Object, User};
 use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
+use crate::decision::{self, DecisionCommand};
 use crate::options::ChatOptions;
 use crate::own_api::Api;
 use crate::service::IncomingMessage;
@@ -115,20 +117,50 @@ impl Commands {
     }
 
     async fn handle(&self, command: &str, message: &IncomingMessage) -> Result<Option<Reply>, CommandError> {
-        let user = self.user(&message.user).await?;
+        let user = self.user(&message.user, self.options.default_user.as_ref()).await?;
         match command.strip_prefix("help") {
             Some(filter) if filter.is_empty() || filter.starts_with(char::is_whitespace) => {
                 self.help(&user, filter.trim()).await
             }
-            _ => self.run(&user, self.confirmed(&user, command, message).await?, message).await,
+            _ => {
+                let command = self.confirmed(&user, command, message).await?;
+                match self.find_decision(command).await? {
+                    Some(decision) => self.decide(&decision, message).await,
+                    None => self.run(&user, command, message).await,
+                }
+            }
         }
     }
 
-    /// Returns the user whose nickname at the service is this person's id, or the default user.
-    async fn user(&self, person: &str) -> Result<String, CommandError> {
+    /// Returns the decision in a command. An alias with the same form keeps the commands that name no approval.
+    async fn find_decision(&self, command: &str) -> Result<Option<DecisionCommand>, CommandError> {
+        let Some(decision) = DecisionCommand::parse(command) else { return Ok(None) };
+        let is_built_in = self.approval_action(command).await?.is_some() || self.needs_code(command).await?.is_none();
+        Ok(is_built_in.then_some(decision))
+    }
+
+    /// Returns the action of the approval that a command decides, if it does.
+    async fn approval_action(&self, command: &str) -> Result<Option<String>, CommandError> {
+        let Some(decision) = DecisionCommand::parse(command) else { return Ok(None) };
+        let found = self.services.store.read::<Execution>(decision.approval).await?;
+        Ok(found.filter(|execution| execution.runner_type == approval::RUNNER).map(|execution| execution.doc.action))
+    }
+
+    async fn decide(
+        &self,
+        decision: &DecisionCommand,
+        message: &IncomingMessage,
+    ) -> Result<Option<Reply>, CommandError> {
+        // The default user could be anybody, including the requester.
+        let user = self.user(&message.user, None).await?;
+        Ok(Some(decision.run(&self.api, &user, self.services.now(), idempotency_key(message)).await?.into()))
+    }
+
+    /// Returns the user whose nickname at the service is this person's id, or else `default`.
+    async fn user(&self, person: &str, default: Option<&String>) -> Result<String, CommandError> {
         let users = self.services.store.find_all::<User>(&Query::all()).await?;
         let named = users.iter().find(|user| user.nicknames.get(&self.origin).and_then(Value::as_str) == Some(person));
-        let Some(name) = named.map(|user| &user.name).or(self.options.default_user.as_ref()) else {
+        let Some(name) = named.map(|user| &user.name).or(default) else {
             let origin = &self.origin;
             let text = "I don't know you. An administrator can give your user the nickname";
             return Err(CommandError::Rejected(format!("{text} `{origin}: {person}`.")));
@@ -143,9 +175,11 @@ impl Commands {
         let request = GetAliasHelp.query(&AliasHelpQuery { filter: Some(filter.to_owned()), ..Default::default() });
         let AliasHelp { available, helpstrings: shown } = self.api.call(user, self.services.now(), request).await?;
         let mut lines: Vec<String> = shown.iter().map(|entry| help_line(&self.options.prefix, entry)).collect();
+        let built_in = decision::HELP.iter().filter(|(form, text)| form.contains(filter) || text.contains(filter));
+        lines.extend(built_in.map(|(form, text)| format!("`{}{form}` – {text}", self.options.prefix)));
         if available > shown.len() {
             lines.push(format!("… and {} more: `{}help WORD`", available - shown.len(), self.options.prefix));
-        } else if shown.is_empty() {
+        } else if lines.is_empty() {
             lines.push("There are no such commands.".to_owned());
         }
         Ok(Some(lines.join("\n").into()))
@@ -181,6 +215,9 @@ impl Commands {
     /// Returns `true` if the command's alias or action asks for a second factor, and `None` if no alias matches: then
     /// the API rejects the command.
     async fn needs_code(&self, command: &str) -> Result<Option<bool>, CommandError> {
+        if let Some(action) = self.approval_action(command).await? {
+            return self.has_second_factor_tag(&action).await.map(Some);
+        }
         if command.len() > MAX_COMMAND_BYTES {
             return Ok(None);
         }
@@ -193,8 +230,12 @@ impl Commands {
         if asks_for_code(&found.alias) {
             return Ok(Some(true));
         }
-        let action = services.catalog.action(&found.alias.action_ref).await?;
-        Ok(Some(action.is_some_and(|action| action.tags.iter().any(|tag| tag.name == SECOND_FACTOR_TAG))))
+        self.has_second_factor_tag(&found.alias.action_ref).await.map(Some)
+    }
+
+    async fn has_second_factor_tag(&self, action: &str) -> Result<bool, CommandError> {
+        let action = self.services.catalog.action(action).await?;
+        Ok(action.is_some_and(|action| action.tags.iter().any(|tag| tag.name == SECOND_FACTOR_TAG)))
     }
 
     async fn run(&self, user: &str, command: &str, message: &IncomingMessage) -> Result<Option<Reply>, CommandError> {
@@ -206,13 +247,16 @@ impl Commands {
             notification_channel: None,
             notification_route: Some(CHAT_ROUTE.to_owned()),
         };
-        let key = format!("chat-{}", Id::of_content(message.key().as_bytes()));
-        let request = MatchAndExecuteAlias.body(&input).idempotency_key(key);
+        let request = MatchAndExecuteAlias.body(&input).idempotency_key(idempotency_key(message));
         let results = self.api.call(user, self.services.now(), request).await?.results;
         let lines: Vec<String> = results.iter().filter_map(acknowledgement).collect();
         let extra = results.into_iter().next().and_then(|result| result.extra).unwrap_or_default();
         Ok((!lines.is_empty()).then(|| Reply { text: lines.join("\n"), extra }))
     }
+}
+
+fn idempotency_key(message: &IncomingMessage) -> String {
+    format!("chat-{}", Id::of_content(message.key().as_bytes()))
 }
 
 /// Returns the command in a message: in channels, after the prefix or a mention of the bot.

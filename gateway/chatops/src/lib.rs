@@ -11,6 +11,7 @@
 //! client.
 
 mod commands;
+mod decision;
 mod http;
 mod options;
 mod outbox;

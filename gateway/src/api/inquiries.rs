@@ -3,43 +3,61 @@
 use std::sync::Arc;
 
 use api::inquiries::{
-    GetInquiry, InquiringWorkflow, InquiryEntry, InquiryResponse, InquiryRow, ListInquiries, RespondToInquiry,
+    Approval, ApproveInquiry, GetInquiry, InquiringWorkflow, InquiryEntry, InquiryResponse, InquiryRow, ListInquiries,
+    RejectInquiry, RespondToInquiry,
 };
 use auth::{Permission, Target};
 use domain::DomainError;
+use domain::executions::approval::{self, Decision};
 use domain::executions::inquiry::{self, Inquiry};
 use model::schema::validate;
-use model::{Execution, Status, Versioned};
+use model::{Action, Execution, Key, Resource, Status, Versioned};
 use serde_json::Value;
-use store::{Condition, Order, StoreExt};
+use store::{Condition, Order, Query, StoreExt};
 
 use super::executions::row;
+use crate::auth::authorization::permission_error;
 use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
 use crate::lookup;
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
-    routes_of![ListInquiries, GetInquiry, RespondToInquiry]
+    routes_of![ListInquiries, GetInquiry, RespondToInquiry, ApproveInquiry, RejectInquiry]
 }
 
 const LIST: ListSpec =
     ListSpec { page_size: Some(20), has_offset: false, order: &[Order::Asc("start_timestamp")], ..ListSpec::DEFAULT };
 
+/// Maximum number of actions whose completed inquiries are listed.
+const MAX_INQUIRY_ACTIONS: u64 = 500;
+
 impl Handler for ListInquiries {
-    const SPEC: Spec = Spec::requires("List pending inquiries.", Permission::InquiryList).list(&LIST);
+    const SPEC: Spec = Spec::requires("List pending or completed inquiries.", Permission::InquiryList).list(&LIST);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<InquiryEntry>>> {
         let query = Self::query(&ctx)?;
         let mut list = List::new(&ctx, &query.list, &[])?;
         let shows_rows = query.view.as_deref() == Some("row");
-        list.find.conds.push(Condition::Eq("status", Status::Pending.into()));
-        list.find.conds.push(Condition::Eq("runner", inquiry::RUNNER.into()));
+        let runners = inquiry::RUNNERS.map(Key::from).to_vec();
+        match query.state.as_deref().unwrap_or("pending") {
+            "pending" => list.find.conds.push(Condition::Eq("status", Status::Pending.into())),
+            "completed" => {
+                // No index finds executions by their runner, and nearly all are completed, so the action has to select them.
+                let asking = Query::filter(Condition::In("runner_type", runners.clone()));
+                let actions =
+                    ctx.services().store.distinct(Action::COLLECTION, "ref", &asking, MAX_INQUIRY_ACTIONS).await?;
+                list.find.conds.extend([Condition::In("action", actions), Condition::Present("end_timestamp")]);
+                list.find.order = vec![Order::Desc("start_timestamp")];
+            }
+            _ => return Err(ApiError::bad_request("The state must be \"pending\" or \"completed\".").field("state")),
+        }
+        list.find.conds.push(Condition::In("runner", runners));
         // Isolation doesn't apply: the person who is asked is seldom the one who runs the workflow.
         let show = move |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move {
             let asked = inquiry::read(ctx.services(), &row).await?;
             Ok(match shows_rows {
-                true => InquiryEntry::Row(with_origin(&ctx, &row, asked).await?),
-                false => InquiryEntry::Plain(asked.into_api(row.id)),
+                true => InquiryEntry::Row(Box::new(with_origin(&ctx, &row, asked).await?)),
+                false => InquiryEntry::Plain(Box::new(asked.into_api(row.id))),
             })
         };
         list.answer(ctx, View::each(show)).await
@@ -62,43 +80,88 @@ impl Handler for RespondToInquiry {
         let response = Self::body(&ctx)?.response;
         let (execution, asked) = waiting(&ctx, &self.id).await?;
         let id = execution.id.to_string();
-        if !can_respond(&ctx, &asked) {
-            return Err(ApiError::forbidden(format!(
-                "User \"{}\" does not have permission to respond to inquiry \"{id}\".",
-                ctx.identity.user
-            )));
-        }
+        require_responder(&ctx, &execution, &asked, &workflow_of(&ctx, &execution).await?.1)?;
         validate(&Value::Object(asked.schema), &Value::Object(response.clone())).map_err(|error| {
             let fault = format!("Response for inquiry \"{id}\" did not pass schema validation. {error}");
             ApiError { field: error.field, ..ApiError::bad_request(fault) }
         })?;
-        match inquiry::respond(ctx.services(), &execution, &response, &ctx.identity.user).await {
-            Ok(_) => Response::json(&InquiryResponse { id, response }),
-            // Another response, or the timeout, came first.
-            Err(DomainError::Superseded(_)) => {
-                waiting(&ctx, &self.id).await?;
-                Err(answered(&id))
-            }
-            Err(error) => Err(error.into()),
-        }
+        let (services, user) = (ctx.services(), &ctx.identity.user);
+        let stored = if asked.approval.is_some() {
+            let decision = serde_json::from_value(response.clone().into()).map_err(ApiError::bad_request)?;
+            approval::decide(services, &execution, decision, user).await.map(drop)
+        } else {
+            inquiry::respond(services, &execution, &response, user).await.map(drop)
+        };
+        explain_conflict(&ctx, &id, stored).await?;
+        Response::json(&InquiryResponse { id, response })
     }
 }
 
-/// Adds who asks, since when and until when, for which workflow, and whether the caller may respond.
-async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry) -> Result<InquiryRow> {
+impl Handler for ApproveInquiry {
+    const SPEC: Spec = Spec::requires("Approve a pending approval.", Permission::InquiryRespond);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Approval>> {
+        decide(&ctx, &self.id, Decision { approved: true, comment: Self::body(&ctx)?.comment }).await
+    }
+}
+
+impl Handler for RejectInquiry {
+    const SPEC: Spec = Spec::requires("Reject a pending approval.", Permission::InquiryRespond);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Approval>> {
+        decide(&ctx, &self.id, Decision { approved: false, comment: Self::body(&ctx)?.comment }).await
+    }
+}
+
+async fn decide(ctx: &RequestContext, id: &str, decision: Decision) -> Result<Response<Approval>> {
+    let (execution, asked) = waiting(ctx, id).await?;
+    if asked.approval.is_none() {
+        let fault =
+            format!("Inquiry \"{id}\" is not an approval. Respond in the web UI, or with \"st2 inquiry respond\".");
+        return Err(ApiError::bad_request(fault));
+    }
+    require_responder(ctx, &execution, &asked, &workflow_of(ctx, &execution).await?.1)?;
+    let stored = approval::decide(ctx.services(), &execution, decision, &ctx.identity.user).await;
+    Response::json(&explain_conflict(ctx, id, stored).await?)
+}
+
+/// Returns 400 with what became of the inquiry if another response, the deadline or a cancellation came first.
+async fn explain_conflict<T>(ctx: &RequestContext, id: &str, stored: Result<T, DomainError>) -> Result<T> {
+    if let Err(DomainError::Superseded(_)) = stored {
+        waiting(ctx, id).await?;
+    }
+    Ok(stored?)
+}
+
+/// Returns the workflow that asks, and the resource on which permissions for its inquiries count.
+async fn workflow_of(ctx: &RequestContext, execution: &Execution) -> Result<(Option<Versioned<Execution>>, Target)> {
     let parent = match execution.parent {
         Some(parent) => ctx.services().store.read::<Execution>(parent).await?,
         None => None,
     };
     let target = parent.as_ref().map_or_else(|| Target::plain("inquiry"), |parent| Target::action(&parent.action));
+    Ok((parent, target))
+}
+
+/// Adds who asks, since when and until when, for which workflow, and whether the caller may respond.
+async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry) -> Result<InquiryRow> {
+    let (parent, target) = workflow_of(ctx, execution).await?;
     let has_permission = ctx.identity.grants.can_on(Permission::InquiryRespond, &target);
     let task = row::task(execution).and_then(|task| task.name);
+    let title = asked.approval.as_ref().map(|approval| approval.title.clone());
+    let description = || Some(asked.schema.get("description")?.as_str()?.lines().next()?.to_owned());
     Ok(InquiryRow {
+        question: title.or_else(|| row::question(&asked.schema)).or_else(description).unwrap_or_default(),
+        status: execution.status,
+        completed_at: execution.end_timestamp,
+        responded_by: execution.context.resumed_by.get().cloned(),
         asked_at: execution.start_timestamp,
-        expires_at: asked.expires_at(execution.start_timestamp),
+        expires_at: execution.expires_at.or_else(|| asked.expires_at(execution.start_timestamp)),
         asked_by: execution.user().map(str::to_owned),
         workflow: parent.map(|parent| InquiringWorkflow { id: parent.id, action: parent.doc.action, task }),
-        may_answer: has_permission && can_respond(ctx, &asked),
+        may_answer: has_permission
+            && is_open(ctx, execution)
+            && require_responder(ctx, execution, &asked, &target).is_ok(),
         inquiry: asked.into_api(execution.id),
     })
 }
@@ -107,28 +170,50 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
 async fn waiting(ctx: &RequestContext, text: &str) -> Result<(Versioned<Execution>, Inquiry)> {
     let found = lookup::by_id::<Execution>(ctx.services(), text).await?;
     let found = found.ok_or_else(|| ApiError::not_found("The resource could not be found."))?;
-    if found.runner_type != inquiry::RUNNER {
+    if !inquiry::is_inquiry(&found) {
         return Err(ApiError::bad_request(format!("Action execution \"{text}\" is not an inquiry.")));
     }
-    match found.status {
-        Status::Pending => {
-            let asked = inquiry::read(ctx.services(), &found).await?;
-            Ok((found, asked))
-        }
-        Status::Timeout => {
-            Err(ApiError::bad_request(format!("Inquiry \"{text}\" timed out and cannot be responded to.")))
-        }
-        _ => Err(answered(text)),
+    let asked = inquiry::read(ctx.services(), &found).await?;
+    if is_open(ctx, &found) {
+        return Ok((found, asked));
     }
+    let reason = match (found.status, asked.approval) {
+        (Status::Pending | Status::Timeout, _) => "timed out and cannot be responded to".to_owned(),
+        (_, None) => "has already been responded to".to_owned(),
+        (_, Some(Approval { approved, decided_by: Some(user), .. })) => {
+            format!("was already {} by {user}", if approved { "approved" } else { "rejected" })
+        }
+        (Status::Canceling | Status::Canceled, _) => "was canceled".to_owned(),
+        (status, _) => format!("is not waiting for a decision: its status is {status}"),
+    };
+    Err(ApiError::bad_request(format!("Inquiry \"{text}\" {reason}.")))
 }
 
-fn answered(id: &str) -> ApiError {
-    ApiError::bad_request(format!("Inquiry \"{id}\" has already been responded to."))
+fn is_open(ctx: &RequestContext, execution: &Execution) -> bool {
+    execution.status == Status::Pending && !inquiry::is_overdue(execution, ctx.services().now())
 }
 
-/// Returns `true` if the caller may respond to the inquiry. Without RBAC everybody has every role.
-fn can_respond(ctx: &RequestContext, asked: &Inquiry) -> bool {
+/// Returns 403 unless the inquiry lets the caller respond. Without RBAC everybody has every role.
+fn require_responder(ctx: &RequestContext, execution: &Execution, asked: &Inquiry, workflow: &Target) -> Result<()> {
+    let (id, user) = (execution.id, &ctx.identity.user);
+    if asked.approval.is_some() && !ctx.identity.grants.can_decide_approval(workflow) {
+        return Err(permission_error(user, Permission::InquiryRespond, None));
+    }
+    if asked.approval.as_ref().is_some_and(|asked| !asked.allow_requester) && approval::is_requester(execution, user) {
+        return Err(ApiError::forbidden(format!(
+            "User \"{user}\" requested approval \"{id}\", so someone else has to decide."
+        )));
+    }
     let has_role =
         !ctx.gateway.options.auth.access.enabled() || asked.roles.iter().any(|role| ctx.identity.grants.has_role(role));
-    (asked.roles.is_empty() || has_role) && (asked.users.is_empty() || asked.users.contains(&ctx.identity.user))
+    if (asked.roles.is_empty() || has_role) && (asked.users.is_empty() || asked.users.contains(user)) {
+        return Ok(());
+    }
+    let mut fault = format!("User \"{user}\" does not have permission to respond to inquiry \"{id}\".");
+    for (kind, names) in [("users", &asked.users), ("roles", &asked.roles)] {
+        if asked.approval.is_some() && !names.is_empty() {
+            fault.push_str(&format!(" It is limited to these {kind}: {}.", names.join(", ")));
+        }
+    }
+    Err(ApiError::forbidden(fault))
 }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::rules::{RuleTrial, RuleTrialInput, RuleTrials, TryRules};
 use auth::{Permission, Target};
+use domain::flow_control::replay::replay;
 use domain::rule_trials::{Trial, TriedRule, try_rules};
 use domain::rules::draft;
 use model::{AuditEvent, Object, Rule, Trigger, TriggerInstance};
@@ -12,7 +13,7 @@ use serde::Serialize;
 use serde_json::Value;
 use store::{Order, Query as Find};
 
-use super::rules::{input, require_action, require_rule};
+use super::rules::{input, is_own, require_action, require_rule};
 use super::trigger_instances;
 use super::triggers::next_times;
 use crate::http::{ApiError, DocumentPages, Handler, RequestContext, Response, Result, Route, Spec};
@@ -32,6 +33,14 @@ const MAX_TIME: Duration = Duration::from_secs(2);
 const MAX_DETAIL_BYTES: usize = 4 << 20;
 /// Number of times at which a timer will fire that are returned.
 const NEXT_TIMES: usize = 5;
+/// Number of elements of lists from which no earlier event is tried.
+const MAX_ELEMENTS: usize = 5000;
+
+#[derive(Clone, Copy)]
+struct Options {
+    limit: u64,
+    execution_duration: Option<Duration>,
+}
 
 impl Handler for TryRules {
     const SPEC: Spec = Spec::requires(
@@ -41,17 +50,20 @@ impl Handler for TryRules {
     .audited_as(AuditEvent::Read);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RuleTrials>> {
-        let RuleTrialInput { rule, reference, trigger_instance, limit } = Self::body(&ctx)?;
+        let RuleTrialInput { rule, reference, trigger_instance, limit, execution_duration } = Self::body(&ctx)?;
         let instance = match trigger_instance {
             Some(text) => Some(event(&ctx, &text).await?),
             None => None,
         };
-        let limit = limit.unwrap_or(EVENTS).min(MAX_EVENTS);
+        let options = Options {
+            limit: limit.unwrap_or(EVENTS).min(MAX_EVENTS),
+            execution_duration: execution_duration.map(|given| given.0),
+        };
         let trials = match (rule, reference, instance) {
             (Some(_), Some(_), _) => Err(ApiError::bad_request("Specify a \"rule\" or the \"ref\" of one, not both.")),
-            (Some(rule), None, instance) => try_draft(&ctx, &rule.0, instance, limit).await,
-            (None, Some(reference), instance) => try_stored(&ctx, &reference, instance, limit).await,
-            (None, None, Some(instance)) => try_all(&ctx, &instance).await,
+            (Some(rule), None, instance) => Box::pin(try_draft(&ctx, &rule.0, instance, options)).await,
+            (None, Some(reference), instance) => try_stored(&ctx, &reference, instance, options).await,
+            (None, None, Some(instance)) => try_all(&ctx, &instance, options).await,
             (None, None, None) => {
                 Err(ApiError::bad_request("Specify a \"rule\", a \"ref\" or a \"trigger_instance\"."))
             }
@@ -71,7 +83,7 @@ async fn try_draft(
     ctx: &RequestContext,
     rule: &Object,
     instance: Option<TriggerInstance>,
-    limit: u64,
+    options: Options,
 ) -> Result<RuleTrials> {
     let services = ctx.services();
     let input = input(ctx, rule, "default")?;
@@ -87,7 +99,7 @@ async fn try_draft(
         require_action(ctx, &input.rule.action.reference)?;
     }
     let (rule, trigger) = draft(services, &input, old.as_ref().map(|old| &old.doc)).await?;
-    try_one(ctx, Arc::new(rule), &trigger, instance.as_ref(), limit).await
+    try_one(ctx, Arc::new(rule), &trigger, instance.as_ref(), options).await
 }
 
 /// Tries a rule as it is stored. The caller only has to be allowed to view it.
@@ -95,7 +107,7 @@ async fn try_stored(
     ctx: &RequestContext,
     reference: &str,
     instance: Option<TriggerInstance>,
-    limit: u64,
+    options: Options,
 ) -> Result<RuleTrials> {
     let services = ctx.services();
     let found = lookup::by_ref::<Rule>(services, reference).await?;
@@ -103,7 +115,7 @@ async fn try_stored(
     require_stored(ctx, Permission::RuleView, &rule)?;
     let trigger = services.catalog.trigger(&rule.trigger).await?;
     let trigger = trigger.ok_or_else(|| ApiError::not_found(format!("The rule {reference} has no trigger.")))?;
-    try_one(ctx, Arc::new(rule.doc), &trigger, instance.as_ref(), limit).await
+    try_one(ctx, Arc::new(rule.doc), &trigger, instance.as_ref(), options).await
 }
 
 /// Returns 403 unless the caller has the permission on this rule, and isolation doesn't hide it.
@@ -119,7 +131,7 @@ async fn try_one(
     rule: Arc<Rule>,
     trigger: &Trigger,
     instance: Option<&TriggerInstance>,
-    limit: u64,
+    options: Options,
 ) -> Result<RuleTrials> {
     let services = ctx.services();
     let mut rules = vec![TriedRule::new(rule)];
@@ -128,80 +140,100 @@ async fn try_one(
         let others = services.catalog.rules_of(&trigger.reference).await?;
         rules.extend(others.iter().filter(|other| other.id != id).cloned().map(TriedRule::new));
     }
-    let mut answer = Answer { ctx, trials: Vec::new(), detail_bytes: 0 };
-    let begun = Instant::now();
+    let mut answer = Answer { ctx, options, trials: Vec::new(), detail_bytes: 0 };
+    let (begun, mut trials) = (Instant::now(), Vec::new());
     if let Some(instance) = instance {
         if instance.trigger != trigger.reference {
             let fault =
                 format!("The event is an instance of {}, but the rule has a different trigger.", instance.trigger);
             return Err(ApiError::bad_request(fault));
         }
-        let trials = try_rules(services, &rules, instance).await?;
-        answer.add(&rules[0].rule, instance, trials.into_iter().next());
+        trials.extend(try_rules(services, &rules, instance).await?.into_iter().next());
     } else {
-        let latest = Find::eq("trigger", trigger.reference.as_str()).order(Order::Desc("occurrence_time")).limit(limit);
+        let latest =
+            Find::eq("trigger", trigger.reference.as_str()).order(Order::Desc("occurrence_time")).limit(options.limit);
         let mut pages = DocumentPages::find::<TriggerInstance>(ctx, &latest).await?;
         while let Some(instance) = pages.next_row::<TriggerInstance>().await? {
             if !trigger_instances::is_seen(ctx, &instance) {
                 continue;
             }
-            let trials = try_rules(services, &rules, &instance).await?;
-            answer.add(&rules[0].rule, &instance, trials.into_iter().next());
-            if begun.elapsed() > MAX_TIME {
+            trials.extend(try_rules(services, &rules, &instance).await?.into_iter().next());
+            // Only with flow control does a trial depend on the others.
+            if rules[0].rule.flow.is_empty() {
+                answer.add(&rules[0], std::mem::take(&mut trials)).await?;
+            }
+            if begun.elapsed() > MAX_TIME || is_enough(&trials) {
                 break;
             }
         }
     }
+    answer.add(&rules[0], trials).await?;
     let next_times = next_times(trigger, services.now()).take(NEXT_TIMES).collect();
     Ok(RuleTrials { trials: answer.trials, next_times: Some(next_times), hidden: None })
 }
 
+/// Returns `true` if no further trial should wait in memory for the replay.
+fn is_enough(trials: &[Trial]) -> bool {
+    let values =
+        trials.iter().flat_map(|trial| &trial.criteria).map(|criterion| budget::json::footprint(&criterion.value));
+    trials.iter().map(|trial| trial.elements.len()).sum::<usize>() >= MAX_ELEMENTS
+        || values.sum::<usize>() > MAX_DETAIL_BYTES
+}
+
 /// Tries all enabled rules of an event's trigger on it.
-async fn try_all(ctx: &RequestContext, instance: &TriggerInstance) -> Result<RuleTrials> {
+async fn try_all(ctx: &RequestContext, instance: &TriggerInstance, options: Options) -> Result<RuleTrials> {
     let services = ctx.services();
     let rules = services.catalog.rules_of(&instance.trigger).await?;
     let rules: Vec<TriedRule> = rules.iter().cloned().map(TriedRule::new).collect();
-    let mut answer = Answer { ctx, trials: Vec::new(), detail_bytes: 0 };
+    let mut answer = Answer { ctx, options, trials: Vec::new(), detail_bytes: 0 };
     let mut hidden = 0;
     let trials = try_rules(services, &rules, instance).await?;
-    for (TriedRule { rule, .. }, trial) in rules.iter().zip(trials) {
+    for (tried @ TriedRule { rule, .. }, trial) in rules.iter().zip(trials) {
         let target = Target::in_pack("rule", &rule.pack, &rule.name);
         if !is_own(ctx, rule) || ctx.require(Permission::RuleView, target).is_err() {
             hidden += 1;
             continue;
         }
-        answer.add(rule, instance, Some(trial));
+        answer.add(tried, vec![trial]).await?;
     }
     Ok(RuleTrials { trials: answer.trials, next_times: None, hidden: Some(hidden) })
-}
-
-/// Returns `true` unless isolation hides the rule from the caller.
-fn is_own(ctx: &RequestContext, rule: &Rule) -> bool {
-    ctx.isolated_user().is_none_or(|user| rule.user() == user)
 }
 
 /// Trials as a response shows them.
 struct Answer<'a> {
     ctx: &'a RequestContext,
+    options: Options,
     trials: Vec<RuleTrial>,
     detail_bytes: usize,
 }
 
 impl Answer<'_> {
-    fn add(&mut self, rule: &Rule, instance: &TriggerInstance, trial: Option<Trial>) {
-        let Some(Trial { result, reason, criteria, parameters }) = trial else { return };
+    /// Replays the trials of a rule through its flow control, and adds them.
+    async fn add(&mut self, tried: &TriedRule, mut trials: Vec<Trial>) -> Result<()> {
+        Box::pin(replay(self.ctx.services(), tried, &mut trials, self.options.execution_duration)).await?;
+        trials.into_iter().for_each(|trial| self.push(&tried.rule, trial));
+        Ok(())
+    }
+
+    fn push(&mut self, rule: &Rule, trial: Trial) {
+        let Trial { event, result, reason, criteria, parameters, mut decisions, .. } = trial;
         // Parameters can contain keys of the datastore, which the action's executions would show.
         let can_view = self.ctx.require(Permission::ExecutionView, Target::action(&rule.action.reference)).is_ok();
         let criteria = self.within_limit(criteria);
         let parameters = parameters.filter(|_| can_view).and_then(|parameters| self.within_limit(parameters));
+        decisions.retain_mut(|decision| {
+            decision.parameters.take_if(|_| !can_view);
+            self.within_limit(decision).is_some()
+        });
         self.trials.push(RuleTrial {
             result,
             reason,
             criteria,
             parameters,
             rule: rule.reference.clone(),
-            trigger_instance: instance.id,
-            occurrence_time: instance.occurrence_time,
+            trigger_instance: event.instance,
+            occurrence_time: event.occurred_at,
+            decisions,
         });
     }
 

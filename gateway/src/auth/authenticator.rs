@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use auth::{Grants, TtlCache};
 use domain::action_token::{ActionTokenError, PREFIX};
+use http::header::AUTHORIZATION;
 use http::{HeaderMap, StatusCode};
 use model::{ApiKey, Execution, Timestamp, Token, User};
 use store::{Query as Find, StoreExt};
 
-use super::{Identity, Location, SameSite, tokens};
+use super::{Identity, Location, SameSite, schemes, tokens};
 use crate::http::{ApiError, Query, Result};
 use crate::options::GatewayOptions;
 
@@ -23,6 +24,10 @@ enum Credential {
     Token(String),
     /// Hash of the key.
     ApiKey(String),
+    /// A token or an API key: the scheme `Bearer` doesn't say which.
+    Bearer(String),
+    /// Hash of the password of the scheme `Basic`, which must be an API key.
+    Basic(String),
 }
 
 /// Finds the identity behind a request's credentials.
@@ -35,6 +40,7 @@ pub struct Authenticator {
 }
 
 /// Returns the credential of a request. Headers take precedence over query parameters, and these over the cookie.
+/// `Authorization` comes last, because proxies and senders of webhooks also put credentials of their own there.
 fn credential(headers: &HeaderMap, query: &Query) -> Option<(Credential, Location)> {
     let header = |name: &str| headers.get(name).and_then(|v| v.to_str().ok()).filter(|text| !text.is_empty());
     let token = |text: &str| Credential::Token(text.to_owned());
@@ -45,8 +51,17 @@ fn credential(headers: &HeaderMap, query: &Query) -> Option<(Credential, Locatio
         (query.text("x-auth-token").map(token), Location::Query),
         (query.text("st2-api-key").map(key), Location::Query),
         (session_token(headers).map(token), Location::Cookie),
+        (bearer(headers), Location::Header),
     ];
     given.into_iter().find_map(|(credential, location)| Some((credential?, location)))
+}
+
+fn bearer(headers: &HeaderMap) -> Option<Credential> {
+    schemes::bearer(headers).map(|text| Credential::Bearer(text.to_owned()))
+}
+
+fn basic(headers: &HeaderMap) -> Option<Credential> {
+    schemes::basic(headers).map(|(_, password)| Credential::Basic(ApiKey::hash_of(&password)))
 }
 
 pub(super) fn cookies(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
@@ -69,11 +84,31 @@ impl Authenticator {
 
     /// Returns the caller, and the session cookie to set if there is one.
     pub async fn identify(&self, headers: &HeaderMap, query: &Query) -> Result<(Identity, Option<String>)> {
+        self.identify_by(credential(headers, query)).await
+    }
+
+    /// Like [`Self::identify`], but for a webhook, which also accepts the scheme `Basic`. Removes `Authorization` if it
+    /// has a valid credential, because the headers become part of the event.
+    pub async fn identify_sender(&self, headers: &mut HeaderMap, query: &Query) -> Result<(Identity, Option<String>)> {
+        let authorization = bearer(headers).or_else(|| basic(headers));
+        let given = credential(headers, query).or_else(|| Some((authorization.clone()?, Location::Header)));
+        let is_login =
+            self.options.auth.enabled && matches!(given, Some((Credential::Bearer(_) | Credential::Basic(_), _)));
+        let identified = self.identify_by(given).await?;
+        if let Some(authorization) = authorization
+            && (is_login || self.is_accepted(&authorization).await?)
+        {
+            headers.remove(AUTHORIZATION);
+        }
+        Ok(identified)
+    }
+
+    async fn identify_by(&self, given: Option<(Credential, Location)>) -> Result<(Identity, Option<String>)> {
         if !self.options.auth.enabled {
             let user = self.options.services.settings.system_user.clone();
             return Ok((Identity { user, grants: Arc::new(Grants::everything()), ..Identity::default() }, None));
         }
-        let Some((credential, location)) = credential(headers, query) else {
+        let Some((credential, location)) = given else {
             return Err(ApiError::unauthorized("Unauthorized - One of Token or API key required."));
         };
         let now = self.options.services.now();
@@ -103,15 +138,30 @@ impl Authenticator {
 
     /// Returns the caller, without the grants of the user's roles.
     async fn lookup(&self, credential: &Credential, now: Timestamp) -> Result<Identity> {
-        if let Credential::Token(token) = credential
+        if let Credential::Token(token) | Credential::Bearer(token) = credential
             && token.starts_with(PREFIX)
         {
             return self.verify_action_token(token, now).await;
         }
         let read = async {
             match credential {
-                Credential::Token(token) => self.read_token(token, now).await,
-                Credential::ApiKey(hash) => self.read_key(hash).await,
+                Credential::Token(token) => {
+                    self.read_token(token, now).await?.ok_or_else(|| ApiError::unauthorized("Unauthorized"))
+                }
+                Credential::ApiKey(hash) => self.read_key(hash).await?.ok_or_else(|| {
+                    ApiError::unauthorized(format!("Unauthorized - ApiKey with key_hash={hash} not found."))
+                }),
+                Credential::Bearer(text) => match self.read_token(text, now).await? {
+                    Some(identity) => Ok(identity),
+                    None => self
+                        .read_key(&ApiKey::hash_of(text))
+                        .await?
+                        .ok_or_else(|| ApiError::unauthorized("Unauthorized - Unknown token or API key.")),
+                },
+                Credential::Basic(hash) => self
+                    .read_key(hash)
+                    .await?
+                    .ok_or_else(|| ApiError::unauthorized("Unauthorized - The password must be an API key.")),
             }
         };
         let identity = self.known.get_or_load(credential.clone(), read).await?;
@@ -135,31 +185,32 @@ impl Authenticator {
             expiry: Some(token.expiry),
             grants: Arc::new(if token.operator { Grants::everything() } else { Grants::default() }),
             is_action: !token.operator,
+            execution: (!token.operator).then_some(token.execution),
             permissions: token.permissions.map(Arc::from),
             ..Identity::default()
         })
     }
 
-    async fn read_token(&self, token: &str, now: Timestamp) -> Result<Identity> {
+    async fn read_token(&self, token: &str, now: Timestamp) -> Result<Option<Identity>> {
         let Some(found) = tokens::find(&self.options.services, token).await? else {
-            return Err(ApiError::unauthorized("Unauthorized"));
+            return Ok(None);
         };
         check_expiry(Some(found.expiry), now)?;
         self.check_user(&found.user).await?;
         let Token { user, expiry, .. } = found.doc;
-        Ok(Identity { user, expiry: Some(expiry), ..Identity::default() })
+        Ok(Some(Identity { user, expiry: Some(expiry), ..Identity::default() }))
     }
 
-    async fn read_key(&self, hash: &str) -> Result<Identity> {
+    async fn read_key(&self, hash: &str) -> Result<Option<Identity>> {
         let Some(found) = self.options.services.store.find_first::<ApiKey>(&Find::eq("key_hash", hash)).await? else {
-            return Err(ApiError::unauthorized(format!("Unauthorized - ApiKey with key_hash={hash} not found.")));
+            return Ok(None);
         };
         if !found.enabled {
             return Err(ApiError::unauthorized("Unauthorized - API key is disabled."));
         }
         self.check_user(&found.user).await?;
         let ApiKey { user, webhooks, .. } = found.doc;
-        Ok(Identity { user, webhooks: webhooks.into(), ..Identity::default() })
+        Ok(Some(Identity { user, webhooks: webhooks.into(), ..Identity::default() }))
     }
 
     /// Returns 401 if the user was removed after the credential was created, here or in the password backend.
@@ -180,7 +231,11 @@ impl Authenticator {
     }
 
     pub async fn is_valid(&self, token: &str) -> Result<bool> {
-        match self.lookup(&Credential::Token(token.to_owned()), self.options.services.now()).await {
+        self.is_accepted(&Credential::Token(token.to_owned())).await
+    }
+
+    async fn is_accepted(&self, credential: &Credential) -> Result<bool> {
+        match self.lookup(credential, self.options.services.now()).await {
             Ok(_) => Ok(true),
             Err(error) if error.status == StatusCode::UNAUTHORIZED => Ok(false),
             Err(error) => Err(error),

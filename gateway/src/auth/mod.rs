@@ -5,6 +5,7 @@
 //! * [`tokens`] and [`sso`] are the endpoints of the auth service; [`throttle`] slows down the guessing of passwords.
 //! * [`user_sessions`] lists tokens, and [`sign_out`] ends them; [`removed_users`] locks out users who are gone from the
 //!   password backend, and [`provider_check`] asks identity providers about theirs.
+//! * [`signatures`] verifies the requests of webhooks' senders that sign instead of logging in.
 //! * [`trusted_proxies`] finds client addresses behind proxies.
 //! * [`origin`] protects from pages of other sites, [`host`] from those that pretend to be the node's own.
 //! * [`rate`] limits how much one caller gets.
@@ -18,8 +19,10 @@ pub mod origin;
 pub mod provider_check;
 pub mod rate;
 pub mod removed_users;
+mod schemes;
 pub mod session;
 pub mod sign_out;
+pub mod signatures;
 pub mod sso;
 pub mod throttle;
 pub mod tokens;
@@ -32,7 +35,7 @@ use std::time::Duration;
 use ::auth::sso::Provider;
 use ::auth::{AuthBackend, Grants};
 use auth::Permission;
-use model::Timestamp;
+use model::{Timestamp, WebhookSettings};
 
 use self::access::Access;
 use self::trusted_proxies::TrustedProxies;
@@ -77,6 +80,17 @@ pub enum SameSite {
     Unset,
 }
 
+/// The way in which a request is authenticated.
+#[derive(Debug)]
+pub enum Authentication {
+    /// The route is public.
+    Anonymous,
+    /// A valid token or API key, and the session cookie to set.
+    Login { identity: Identity, cookie: Option<String> },
+    /// A signature, which has yet to be verified with these settings.
+    Signature(Arc<WebhookSettings>),
+}
+
 /// The caller of a request; by default one without login and permissions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Identity {
@@ -92,6 +106,8 @@ pub struct Identity {
     /// Calls with the token of an action or a sensor, which ends with it and doesn't give access to everything
     /// ([`Callers::People`](crate::http::route::Callers::People)).
     pub is_action: bool,
+    /// The execution to which such a token was issued.
+    pub execution: Option<model::Id>,
     /// The only webhooks that the caller's API key may send to; empty for callers without this limit.
     pub webhooks: Arc<[String]>,
     /// The only permissions that the caller's token may use ([`domain::token_permissions`]).

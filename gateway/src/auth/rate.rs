@@ -36,6 +36,9 @@ fn take(bucket: &mut Bucket, rate: RateLimit, now: Instant) -> Result<(), Durati
 /// bucket.
 const MAX_CALLERS: usize = 8192;
 
+/// Maximum number of large bodies whose signature isn't verified yet. Anybody can send them, and they take memory.
+const MAX_UNVERIFIED_BODIES: usize = 16;
+
 #[derive(Debug)]
 pub struct Admission {
     limits: Limits,
@@ -44,6 +47,7 @@ pub struct Admission {
     /// Requests of users whose bodies are being received, and such requests without a login.
     user_bodies: QuotaPool,
     anonymous_bodies: QuotaPool,
+    unverified_bodies: QuotaPool,
     /// Requests without a login that are processed.
     anonymous: QuotaPool,
 }
@@ -55,6 +59,7 @@ impl Admission {
             in_flight: Arc::new(Semaphore::new(limits.max_in_flight.min(Semaphore::MAX_PERMITS))),
             user_bodies: QuotaPool::default(),
             anonymous_bodies: QuotaPool::default(),
+            unverified_bodies: QuotaPool::default(),
             anonymous: QuotaPool::default(),
             limits,
         }
@@ -72,6 +77,13 @@ impl Admission {
     pub fn receive_anonymous(&self, address: &str) -> Result<QuotaGuard> {
         let (own, all) = (self.limits.max_pending, self.limits.max_connections);
         self.anonymous_bodies.try_acquire(address, own, all).ok_or_else(too_many_pending)
+    }
+
+    /// Takes a further slot for a signed body that may be larger than others without a login. One address gets half.
+    pub fn receive_unverified(&self, address: &str) -> Result<QuotaGuard> {
+        self.unverified_bodies
+            .try_acquire(address, MAX_UNVERIFIED_BODIES / 2, MAX_UNVERIFIED_BODIES)
+            .ok_or_else(too_many_pending)
     }
 
     /// Takes the slots of a request that has arrived completely. Requests without a login, of which `anonymous` is the

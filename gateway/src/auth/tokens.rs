@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use api::tokens::{CreateToken, TokenInput, TokenValidation, ValidateToken};
-use base64::Engine as _;
 use domain::Services;
 use http::header::{CACHE_CONTROL, HeaderName};
 use model::{AuditEvent, Id, Object, RoleAssignment, Token, User, Versioned};
@@ -26,14 +25,7 @@ fn refused() -> ApiError {
 
 /// Returns user and password of a Basic `Authorization` header.
 fn basic(ctx: &RequestContext) -> Option<(String, String)> {
-    let (scheme, encoded) = ctx.header("authorization")?.split_once(' ')?;
-    if !scheme.eq_ignore_ascii_case("basic") {
-        return None;
-    }
-    let decoded = base64::engine::general_purpose::STANDARD.decode(encoded.trim()).ok()?;
-    let text = String::from_utf8(decoded).ok()?;
-    let (user, password) = text.split_once(':')?;
-    (!user.is_empty()).then(|| (user.to_owned(), password.to_owned()))
+    super::schemes::basic(&ctx.headers).filter(|(user, _)| !user.is_empty())
 }
 
 /// Returns the user if the password is right. If that takes too long, because of the backend or of other attempts, the

@@ -72,6 +72,10 @@ async fn collect(mut body: Body, limit: usize, setting: &str) -> Result<Bytes> {
     // The parser rejects a body whose value is too large, and a text has no value.
     let parsed = (all.len() > SMALL_BODY_BYTES).then(|| measure(&all).bytes);
     let parsed = parsed.filter(|bytes| *bytes <= budget::limits().document_memory()).unwrap_or(0);
+    // There must be room for one more: the allocator keeps freed copies for a while, and the scheduler reads its own.
+    let unparsed = budget::mark();
+    budget::hold((COPIES + 1) * parsed).await.map_err(over)?;
+    unparsed.refund();
     budget::hold(COPIES * parsed).await.map_err(over)?;
     Ok(all.freeze())
 }
@@ -98,8 +102,7 @@ pub fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value> {
         Some(value) => value.to_str().map_err(|_| refused("Content-Type is not text"))?,
         None => "application/json",
     };
-    let essence = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
-    match essence.as_str() {
+    match essence(content_type).as_str() {
         "application/json" | "" => json(&decoded(content_type, body)),
         "text/plain" => match std::str::from_utf8(&decoded(content_type, body)) {
             Ok(text) => Ok(Value::from(text)),
@@ -108,6 +111,11 @@ pub fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value> {
         "application/x-www-form-urlencoded" | "multipart/form-data" => form(body),
         _ => Err(refused(format!("Unsupported Content-Type: \"{content_type}\""))),
     }
+}
+
+/// Returns a content type in lower case, without its parameters.
+pub fn essence(content_type: &str) -> String {
+    content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
 /// Returns the body in UTF-8, without a byte order mark. The declared `charset` is ignored if the body is valid UTF-8:
@@ -140,7 +148,8 @@ fn form(body: &[u8]) -> Result<Value> {
     Ok(Value::Object(object))
 }
 
-fn json(body: &[u8]) -> Result<Value> {
+/// Parses JSON within the limits on depth and memory. An empty body is `{}`.
+pub fn json(body: &[u8]) -> Result<Value> {
     if body.iter().all(u8::is_ascii_whitespace) {
         return Ok(Value::Object(Object::new()));
     }

@@ -18,6 +18,7 @@ use store::{Batch, StoreError, StoreExt};
 use crate::audit::AuditedCall;
 use crate::auth::Identity;
 use crate::auth::authorization;
+use crate::auth::signatures::SignedDelivery;
 use crate::http::body;
 use crate::http::query::Params;
 use crate::http::route::{Route, RouteAccess};
@@ -46,6 +47,8 @@ pub struct RequestContext {
     pub headers: HeaderMap,
     pub body: Bytes,
     pub identity: Identity,
+    /// Set if a webhook's signature has replaced the login.
+    pub signed: Option<SignedDelivery>,
     /// Id for the resource that the request creates, derived from its idempotency key. A resource that exists under
     /// this id was created by the same request.
     pub derived_id: Option<Id>,

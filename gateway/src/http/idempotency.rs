@@ -23,7 +23,7 @@ use store::{Batch, StoreError, StoreExt};
 use super::{ApiError, Reply, Result};
 
 const KEY: HeaderName = HeaderName::from_static("idempotency-key");
-const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
+pub const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
 const MAX_KEY_BYTES: usize = 255;
 /// Time for which responses are kept.
 const RECORD_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);

@@ -15,7 +15,7 @@ use store::Document;
 
 use super::compression::{accepts_gzip, gzip};
 use super::list_cache::{self, CachedList, ListKey};
-use super::{ApiError, DocumentPages, List, Reply, RequestContext, Response, Result, count_headers};
+use super::{ApiError, DocumentPages, List, Projection, Reply, RequestContext, Response, Result, count_headers};
 
 /// Maximum size in bytes of a list that is sent as a whole.
 const MAX_WHOLE_BYTES: usize = 8 << 20;
@@ -66,6 +66,13 @@ impl<T: Resource, A: Serialize + Send + 'static> View<T, A> {
         Self::new(show).cached(String::new(), |_| true)
     }
 
+    /// Responds with these documents, which are rendered as fast as the client reads.
+    pub fn stream(self, ctx: RequestContext, pages: DocumentPages) -> Response<Vec<A>> {
+        let (ctx, text) = (Arc::new(ctx), vec![b'[']);
+        let list = Rendering { ctx, projection: None, pages, view: self, rows: None, text, is_first: true };
+        if list.pages.is_finished() { Response::rendered(Reply::json_text("[]")) } else { list.stream() }
+    }
+
     /// Caches what is shown, under this name.
     #[must_use]
     pub fn cached(self, name: String, is_lasting: fn(&T) -> bool) -> Self {
@@ -75,7 +82,8 @@ impl<T: Resource, A: Serialize + Send + 'static> View<T, A> {
 
 struct Rendering<T, A> {
     ctx: Arc<RequestContext>,
-    list: List,
+    /// `None` shows all attributes.
+    projection: Option<Projection>,
     pages: DocumentPages,
     view: View<T, A>,
     /// Name under which single entries are cached.
@@ -166,7 +174,11 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
             return Ok(Vec::new());
         }
         let entries = (self.view.show)(self.ctx.clone(), documents).await?;
-        entries.iter().map(|entry| self.list.projection.render(entry).map(Bytes::from)).collect()
+        let render = |entry| match &self.projection {
+            Some(projection) => projection.render(entry),
+            None => serde_json::to_vec(entry).map_err(ApiError::internal),
+        };
+        entries.iter().map(|entry| render(entry).map(Bytes::from)).collect()
     }
 
     /// Sends the text, and renders the rest as fast as the client reads. After an error the connection ends before the
@@ -216,7 +228,15 @@ impl List {
         let total = self.total::<T>(&ctx, pages.count).await?;
         let rows = name.filter(|_| pages.count <= MAX_CACHED_ROWS).map(Arc::from);
         let ctx = Arc::new(ctx);
-        let mut list = Rendering { ctx: ctx.clone(), list: self, pages, view, rows, text: vec![b'['], is_first: true };
+        let mut list = Rendering {
+            ctx: ctx.clone(),
+            projection: Some(self.projection),
+            pages,
+            view,
+            rows,
+            text: vec![b'['],
+            is_first: true,
+        };
         loop {
             list.render_page().await?;
             if list.pages.is_finished() {

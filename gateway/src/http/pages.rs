@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use domain::Services;
 use model::{Collection, Id, Resource, Versioned};
-use store::{Condition, Document, Order, Query as Find, StoreExt};
+use store::{Condition, Document, Order, Query as Find, Store, StoreError, StoreExt};
 
 use super::{ApiError, List, RequestContext, Result, too_long};
+use crate::lookup;
 
 /// Number of documents that `X-Total-Count` counts beyond a page: counting a year's history would take seconds, for
 /// each list.
@@ -28,7 +29,7 @@ const MAX_PAGE_BYTES: usize = 8 << 20;
 /// moment: each page has its documents as they are when it is read, without those that no longer match.
 #[derive(Debug)]
 pub struct DocumentPages {
-    services: Arc<Services>,
+    store: Arc<dyn Store>,
     collection: &'static Collection,
     conds: Vec<Condition>,
     /// Documents that were read, until they are taken.
@@ -42,27 +43,44 @@ pub struct DocumentPages {
 impl DocumentPages {
     /// Finds documents; 400 if they are more than `api.max_rows`.
     pub async fn find<T: Resource>(ctx: &RequestContext, find: &Find) -> Result<Self> {
-        let (services, collection) = (ctx.gateway.options.services.clone(), T::COLLECTION);
         let max = ctx.gateway.options.limits.max_rows;
         // One more than may be returned, to notice when there are more.
         let most = max.saturating_add(1);
         let limit = find.limit.unwrap_or(most).min(most);
         let find = find.clone().limit(limit);
-        let mut read = None;
-        if limit <= MAX_PAGE_SIZE as u64 {
-            let find = find.clone().max_bytes(MAX_PAGE_BYTES);
-            read = Some(services.store.find(collection, &find).await?).filter(|read| !find.is_cut(read));
-        }
-        let (read, ids) = match read {
-            Some(read) => (read, Vec::new()),
-            None => (Vec::new(), services.store.ids(collection, &find).await?),
+        let pages = match limit <= MAX_PAGE_SIZE as u64 {
+            true => Self::read::<T>(ctx.services(), find).await?,
+            false => Self::read_ids::<T>(ctx.services(), find).await?,
         };
-        let count = (read.len() + ids.len()) as u64;
-        if count > max {
-            return Err(too_long(max));
+        if pages.count > max { Err(too_long(max)) } else { Ok(pages) }
+    }
+
+    /// Finds documents of any number. If they fit on one page, that takes a single query.
+    pub async fn read<T: Resource>(services: &Services, find: Find) -> Result<Self, StoreError> {
+        let first = find.clone().max_bytes(MAX_PAGE_BYTES);
+        let Some(read) = Some(services.store.find(T::COLLECTION, &first).await?).filter(|read| !first.is_cut(read))
+        else {
+            return Self::read_ids::<T>(services, find).await;
+        };
+        Ok(Self { count: read.len() as u64, read: read.into_iter(), ..Self::from_ids::<T>(services, Vec::new()) })
+    }
+
+    async fn read_ids<T: Resource>(services: &Services, find: Find) -> Result<Self, StoreError> {
+        let ids = services.store.ids(T::COLLECTION, &find).await?;
+        Ok(Self { conds: find.conds, ..Self::from_ids::<T>(services, ids) })
+    }
+
+    /// Returns the documents with these ids, in this order.
+    pub fn from_ids<T: Resource>(services: &Services, ids: Vec<Id>) -> Self {
+        Self {
+            store: services.store.clone(),
+            collection: T::COLLECTION,
+            conds: Vec::new(),
+            read: Vec::new().into_iter(),
+            count: ids.len() as u64,
+            ids: ids.into_iter(),
+            page_size: FIRST_PAGE_SIZE,
         }
-        let (read, ids, page_size) = (read.into_iter(), ids.into_iter(), FIRST_PAGE_SIZE);
-        Ok(Self { services, collection, conds: find.conds, read, ids, page_size, count })
     }
 
     pub fn is_finished(&self) -> bool {
@@ -70,7 +88,7 @@ impl DocumentPages {
     }
 
     /// Returns the next page; empty ones may come before the last.
-    pub async fn next(&mut self) -> Result<Option<Vec<Document>>> {
+    pub async fn next(&mut self) -> Result<Option<Vec<Document>>, StoreError> {
         if self.read.len() > 0 {
             return Ok(Some(self.read.by_ref().collect()));
         }
@@ -80,7 +98,7 @@ impl DocumentPages {
         }
         let mut find = Find::filter(Condition::IdIn(ids.clone())).max_bytes(MAX_PAGE_BYTES);
         find.conds.extend(self.conds.iter().cloned());
-        let found = self.services.store.find(self.collection, &find).await?;
+        let found = self.store.find(self.collection, &find).await?;
         if ids.len() > 1 && find.is_cut(&found) {
             self.page_size = (found.len() / 4).max(1);
             return Ok(Some(Vec::new()));
@@ -93,10 +111,12 @@ impl DocumentPages {
     }
 
     /// Returns the next document that can be read.
-    pub async fn next_row<T: Resource>(&mut self) -> Result<Option<Versioned<T>>> {
+    pub async fn next_row<T: Resource>(&mut self) -> Result<Option<Versioned<T>>, StoreError> {
         loop {
-            if let Some(row) = self.read.find_map(|document| document.into_resource().ok()) {
-                return Ok(Some(row));
+            for document in self.read.by_ref() {
+                if let Ok(row) = lookup::parse(document).await {
+                    return Ok(Some(row));
+                }
             }
             let Some(page) = self.next().await? else { return Ok(None) };
             self.read = page.into_iter();
@@ -122,6 +142,19 @@ pub async fn find_all<T: Resource>(ctx: &RequestContext, find: Find) -> Result<V
     let max = ctx.gateway.options.limits.max_rows;
     let found = ctx.services().store.find_all::<T>(&find.limit(max.saturating_add(1))).await?;
     if found.len() as u64 > max { Err(too_long(max)) } else { Ok(found) }
+}
+
+/// Returns what `summarize` keeps of each match that can be read. Only one of them is in memory as a whole.
+pub async fn summaries<T: Resource, S>(
+    services: &Services,
+    find: Find,
+    mut summarize: impl FnMut(T) -> Option<S>,
+) -> Result<Vec<S>, StoreError> {
+    let (mut pages, mut kept) = (DocumentPages::read::<T>(services, find).await?, Vec::new());
+    while let Some(row) = pages.next_row::<T>().await? {
+        kept.extend(summarize(row.doc));
+    }
+    Ok(kept)
 }
 
 /// Continues the list behind the entry that `after` names, if the request has one. `kind` is what error texts call it.

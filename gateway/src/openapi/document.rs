@@ -53,12 +53,13 @@ pub fn document() -> Value {
             "version": env!("CARGO_PKG_VERSION"),
         },
         "servers": [{"url": "/"}],
-        "security": [{"token": []}, {"api_key": []}],
+        "security": [{"token": []}, {"api_key": []}, {"bearer": []}],
         "paths": paths,
         "components": {
             "securitySchemes": {
                 "token": {"type": "apiKey", "in": "header", "name": "X-Auth-Token"},
                 "api_key": {"type": "apiKey", "in": "header", "name": "St2-Api-Key"},
+                "bearer": {"type": "http", "scheme": "bearer"},
                 "password": {"type": "http", "scheme": "basic"},
             },
             "schemas": schemas,

@@ -9,16 +9,15 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use budget::json::{VALUE_BYTES, footprint};
 use bus::Event;
-use model::{ResultValue, Timestamp};
+use domain::jobs::JobDocument;
+use model::Timestamp;
 use parking_lot::Mutex;
-use serde_json::Value;
 
 const MAX_CACHED_EVENTS: usize = 2048;
 /// Maximum size of them in bytes, about: those of executions contain parameters and trigger instance.
 const KEPT_BYTES: usize = 32 << 20;
-/// Size of a value in bytes without its text, about.
-const VALUE: usize = 32;
 /// Maximum difference between the clocks and deliveries of two nodes, in microseconds.
 const SLACK: i64 = 2_000_000;
 
@@ -133,29 +132,11 @@ impl History {
 /// Returns the size of an event in bytes, about.
 fn weight(event: &Event) -> usize {
     match event {
-        Event::Execution(_, execution) => {
-            let result = match &execution.result {
-                Some(ResultValue::Inline(result)) => size(result),
-                _ => 0,
-            };
-            let cause = execution.cause.as_ref().map_or(0, |cause| size(&cause.trigger_instance));
-            let given = execution.parameters.values().map(size).sum::<usize>() + execution.context.footprint();
-            result + cause + given
-        }
+        Event::Execution(_, execution) => execution.doc.footprint(),
         Event::Output(chunk) => chunk.data.len(),
-        Event::Announcement { payload, .. } => size(payload),
-        Event::Alias(..) | Event::Content { .. } | Event::Cancel { .. } => VALUE,
+        Event::Announcement { payload, .. } => footprint(payload),
+        Event::Alias(..) | Event::Content { .. } | Event::Cancel { .. } => VALUE_BYTES,
     }
-}
-
-fn size(value: &Value) -> usize {
-    let below = match value {
-        Value::String(text) => text.len(),
-        Value::Array(items) => items.iter().map(size).sum(),
-        Value::Object(fields) => fields.iter().map(|(name, value)| name.len() + size(value)).sum(),
-        Value::Null | Value::Bool(_) | Value::Number(_) => 0,
-    };
-    VALUE + below
 }
 
 #[cfg(test)]

@@ -67,13 +67,15 @@ const MAX_CACHED_OWNERS: usize = 10_000;
 const CHANGES_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Collections of whose changes clients are told, with their names in the API.
-const COLLECTIONS: [(&Collection, ChangedCollection); 10] = [
+const COLLECTIONS: [(&Collection, ChangedCollection); 12] = [
     (model::Action::COLLECTION, ChangedCollection::Actions),
     (model::KeyValue::COLLECTION, ChangedCollection::Keys),
     (model::Pack::COLLECTION, ChangedCollection::Packs),
     (model::PackDeployment::COLLECTION, ChangedCollection::Packs),
     (model::Policy::COLLECTION, ChangedCollection::Policies),
     (model::Rule::COLLECTION, ChangedCollection::Rules),
+    (model::RuleBreaker::COLLECTION, ChangedCollection::Rules),
+    (model::RuleMute::COLLECTION, ChangedCollection::Rules),
     (model::SensorType::COLLECTION, ChangedCollection::SensorTypes),
     (model::SensorReport::COLLECTION, ChangedCollection::SensorStates),
     (model::TriggerInstance::COLLECTION, ChangedCollection::TriggerInstances),

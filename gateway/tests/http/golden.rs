@@ -27,6 +27,7 @@ const DIFFERENCES: &[(&str, &str)] = &[
     ("packs/025-install-execution", "the same"),
     ("packs/026-uninstall-unknown", "the same"),
     ("packs/027-uninstall-execution", "the same"),
+    ("packs/019-register-unknown-type", "webhooks are a further type"),
     ("packs/020-index", "the recorded server's words for a network that is not there"),
     ("packs/021-index-health", "the same"),
     ("packs/022-index-search", "the same"),

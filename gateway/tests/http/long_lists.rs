@@ -26,6 +26,7 @@ async fn fill(server: &Server, count: usize, size: usize) -> Vec<Id> {
             trace_context: None,
             check_at: None,
             failure_reason: None,
+            caused_by: None,
         };
         ids.push(instance.id);
         batch.insert(&instance);

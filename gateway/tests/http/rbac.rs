@@ -100,11 +100,13 @@ pub fn body(pattern: &str) -> Value {
         "/actions" => json!({"name": "new", "pack": "acme", "runner_type": "noop", "entry_point": ""}),
         "/actions/{ref}/clone" => json!({"dest_pack": "acme", "dest_action": "copy"}),
         "/rules" => rule("acme", "acme.noop", webhook("x")),
+        "/rulemutes" => json!({"pack": "acme", "duration": "1h", "reason": "x"}),
         "/executions" => json!({"action": "acme.noop"}),
         "/aliasexecution" => json!({"name": "x", "format": "x", "command": "x", "source_channel": "c"}),
         "/aliasexecution/match_and_execute" => json!({"command": "x", "source_channel": "c", "user": "u"}),
         "/actionalias/match" => json!({"command": "x"}),
         "/actionalias" => json!({"pack": "acme", "name": "y", "action_ref": "acme.noop", "formats": ["x"]}),
+        "/webhooksettings" => json!({"name": "x", "url": "x", "sender": "github", "secret_keys": ["k"]}),
         "/keys/{name}" => json!({"name": "k", "value": "v"}),
         "/workflows/try" => json!({"action": "acme.noop", "definition": "x"}),
         "/expressions/evaluate" => json!({"execution": "last", "expressions": []}),
@@ -484,6 +486,7 @@ async fn events_of_others_are_not_shown_to_isolated_users() {
             trace_context: None,
             check_at: None,
             failure_reason: None,
+            caused_by: None,
         };
         server.insert(&instance).await;
         let enforcement: RuleEnforcement = serde_json::from_value(json!({

@@ -170,6 +170,9 @@ fn enforcement(rule: &Rule, event: &str, failure_reason: Option<&str>, server: &
         rule: EnforcedRule { reference: rule.reference.clone(), id: rule.id, uid: rule.uid.clone() },
         enforced_at: server.now(),
         status: if failure_reason.is_some() { EnforcementStatus::Failed } else { EnforcementStatus::Succeeded },
+        key: None,
+        reason: None,
+        count: None,
     }
 }
 

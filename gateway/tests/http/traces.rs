@@ -20,6 +20,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         trace_context: tag.map(|tag| model::resource::to_object(&json!({"trace_tag": tag}))),
         check_at: None,
         failure_reason: None,
+        caused_by: None,
     };
     server.insert(&instance).await;
     let rule = Id::of_content(b"rule");
@@ -41,6 +42,8 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         trigger: rule,
         trigger_type: rule,
         trigger_instance: json!({}),
+        upstream_rules: Vec::new(),
+        rule_key: None,
     }));
     let mut second = first.clone();
     (second.id, second.liveaction_id) = (Id::fresh(now), Id::fresh(now));
@@ -157,6 +160,7 @@ async fn pages_go_on_to_the_last_trace() {
             trace_context: None,
             check_at: None,
             failure_reason: None,
+            caused_by: None,
         };
         server.insert(&instance).await;
     }

@@ -167,7 +167,13 @@ const METRICS: &[Metric] = &[
         &[],
         "Members of the group without a session, as this node sees them. Without a leader, also those that it can't reach.",
     ),
+    counter(
+        "squall_rule_events_suppressed_total",
+        &["reason"],
+        "Events, or elements of their lists, that flow control, a mute or a suspension kept from firing a rule.",
+    ),
     histogram("squall_rule_seconds", &[], "Time from an event's occurrence until its rules were processed."),
+    gauge("squall_rules_suspended", &[], "Rules that exceeded their rate and have to be resumed."),
     gauge("squall_runner_free_slots", &[], "Further actions that this node would start now; 0 while it is cordoned."),
     counter("squall_sensor_failures_total", &["sensor"], "Failures of sensors on this node."),
     gauge("squall_sensors", &["state"], "Sensors assigned to this node, by state."),

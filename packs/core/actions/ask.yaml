@@ -1,5 +1,5 @@
 ---
 name: ask
-description: Waits for a person's response, for example an approval before a workflow's next task.
+description: Waits for a person to fill in a form. Succeeds with any valid response; for a yes or no, use core.approve.
 runner_type: inquirer
 enabled: true

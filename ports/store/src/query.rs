@@ -75,7 +75,7 @@ pub struct Query {
 }
 
 /// Size of a page whose documents are parsed together, which can take fifty times as much memory.
-pub const PARSED_PAGE_BYTES: usize = 2 << 20;
+pub const PARSED_PAGE_BYTES: usize = 768 << 10;
 
 impl Query {
     pub fn all() -> Self {

@@ -210,6 +210,7 @@ mod tests {
             type_ref: type_ref.into(),
             parameters: json!({"v": version}).as_object().cloned().unwrap_or_default(),
             ref_count,
+            restarted_at: None,
             created_at: Timestamp::from_micros(0),
         })
     }

@@ -200,6 +200,7 @@ impl Bed {
             type_ref: type_ref.to_owned(),
             parameters,
             ref_count: 1,
+            restarted_at: None,
             created_at: self.services.now(),
         };
         self.services.store.insert(&trigger).await.unwrap();

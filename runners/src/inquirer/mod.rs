@@ -1,9 +1,10 @@
 //! `inquirer`: dispatches the inquiry trigger and leaves the execution pending until a person responds.
 
 use async_trait::async_trait;
+use domain::flow_control::lineage::on_behalf_of;
 use domain::triggers::{NewTriggerInstance, dispatch};
 use model::{Id, Status};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 
@@ -17,18 +18,7 @@ impl Runner for Inquirer {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let given = |name: &str| run.parameters.runner.get(name).cloned();
         let route = given("route").unwrap_or_else(|| json!(""));
-        let execution = run.execution;
-        let attempt = execution.attempt.to_string();
-        let event = NewTriggerInstance {
-            trigger: TRIGGER.to_owned(),
-            payload: json!({"id": execution.id, "route": route}),
-            occurrence_time: run.services.now(),
-            id: Some(Id::derive("inquiry", execution.start_timestamp, &[&execution.id.to_string(), &attempt])),
-            trace_context: Some(execution.child_trace_context()),
-            validate: false,
-            fence: None,
-        };
-        dispatch(run.services, event).await?;
+        dispatch_trigger(run, json!({"id": run.execution.id, "route": route})).await?;
         let result = json!({
             "schema": given("schema").unwrap_or_else(|| json!({})),
             "roles": given("roles").unwrap_or_else(|| json!([])),
@@ -38,4 +28,21 @@ impl Runner for Inquirer {
         });
         Ok(AttemptOutcome::new(Status::Pending, result))
     }
+}
+
+/// Dispatches the inquiry trigger, once for each attempt.
+pub(crate) async fn dispatch_trigger(run: &Attempt<'_>, payload: Value) -> Result<(), AttemptError> {
+    let execution = run.execution;
+    let attempt = execution.attempt.to_string();
+    let event = NewTriggerInstance {
+        trigger: TRIGGER.to_owned(),
+        payload,
+        occurrence_time: run.services.now(),
+        id: Some(Id::derive("inquiry", execution.start_timestamp, &[&execution.id.to_string(), &attempt])),
+        trace_context: Some(execution.child_trace_context()),
+        validate: false,
+        fence: None,
+    };
+    on_behalf_of(Some(execution.id), dispatch(run.services, event)).await?;
+    Ok(())
 }

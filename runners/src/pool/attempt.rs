@@ -9,9 +9,10 @@ use domain::DomainError;
 use domain::catalog::Plan;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
+use domain::jobs::{JobDocument, memory_for};
 use domain::masking::SecretTexts;
 use futures::FutureExt;
-use model::{Backoff, Execution, Object, Status, Versioned};
+use model::{Backoff, Execution, Object, Resource, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::OwnedSemaphorePermit;
@@ -63,7 +64,16 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     if delivery.is_redelivered {
         shared.services.crash_guard.note_loss(shared.services.now());
     }
-    let known = domain::jobs::load(&shared.services, *id, hint.as_ref()).await;
+    let stored = if hint.is_some() { Ok(None) } else { shared.services.store.get(Execution::COLLECTION, *id).await };
+    let bytes = if let Ok(Some(stored)) = &stored { memory_for(stored, Execution::COPIES) } else { 0 };
+    let Some(_memory) = shared.memory.try_acquire(*id, bytes) else {
+        // Its next job must not be taken for a repeated delivery.
+        drop(registration);
+        return delivery.ack();
+    };
+    budget::reserve(bytes).await;
+    let known = stored.and_then(|stored| stored.as_ref().map(domain::jobs::parse).transpose());
+    let known = known.map(|known| known.map(Arc::new).or_else(|| hint.clone()));
     if matches!(&known, Ok(Some(known)) if is_for_another_node(shared, known)) {
         drop(registration);
         return pass_on(shared, delivery).await;

@@ -2,6 +2,7 @@
 
 mod attempt;
 mod claims;
+mod memory;
 mod running;
 mod sessions;
 
@@ -23,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
 pub(crate) use self::attempt::until_store_answers;
+use self::memory::MemoryQuota;
 use self::running::ActiveAttempts;
 pub use self::sessions::{LeaseOptions, SessionSource};
 use self::sessions::{Sessions, UsableSessions};
@@ -72,6 +74,7 @@ pub(crate) struct Shared {
     pub sessions: Sessions,
     /// Permits for questions to outside systems, which take no slots.
     pub questions: Semaphore,
+    pub memory: MemoryQuota,
 }
 
 impl RunnerPool {
@@ -85,8 +88,16 @@ impl RunnerPool {
     ) -> Self {
         let host = Host::new(options, tokens, &services.settings);
         let questions = Semaphore::new(MAX_QUESTIONS);
-        let shared =
-            Shared { services, host, registry, running: Arc::default(), sessions: Sessions::new(sessions), questions };
+        let memory = MemoryQuota::new(budget::limits().node_memory / 2);
+        let shared = Shared {
+            services,
+            host,
+            registry,
+            running: Arc::default(),
+            sessions: Sessions::new(sessions),
+            questions,
+            memory,
+        };
         Self { shared: Arc::new(shared) }
     }
 
@@ -123,6 +134,7 @@ impl RunnerPool {
             () = self.follow_cancellations() => Err(BusError::Closed),
             () = self.shared.sessions.follow(&self.shared.running) => Err(BusError::Closed),
             () = self.shared.sessions.keep_leases(&self.shared.services, &self.shared.running) => Err(BusError::Closed),
+            () = self.shared.memory.enqueue_waiters(&*self.shared.services.bus) => Err(BusError::Closed),
             () = self.run_housekeeping() => Err(BusError::Closed),
         }
     }
@@ -154,9 +166,9 @@ impl RunnerPool {
             let shared = self.shared.clone();
             let span = tracing::info_span!("execution", id = %delivery.job.id());
             let attempt = async move {
+                let work = domain::jobs::beside_other_tasks(Box::pin(attempt::serve(&shared, delivery, slot)));
                 // Its claim, if there is one, is released by `release_stale_claims`.
-                if AssertUnwindSafe(budget::unit(attempt::serve(&shared, delivery, slot))).catch_unwind().await.is_err()
-                {
+                if AssertUnwindSafe(budget::unit(work)).catch_unwind().await.is_err() {
                     tracing::error!("the execution's task panicked");
                 }
             };

@@ -362,8 +362,12 @@ impl WorkflowHost for NodeHost {
         }
         for orders in orders.chunks(reconcile::PAGE_SIZE) {
             let query = Query::filter(Condition::IdIn(orders.iter().map(|order| order.id).collect()));
-            for existing in self.services.store.find_all::<Execution>(&query).await.map_err(failed)? {
-                if orders.iter().any(|order| order.id == existing.id && !reconcile::is_for(order, &existing)) {
+            let mut after = None;
+            while let Some(page) = self.services.store.next_page(query.clone(), &mut after).await.map_err(failed)? {
+                let differs = |existing: &Execution| {
+                    orders.iter().any(|order| order.id == existing.id && !reconcile::is_for(order, existing))
+                };
+                if page.iter().any(|existing| differs(&existing.doc)) {
                     return Ok(true);
                 }
             }

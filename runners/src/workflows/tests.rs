@@ -252,7 +252,7 @@ async fn parameters_of_chains_are_rendered_once() {
     launched.input = json!({"text": "{{ st2kv.system.password }} {{ foo }}"});
     launched.chain = Some(Box::new(ChainLink { node: json!({}), notify: None, silent: false }));
     assert_eq!(bench.host().launch(id("w"), &launched).await, Ok(LaunchOutcome::Requested));
-    let parameters = bench.read(launched.id).await.unwrap().parameters;
+    let parameters = Arc::unwrap_or_clone(bench.read(launched.id).await.unwrap().parameters);
     assert_eq!(Value::Object(parameters), launched.input);
 }
 
@@ -263,7 +263,7 @@ async fn tasks_notify_that_the_workflow_lists() {
     let notify = json!({"on_complete": {"routes": ["ops"]}});
     let change = |execution: &mut Execution, _| {
         execution.notify = Some(notify.clone());
-        execution.parameters.insert("notify".to_owned(), json!(["told"]));
+        Arc::make_mut(&mut execution.parameters).insert("notify".to_owned(), json!(["told"]));
         Ok(true)
     };
     executions::update(&bench.services, parent, change).await.unwrap();

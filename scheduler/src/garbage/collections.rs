@@ -6,9 +6,10 @@
 use std::time::Duration;
 
 use model::idempotency::IdempotencyRecord;
+use model::webhook::WebhookDelivery;
 use model::{
     AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, Execution, Id, KeyValue, OutputChunk,
-    RecoveryAttempt, Resource, RuleEnforcement, RunnerLease, Timestamp, Token, TriggerInstance,
+    RecoveryAttempt, Resource, RuleEnforcement, RuleMute, RunnerLease, Timestamp, Token, TriggerInstance,
 };
 use store::{Batch, Condition, Order, Query, StoreError, Write, WriteOutcome};
 
@@ -21,6 +22,8 @@ use crate::settings::GarbageSettings;
 pub(super) const CHAT_MESSAGE_RETENTION: ConfigDuration = ConfigDuration::days(2);
 /// Time for which records of attempts that never ended, and leases of runners, are kept. Recovery needs them for minutes.
 pub(super) const RECOVERY_RETENTION: ConfigDuration = ConfigDuration::days(1);
+/// Time for which mutes are kept after their end, for dry runs.
+pub(super) const MUTE_RETENTION: ConfigDuration = ConfigDuration::days(1);
 
 /// A collection, and the field with the time that decides when its documents are deleted.
 pub(super) type Kind = (&'static Collection, &'static str);
@@ -29,6 +32,7 @@ pub(super) const EXECUTIONS: Kind = (Execution::COLLECTION, "start_timestamp");
 pub(super) const OUTPUTS: Kind = (OutputChunk::COLLECTION, "timestamp");
 pub(super) const TRIGGER_INSTANCES: Kind = (TriggerInstance::COLLECTION, "occurrence_time");
 pub(super) const RULE_ENFORCEMENTS: Kind = (RuleEnforcement::COLLECTION, "enforced_at");
+pub(super) const RULE_MUTES: Kind = (RuleMute::COLLECTION, "until");
 pub(super) const TOKENS: Kind = (Token::COLLECTION, "expiry");
 pub(super) const AUDIT_ENTRIES: Kind = (AuditEntry::COLLECTION, "timestamp");
 /// Some messages to the chat may still wait, if the chat was turned off.
@@ -63,9 +67,11 @@ impl Collector {
         self.delete_found(collection, &query).await
     }
 
-    /// Deletes expired idempotency records.
+    /// Deletes expired idempotency records, and those of deliveries to webhooks.
     pub(super) async fn named_requests(&self) -> Result<u64> {
-        self.delete_found(IdempotencyRecord::COLLECTION, &older("expires_at", self.services.now())).await
+        let expired = older("expires_at", self.services.now());
+        let requests = self.delete_found(IdempotencyRecord::COLLECTION, &expired).await?;
+        Ok(requests + self.delete_found(WebhookDelivery::COLLECTION, &expired).await?)
     }
 
     /// Deletes expired datastore keys, except those that are set again meanwhile.

@@ -1,4 +1,4 @@
-//! Expires inquiries that got no response within their time to live.
+//! Expires inquiries that got no response within the default time to live. Recovery expires those with a deadline.
 
 use domain::DomainError;
 use domain::executions::inquiry;
@@ -31,11 +31,10 @@ impl Collector {
 
     async fn expire(&self, waiting: &Execution) -> Result<bool, DomainError> {
         let asked = inquiry::read(&self.services, waiting).await?;
-        if !asked.is_expired(waiting.start_timestamp, self.services.now()) {
+        if waiting.expires_at.is_some() || !asked.is_expired(waiting.start_timestamp, self.services.now()) {
             return Ok(false);
         }
-        inquiry::complete(&self.services, waiting, Status::Timeout, None).await?;
-        tracing::info!(execution = %waiting.id, "the inquiry expired without a response");
+        inquiry::expire(&self.services, waiting).await?;
         Ok(true)
     }
 }

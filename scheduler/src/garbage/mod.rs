@@ -28,8 +28,8 @@ use crate::Role;
 use crate::queue::pause;
 use crate::settings::GarbageSettings;
 use collections::{
-    AUDIT_ENTRIES, BULK_OPERATIONS, CHAT_MESSAGE_RETENTION, CHAT_MESSAGES, EXECUTIONS, OUTPUTS, RECOVERY_ATTEMPTS,
-    RECOVERY_RETENTION, RULE_ENFORCEMENTS, RUNNER_LEASES, TOKENS, TRIGGER_INSTANCES,
+    AUDIT_ENTRIES, BULK_OPERATIONS, CHAT_MESSAGE_RETENTION, CHAT_MESSAGES, EXECUTIONS, MUTE_RETENTION, OUTPUTS,
+    RECOVERY_ATTEMPTS, RECOVERY_RETENTION, RULE_ENFORCEMENTS, RULE_MUTES, RUNNER_LEASES, TOKENS, TRIGGER_INSTANCES,
 };
 use executions::StuckWorkflows;
 
@@ -127,6 +127,7 @@ impl Collector {
             ("chat_messages", Some(CHAT_MESSAGE_RETENTION), CHAT_MESSAGES),
             ("bulk_operations", settings.audit_ttl, BULK_OPERATIONS),
             ("recovery_attempts", Some(RECOVERY_RETENTION), RECOVERY_ATTEMPTS),
+            ("rule_mutes", Some(MUTE_RETENTION), RULE_MUTES),
             ("runner_leases", Some(RECOVERY_RETENTION), RUNNER_LEASES),
         ] {
             let Some(ttl) = ttl else { continue };

@@ -351,7 +351,7 @@ impl Sweep {
             let mut page = Vec::with_capacity(found.len());
             for document in found {
                 let id = document.id;
-                match document.into_resource::<T>() {
+                match domain::jobs::parse::<T>(&document) {
                     Ok(readable) => page.push(readable),
                     Err(error) if self.backoff.allows(id, Instant::now()) => {
                         tracing::error!(%error, "skipping an unreadable document")

@@ -21,7 +21,7 @@ const MAX_START_ATTEMPTS: u32 = 5;
 pub(super) enum WorkflowCheck {
     /// A workflow's execution, which at this revision no live runner holds.
     Workflow(Id, u64),
-    /// An inquiry that waits for a response, and whose workflow may not know of it.
+    /// An inquiry that waits for a response, and may be overdue or unknown to its workflow.
     Inquiry(Id),
 }
 
@@ -65,7 +65,7 @@ async fn run_all(services: Arc<Services>, errands: Vec<WorkflowCheck>) -> Vec<Id
     for errand in errands {
         let (id, done) = match errand {
             WorkflowCheck::Workflow(id, rev) => (id, look_after(&services, id, rev).await),
-            WorkflowCheck::Inquiry(id) => (id, announce(&services, id).await),
+            WorkflowCheck::Inquiry(id) => (id, check_inquiry(&services, id).await),
         };
         if let Err(error) = unless_changed(done) {
             tracing::debug!(execution = %id, %error, "can't check its workflow now");
@@ -78,9 +78,9 @@ async fn run_all(services: Arc<Services>, errands: Vec<WorkflowCheck>) -> Vec<Id
     unanswered
 }
 
-async fn announce(services: &Services, inquiry: Id) -> Result<()> {
+async fn check_inquiry(services: &Services, inquiry: Id) -> Result<()> {
     if let Some(inquiry) = services.store.read::<Execution>(inquiry).await? {
-        inquiry::notify_workflow(services, Arc::new(inquiry)).await?;
+        inquiry::check(services, Arc::new(inquiry)).await?;
     }
     Ok(())
 }

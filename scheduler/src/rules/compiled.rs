@@ -6,7 +6,7 @@ use std::sync::Arc;
 use domain::Services;
 use domain::catalog::Plan;
 use domain::compiled::{Compile, Compiled};
-use expr::criteria::CompiledCriteria;
+use expr::criteria::{CompiledCriteria, Selector};
 use model::resource::to_object;
 use model::{Id, ResourceSnapshot, Rule, Trigger, TriggerType};
 use parking_lot::Mutex;
@@ -39,6 +39,7 @@ pub(super) struct TriggerRules {
 pub(super) struct CompiledRule {
     pub rule: Arc<Rule>,
     pub criteria: Arc<CompiledCriteria>,
+    pub selector: Selector,
     /// Considered only if no other rule matched.
     pub is_backstop: bool,
     pub snapshot: RuleSnapshot,
@@ -112,6 +113,7 @@ impl Compile for TriggerRules {
                 Some(known) if known.rule.criteria == rule.criteria => known.criteria.clone(),
                 _ => Arc::new(CompiledCriteria::from_stored(&rule.criteria)),
             },
+            selector: Selector::new(&rule.flow),
             is_backstop: rule.rule_type.reference == "backstop",
             snapshot: RuleSnapshot::default(),
             rule: rule.clone(),

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use domain::Services;
 use domain::executions::{ExecutionRequest, PreparedExecution};
-use domain::rule_matching::{execution_request, prepare_execution};
+use domain::flow_control::lineage::Lineage;
+use domain::rule_matching::prepare_execution;
 use model::resource::to_object;
-use model::{EnforcedRule, EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
+use model::rule_key::EventRef;
+use model::{EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
 use serde_json::Value;
 
 use super::compiled::{CompiledRule, TriggerRules};
@@ -16,13 +18,23 @@ use crate::Result;
 pub(super) type Enforced = (RuleEnforcement, Option<PreparedExecution>);
 
 /// Returns a trigger instance as its executions refer to it.
-fn shown_instance(instance: &TriggerInstance) -> Value {
+fn shown_instance(instance: &TriggerInstance, payload: Value) -> Value {
     let mut shown = api::trigger_instances::TriggerInstance::new(instance, Value::Null);
     shown.status = InstanceStatus::Processing;
     let mut shown = to_object(&shown);
     // Added afterwards, so that it is copied only once.
-    shown.insert("payload".to_owned(), instance.payload.clone());
+    shown.insert("payload".to_owned(), payload);
     Value::Object(shown)
+}
+
+/// The event for which a rule fires.
+pub(super) struct Cause<'a> {
+    pub instance: &'a TriggerInstance,
+    /// Index and value of the element, for a rule with `for_each`.
+    pub item: Option<(usize, &'a Value)>,
+    pub lineage: &'a Lineage,
+    /// See [`TriggeredBy::rule_key`].
+    pub rule_key: Option<Id>,
 }
 
 /// Prepares the execution of a rule that matched. Returns only errors of the store; all others go into the enforcement.
@@ -30,11 +42,14 @@ pub(super) async fn enforce(
     services: &Services,
     new: &TriggerRules,
     matched: &CompiledRule,
-    instance: &TriggerInstance,
+    Cause { instance, item, lineage, rule_key }: Cause<'_>,
+    request: ExecutionRequest,
 ) -> Result<Enforced> {
     let rule = &matched.rule;
     let snapshot = matched.snapshot.get(services, rule).await?;
-    let id = Id::derive("rule-execution", instance.occurrence_time, &[&rule.id.to_string(), &instance.id.to_string()]);
+    let id = EventRef::new(instance, item.map(|(index, _)| index)).execution_id(rule.id);
+    // A copy of the whole list in the execution of each element would take quadratic space.
+    let payload = item.map_or_else(|| instance.payload.clone(), |(_, item)| Value::from_iter([("item", item.clone())]));
     let request = ExecutionRequest {
         cause: Some(Arc::new(TriggeredBy {
             rule_ref: rule.reference.clone(),
@@ -45,11 +60,13 @@ pub(super) async fn enforce(
             rule: snapshot.id,
             trigger: new.trigger_snapshot.id,
             trigger_type: new.trigger_type_snapshot.id,
-            trigger_instance: shown_instance(instance),
+            trigger_instance: shown_instance(instance, payload),
+            upstream_rules: lineage.upstream_of(rule),
+            rule_key,
         })),
         id: Some(id),
         snapshots: vec![snapshot, new.trigger_snapshot.clone(), new.trigger_type_snapshot.clone()],
-        ..execution_request(services, rule, instance)
+        ..request
     };
     let prepared = prepare_execution(services, request).await?;
     let outcome = match &prepared {
@@ -68,10 +85,9 @@ pub(super) fn record(
     criterion: Option<usize>,
     outcome: Result<Id, String>,
 ) -> RuleEnforcement {
-    let (rule_id, instance_id) = (rule.id.to_string(), instance.id.to_string());
     let id = match criterion {
-        None => Id::derive("rule-enforcement", instance.occurrence_time, &[&rule_id, &instance_id]),
-        Some(nth) => Id::derive("rule-failure", instance.occurrence_time, &[&rule_id, &instance_id, &nth.to_string()]),
+        None => enforcement_id(rule, instance, 0),
+        Some(nth) => derive_id("rule-failure", rule, instance, Some(nth)),
     };
     let (execution_id, failure_reason) = match outcome {
         Ok(execution) => (Some(execution), None),
@@ -83,7 +99,21 @@ pub(super) fn record(
         execution_id,
         status: if failure_reason.is_some() { EnforcementStatus::Failed } else { EnforcementStatus::Succeeded },
         failure_reason,
-        rule: EnforcedRule { reference: rule.reference.clone(), id: rule.id, uid: rule.uid.clone() },
+        rule: rule.into(),
         enforced_at: services.now(),
+        key: None,
+        reason: None,
+        count: None,
     }
+}
+
+/// Returns the id of the first enforcement for a chunk of an event's elements. An event without a list is chunk 0.
+pub(super) fn enforcement_id(rule: &Rule, instance: &TriggerInstance, chunk: usize) -> Id {
+    derive_id("rule-enforcement", rule, instance, (chunk > 0).then_some(chunk))
+}
+
+fn derive_id(kind: &str, rule: &Rule, instance: &TriggerInstance, number: Option<usize>) -> Id {
+    let (rule, id, number) = (rule.id.to_string(), instance.id.to_string(), number.map(|number| number.to_string()));
+    let parts: Vec<&str> = [rule.as_str(), &id].into_iter().chain(number.as_deref()).collect();
+    Id::derive(kind, instance.occurrence_time, &parts)
 }

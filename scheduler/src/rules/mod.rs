@@ -3,9 +3,11 @@
 //! The rules of a trigger are compiled once and kept until something they are made of changes. For each instance all
 //! rules are matched before any is enforced. Then the executions, the rule enforcements and the instance's status
 //! `processed` are committed together. All ids derive from rule and instance, so repeating an instance changes nothing.
+//! Rules whose decisions depend on earlier events take the path in [`flow`].
 
 mod compiled;
 mod enforce;
+mod flow;
 mod process;
 mod select;
 
@@ -36,6 +38,8 @@ struct RulesEngine {
     /// Long lists of rules are matched for at most as many instances at a time as there are processors.
     blocking_matches: Semaphore,
     processed: Notify,
+    locks: flow::KeyLocks,
+    key_counts: flow::KeyCounts,
 }
 
 /// Processes trigger instances until `cancel`, or until the bus is closed. Any number of nodes run this role.
@@ -43,7 +47,15 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
     Box::pin(async move {
         let rules = CompiledRules::new(settings.cached_triggers);
         let blocking_matches = Semaphore::new(std::thread::available_parallelism().map_or(1, usize::from));
-        let engine = Arc::new(RulesEngine { services, settings, rules, blocking_matches, processed: Notify::new() });
+        let engine = Arc::new(RulesEngine {
+            services,
+            settings,
+            rules,
+            blocking_matches,
+            processed: Notify::new(),
+            locks: flow::KeyLocks::default(),
+            key_counts: flow::KeyCounts::default(),
+        });
         let serving = serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
             let engine = engine.clone();
             async move {
@@ -62,6 +74,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
         });
         tokio::select! {
             () = serving => {}
+            () = flow::check_due_keys(&engine) => {}
             () = publish_processed(&engine) => {}
         }
     })

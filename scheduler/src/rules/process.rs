@@ -3,13 +3,18 @@
 use std::sync::Arc;
 
 use domain::executions::{PreparedExecution, submit};
+use domain::flow_control::brakes::rate_of;
+use domain::flow_control::lineage::Lineage;
+use domain::rule_matching::execution_request;
 use domain::{DomainError, Services};
+use expr::criteria::{Element, Selection};
 use model::{EnforcementStatus, InstanceStatus, RuleEnforcement, TriggerInstance, Versioned};
 use store::{Batch, StoreError, StoreExt};
 
 use super::RulesEngine;
-use super::enforce::{Enforced, enforce};
-use super::select::select;
+use super::enforce::{Cause, Enforced, enforce};
+use super::flow::{self, Target};
+use super::select::{Match, select};
 use crate::Result;
 
 /// Memory of prepared executions from which they are committed before the next rule is enforced.
@@ -55,8 +60,27 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
     let (mut executions, before) = (Vec::new(), budget::mark());
     // Each execution has a copy of the payload.
     let payload_bytes = if matched.len() > 1 { budget::json::footprint(&instance.payload) } else { 0 };
-    for rule in matched {
-        let enforced = enforce(services, &rules, rule, instance).await?;
+    let lineage = if matched.is_empty() { Lineage::default() } else { Lineage::read(services, instance).await? };
+    let (brakes, count) = (services.catalog.brakes().await?, matched.len());
+    for (nth, Match { rule, elements }) in matched.into_iter().enumerate() {
+        let is_limited =
+            || brakes.find(&rule.rule, "", services.now()).is_some() || rate_of(&rule.rule, &lineage).is_some();
+        let whole_event = || vec![Element { item: None, selection: Ok(Selection::default()) }];
+        if let Some(elements) = elements.or_else(|| is_limited().then(whole_event)) {
+            // If nothing else is left to store, the instance's status shares the rule's last commit.
+            let is_last = nth + 1 == count && records.is_empty();
+            let ended = is_last.then(|| with_status(instance, InstanceStatus::Processed));
+            let target = Target { engine, rules: &rules, compiled: rule };
+            let has_ended = Box::pin(flow::on_event(target, instance, &lineage, &elements, ended.as_ref())).await?;
+            if let Some(ended) = ended.filter(|_| has_ended) {
+                observe(services, &ended);
+                return Ok(());
+            }
+            continue;
+        }
+        let cause = Cause { instance, item: None, lineage: &lineage, rule_key: None };
+        let enforced =
+            enforce(services, &rules, rule, cause, execution_request(services, &rule.rule, instance)).await?;
         if apart {
             records.extend(store_individually(services, enforced).await?);
             before.refund();
@@ -102,16 +126,25 @@ async fn end(
     records: Vec<RuleEnforcement>,
     executions: Vec<PreparedExecution>,
 ) -> Result<()> {
-    let mut ended = instance.clone();
-    ended.doc.status = status;
-    ended.doc.check_at = None;
+    let ended = with_status(instance, status);
     let mut batch = Batch::new();
     batch.update(&ended);
     commit(services, batch, records, executions).await?;
-    if let Some(observer) = &services.observer {
-        observer.on_processed(&ended, services.now());
-    }
+    observe(services, &ended);
     Ok(())
+}
+
+fn with_status(instance: &Versioned<TriggerInstance>, status: InstanceStatus) -> Versioned<TriggerInstance> {
+    let mut ended = instance.clone();
+    ended.doc.status = status;
+    ended.doc.check_at = None;
+    ended
+}
+
+fn observe(services: &Services, ended: &Versioned<TriggerInstance>) {
+    if let Some(observer) = &services.observer {
+        observer.on_processed(ended, services.now());
+    }
 }
 
 async fn commit(

@@ -1,12 +1,13 @@
 //! Selects the rules that a trigger instance fires.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use budget::LimitExceeded;
 use domain::DomainError;
 use domain::rule_matching::with_payload;
 use expr::FetchedKeys;
-use expr::criteria::{MatchError, MatchInput, MatchOutcome};
+use expr::criteria::{Element, MatchError, MatchInput, MatchOutcome};
 use model::{RuleEnforcement, Timestamp, TriggerInstance, Versioned};
 
 use super::RulesEngine;
@@ -17,6 +18,13 @@ use crate::Result;
 /// More rules than this are matched on a blocking thread.
 const MAX_RULES_INLINE: usize = 128;
 
+/// A rule that an event concerns.
+pub(super) struct Match<'a> {
+    pub rule: &'a CompiledRule,
+    /// `None` if the rule has no flow control.
+    pub elements: Option<Vec<Element>>,
+}
+
 /// Returns all rules that fire: the standard rules that match or, if none does, the backstop rules that match.
 /// Criteria that fail with an error add to `records`. If a stored rule has an unknown operator, this returns a
 /// [`MatchError`], and then no rule of the instance is enforced.
@@ -25,11 +33,18 @@ pub(super) async fn select<'a>(
     rules: &'a Arc<TriggerRules>,
     instance: &Arc<Versioned<TriggerInstance>>,
     records: &mut Vec<RuleEnforcement>,
-) -> Result<Result<Vec<&'a CompiledRule>, MatchError>> {
+) -> Result<Result<Vec<Match<'a>>, MatchError>> {
+    let (mut matched, mut has_match) = (Vec::new(), false);
     for backstops in [false, true] {
-        let mut matched = Vec::new();
         for (index, decided) in decide_all(engine, rules, instance, backstops).await? {
             let rule = &rules.rules[index];
+            if !rule.rule.flow.is_empty() {
+                let select = |input: &MatchInput<'_>| rule.selector.select(&rule.rule.reference, &rule.criteria, input);
+                let elements = with_payload(&engine.services, &rule.rule, &instance.payload, select).await?;
+                has_match |= elements.iter().any(|element| element.selection.is_ok());
+                matched.extend((!elements.is_empty()).then_some(Match { rule, elements: Some(elements) }));
+                continue;
+            }
             let decided = match decided {
                 Some(decided) => decided,
                 None => {
@@ -46,14 +61,15 @@ pub(super) async fn select<'a>(
                 records.push(record(&engine.services, &rule.rule, instance, Some(nth), Err(reason)));
             }
             if verdict.matched {
-                matched.push(rule);
+                has_match = true;
+                matched.push(Match { rule, elements: None });
             }
         }
-        if !matched.is_empty() {
-            return Ok(Ok(matched));
+        if has_match {
+            break;
         }
     }
-    Ok(Ok(Vec::new()))
+    Ok(Ok(matched))
 }
 
 async fn decide_all(
@@ -72,18 +88,26 @@ async fn decide_all(
     deciding.await.map_err(|error| DomainError::Internal(format!("matching rules: {error}")))
 }
 
-/// Index of a rule, and the outcome of matching it. `None` if the rule reads the datastore, or has to wait for memory.
+/// Index of a rule, and the outcome of matching it. `None` if the rule has flow control, reads the datastore, or has to
+/// wait for memory.
 type Decided = (usize, Option<Result<MatchOutcome, MatchError>>);
 
 /// Matches either the standard rules or the backstop rules. Leaves out those that don't match and have no errors.
 fn decide(rules: &TriggerRules, instance: &TriggerInstance, backstops: bool, now: Timestamp) -> Vec<Decided> {
     let rules = rules.rules.iter().enumerate().filter(|(_, rule)| rule.is_backstop == backstops);
     let keys = FetchedKeys::default();
-    let input = MatchInput::new(&instance.payload, &keys, now);
-    let decided = rules.map(|(index, rule)| (index, budget::observe(|| rule.criteria.matches(&input))));
-    let is_plain_no = |verdict: &MatchOutcome| !verdict.matched && verdict.failures.is_empty();
-    let decided = decided.filter(|(_, (decided, _))| !decided.as_ref().is_ok_and(is_plain_no));
-    // Most criteria read no datastore keys. Those that do have failed, because none is fetched yet.
-    let is_final = |exceeded| keys.take_missing().is_empty() && exceeded != Some(LimitExceeded::Node);
-    decided.map(|(index, (decided, exceeded))| (index, is_final(exceeded).then_some(decided))).collect()
+    let input = LazyCell::new(|| MatchInput::new(&instance.payload, &keys, now));
+    let decide_one = |(index, rule): (usize, &CompiledRule)| {
+        if !rule.rule.flow.is_empty() {
+            return Some((index, None));
+        }
+        let (decided, exceeded) = budget::observe(|| rule.criteria.matches(&input));
+        if decided.as_ref().is_ok_and(|verdict| !verdict.matched && verdict.failures.is_empty()) {
+            return None;
+        }
+        // Most criteria read no datastore keys. Those that do have failed, because none is fetched yet.
+        let is_final = keys.take_missing().is_empty() && exceeded != Some(LimitExceeded::Node);
+        Some((index, is_final.then_some(decided)))
+    };
+    rules.filter_map(decide_one).collect()
 }

@@ -34,8 +34,8 @@ pub(super) enum Acquired {
     All,
     /// The coordinator has put the execution into the queue of the next key.
     Queued,
-    /// No permit is free, and the policy doesn't let the execution wait. It holds no other permits either.
-    Rejected,
+    /// The limit with this index has no free permit, and doesn't let the execution wait. It holds no other permits either.
+    Rejected(usize),
 }
 
 impl PermitRequest {
@@ -85,11 +85,12 @@ impl PermitRequest {
                     return Ok(Acquired::Queued);
                 }
                 AcquireOutcome::NoneFree => {
+                    let index = self.granted.len();
                     self.granted.clear();
                     for other in self.limits.iter().filter(|other| other.key != key) {
                         coordinator.release(&other.key, &request).await?;
                     }
-                    return Ok(Acquired::Rejected);
+                    return Ok(Acquired::Rejected(index));
                 }
             }
         }
@@ -186,7 +187,7 @@ mod tests {
             *state = match now(request.acquire(&self.coordinator)).unwrap() {
                 Acquired::All => State::Runs,
                 Acquired::Queued => State::Waits,
-                Acquired::Rejected => State::Over,
+                Acquired::Rejected(_) => State::Over,
             };
             if *state == State::Runs {
                 self.started.push(n);

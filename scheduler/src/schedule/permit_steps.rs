@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use coordinator::CoordinatorError;
 use domain::executions::{enqueue_for_run, update};
-use domain::permits::{AdmitOutcome, PermitError, admit, mark_waiting, needs_permits, reconcile};
+use domain::permits::{AdmitOutcome, Limit, PermitError, admit, mark_waiting, needs_permits, reconcile};
+use domain::results::StoredResult;
 use domain::{DomainError, Services};
-use model::{Execution, Id, Status, Versioned};
+use model::{Execution, Id, Policy, Status, Versioned};
+use serde_json::json;
 use store::StoreExt;
 
 use super::permit_request::{Acquired, PermitRequest, Waiter};
@@ -65,9 +67,9 @@ async fn try_acquire(
         match acquired {
             Acquired::Queued => return Ok(wait(services, request, known).await?),
             // The release of a holder may have been lost. No check finds that, because nobody waits for this key.
-            Acquired::Rejected if attempt == 1 => {}
-            Acquired::Rejected => {
-                cancel(services, request.execution).await?;
+            Acquired::Rejected(_) if attempt == 1 => {}
+            Acquired::Rejected(index) => {
+                cancel(services, request.execution, &request.limits[index]).await?;
                 return Ok(false);
             }
             Acquired::All => match admit(services, request.execution, known, &request.granted).await? {
@@ -107,7 +109,14 @@ fn release_unused(services: &Services, request: &PermitRequest, stored: &Executi
 }
 
 /// Cancels an execution that its policy doesn't allow. It passes through `canceling`, as StackStorm logs it.
-async fn cancel(services: &Services, id: Id) -> Result<()> {
+async fn cancel(services: &Services, id: Id, limit: &Limit) -> Result<()> {
+    let policy = match limit.policy_id() {
+        Some(policy) => services.store.read::<Policy>(policy).await?,
+        None => None,
+    };
+    let policy = policy.map_or_else(|| limit.key.clone(), |policy| policy.doc.reference);
+    let message = format!("Canceled by policy {policy}: its threshold of {} was reached.", limit.threshold);
+    let result = StoredResult::inline(json!({"message": message, "policy": policy}));
     let canceled = update(services, id, |execution, now| {
         let waits = matches!(execution.status, Status::Requested | Status::Delayed);
         if !waits || !execution.permits.is_empty() {
@@ -116,6 +125,7 @@ async fn cancel(services: &Services, id: Id) -> Result<()> {
         for status in [Status::Canceling, Status::Canceled] {
             execution.transition_to(status, now).map_err(|error| DomainError::Superseded(error.to_string()))?;
         }
+        result.assign_to(execution);
         Ok(true)
     });
     canceled.await.map(drop)

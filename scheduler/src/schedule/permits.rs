@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use coordinator::GrantEvent;
 use domain::permits::{Limit, ReconcileReport, assign_free_slots, limits_for};
-use model::{Execution, Id, Policy, Status, jittered};
+use model::{Execution, Id, Policy, Resource, Status, jittered};
 use rand::seq::IteratorRandom;
 use store::{Condition, Query, StoreExt};
 use tokio::time::Instant;
@@ -125,8 +125,13 @@ impl SchedulerState {
             .and(Condition::Le("action", action.into()))
             .limit(self.settings.max_waiting as u64);
         let mut keys = BTreeMap::new();
-        for execution in self.services.store.find_all::<Execution>(&query).await? {
-            if execution.permits.is_empty() {
+        let ids = self.services.store.ids(Execution::COLLECTION, &query).await?;
+        let (query, mut after) = (Query::filter(Condition::IdIn(ids)), None);
+        while let Some(page) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for execution in page {
+                if !execution.permits.is_empty() || execution.status.is_completed() {
+                    continue;
+                }
                 let limits = limits_for(&self.services, &execution).await?;
                 assign_free_slots(&self.services, execution.id, &limits).await?;
                 keys.extend(limits.into_iter().map(|limit| (limit.key, limit.threshold)));

@@ -4,13 +4,15 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::timer::Schedule;
+use model::timer::{CatchUp, Schedule};
 use model::{Id, Timestamp};
 
 /// If the clock goes back by more than this, it was wrong before, and times taken from it don't count.
 const CLOCK_SKEW_TOLERANCE: Duration = Duration::from_secs(60);
 /// Missed ticks are counted up to this number.
 const COUNT_LIMIT: u64 = 100_000;
+/// Maximum number of missed ticks that fire with [`CatchUp::All`].
+const MAX_CAUGHT_UP_TICKS: usize = 1_000;
 
 /// A tick to fire, at its scheduled time `at`.
 #[derive(Debug, Clone, PartialEq)]
@@ -24,7 +26,7 @@ pub(super) struct Tick {
 pub(super) struct MissedTicks {
     pub reference: Arc<str>,
     pub count: u64,
-    /// `true` if one tick fires for all of them.
+    /// `true` if a later tick fires for all of them.
     pub coalesced: bool,
 }
 
@@ -41,8 +43,10 @@ pub(super) struct Definition {
     pub reference: Arc<str>,
     /// Trace tag of its trigger instances.
     pub trace_tag: Arc<str>,
-    pub created_at: Timestamp,
+    /// Time of the creation or the last restart. The timer has no ticks before it.
+    pub started_at: Timestamp,
     pub schedule: Schedule,
+    pub catch_up: CatchUp,
 }
 
 /// Returns `true` if `at` is so late that only a clock that was ahead can have given it.
@@ -60,7 +64,7 @@ struct Timer {
 
 /// All timers. `floor` is the time up to which an earlier holder of the duty is known to have fired.
 ///
-/// Late ticks within the catch-up window `window` fire. One tick fires for all that are older, and none for a date.
+/// Late ticks within the catch-up window `window` fire. The timer's [`CatchUp`] decides about older ones.
 #[derive(Debug)]
 pub(super) struct Decider {
     window: Duration,
@@ -118,11 +122,14 @@ impl Decider {
     pub(super) fn upsert(&mut self, definition: Definition, now: Timestamp) {
         let id = definition.trigger;
         let cursor = match self.timers.get(&id) {
+            Some(known) if known.definition.schedule != definition.schedule => known.cursor.max(now),
+            Some(known) if known.definition.started_at < definition.started_at => {
+                known.cursor.max(definition.started_at)
+            }
             // The timer hasn't changed, so its progress stays.
-            Some(known) if known.definition.schedule == definition.schedule => return,
-            Some(known) => known.cursor.max(now),
-            // New to this holder: no ticks from before its creation, and none that an earlier holder fired.
-            None => definition.created_at.max(self.floor),
+            Some(_) => return,
+            // New to this holder: no ticks from before its start, and none that an earlier holder fired.
+            None => definition.started_at.max(self.floor),
         };
         let cursor = if is_ahead(cursor, now) { now } else { cursor };
         self.remove(id);
@@ -160,7 +167,14 @@ impl Decider {
         if at > window_start {
             timer.tick(at, effects);
         } else {
-            timer.skip_until(window_start, effects);
+            let (until, fired) = match timer.definition.catch_up {
+                CatchUp::Coalesce if matches!(timer.definition.schedule, Schedule::Date(_)) => (window_start, 0),
+                CatchUp::Coalesce => (window_start, 1),
+                CatchUp::All => (window_start, MAX_CAUGHT_UP_TICKS),
+                CatchUp::Latest => (now, 1),
+                CatchUp::None => (window_start, 0),
+            };
+            timer.skip_until(until, fired, effects);
         }
         timer.next = timer.definition.schedule.next_after(timer.cursor);
         self.due.extend(timer.next.map(|next| (next, id)));
@@ -173,19 +187,21 @@ impl Timer {
         self.cursor = at;
     }
 
-    /// Skips the ticks up to `until`. Unless it is a date, the latest of them fires for all.
-    fn skip_until(&mut self, until: Timestamp, effects: &mut Effects) {
+    /// Skips the ticks up to `until`, except for the last `fired` of them.
+    fn skip_until(&mut self, until: Timestamp, fired: usize, effects: &mut Effects) {
         let schedule = &self.definition.schedule;
         let count = schedule.count_between(self.cursor, until, COUNT_LIMIT);
-        let is_date = matches!(schedule, Schedule::Date(_));
-        let latest = schedule.latest_between(self.cursor, until).filter(|_| !is_date);
-        let missed = count - u64::from(latest.is_some());
+        let previous =
+            |at: &Timestamp| schedule.latest_between(self.cursor, at.saturating_sub(Duration::from_micros(1)));
+        let latest: Vec<Timestamp> =
+            std::iter::successors(schedule.latest_between(self.cursor, until), previous).take(fired).collect();
+        let missed = count.saturating_sub(latest.len() as u64);
         if missed > 0 {
             let reference = self.definition.reference.clone();
-            effects.missed.push(MissedTicks { reference, count: missed, coalesced: latest.is_some() });
+            effects.missed.push(MissedTicks { reference, count: missed, coalesced: !latest.is_empty() });
         }
-        if let Some(latest) = latest {
-            self.tick(latest, effects);
+        for at in latest.into_iter().rev() {
+            self.tick(at, effects);
         }
         self.cursor = until;
     }
@@ -213,7 +229,8 @@ mod tests {
             trigger: Id::derive("test", created_at, &[&n.to_string()]),
             reference: format!("core.{n}").into(),
             trace_tag: "t".into(),
-            created_at,
+            catch_up: CatchUp::Coalesce,
+            started_at: created_at,
             schedule: Schedule::Interval { anchor: created_at, every: Duration::from_secs(every) },
         }
     }
@@ -318,6 +335,24 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn catch_up_decides_which_missed_ticks_fire(every in 1i64..200, now in 0i64..900) {
+            let due: Vec<i64> = (1..=now / every).map(|n| n * every).collect();
+            let missed = due.iter().filter(|at| **at <= now - 60).count();
+            for (catch_up, skipped) in [
+                (CatchUp::All, 0),
+                (CatchUp::Coalesce, missed.saturating_sub(1)),
+                (CatchUp::Latest, if missed > 0 { due.len() - 1 } else { 0 }),
+                (CatchUp::None, missed),
+            ] {
+                let mut timers = decider(seconds(0));
+                timers.upsert(Definition { catch_up, ..interval(1, 0, every.unsigned_abs()) }, seconds(0));
+                let effects = clock(&mut timers, now);
+                prop_assert_eq!(ticks(&effects), due[skipped..].to_vec());
+                prop_assert_eq!(effects.missed.iter().map(|missed| missed.count).sum::<u64>(), skipped as u64);
+            }
+        }
+
         /// Whatever happens, each scheduled time of a timer fires once by its id, and none is left out while the time
         /// without a holder is within the window.
         #[test]
@@ -390,7 +425,7 @@ mod tests {
                     unsaved.clear();
                 }
                 for definition in alive.values() {
-                    let mut at = definition.created_at;
+                    let mut at = definition.started_at;
                     while let Some(next) = definition.schedule.next_after(at).filter(|next| *next <= seconds(high)) {
                         expected.insert((definition.trigger, next));
                         at = next;

@@ -1,14 +1,14 @@
 //! The timers engine: loads and follows the triggers, and commits ticks.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Event, Subscription, SubscriptionItem, Topic};
-use domain::Services;
 use domain::duty::{fence, run_while_leased};
 use domain::triggers::pending_instance;
-use model::timer::{Schedule, TYPES, TimerCursor};
+use domain::{Services, stopped_timers};
+use model::timer::{CatchUp, Schedule, TYPES, TimerCursor};
 use model::{Duty, Id, Lease, Object, Resource, Safeguard, Timestamp, Trigger, TriggerInstance, Versioned};
 use serde_json::json;
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt, WriteOutcome};
@@ -62,8 +62,10 @@ async fn fire_while_held(
         decider: Decider::new(settings.catch_up_window.max(MIN_CATCH_UP_WINDOW), cursor),
         fence: fence(Duty::Timers, lease),
         cursor,
+        last_due: cursor,
         commits: JoinSet::new(),
         in_flight: Vec::new(),
+        stopped: HashMap::new(),
         is_loaded: false,
         reload_at: Instant::now(),
         changes,
@@ -101,9 +103,13 @@ struct Engine {
     stats: Arc<TimerStats>,
     fence: Fence,
     decider: Decider,
+    /// The stopped timers, and when they were last seen so. Nodes of earlier releases don't record a restart.
+    stopped: HashMap<Id, Timestamp>,
     changes: Subscription,
     /// The cursor that was committed last, or is being committed.
     cursor: Timestamp,
+    /// The time at which ticks were last due.
+    last_due: Timestamp,
     /// Each returns its earliest scheduled time, or `None` if it was given up.
     commits: JoinSet<Option<Timestamp>>,
     /// Earliest scheduled times of the commits under way.
@@ -119,29 +125,30 @@ impl Engine {
         loop {
             self.tick();
             tokio::select! {
-                () = self.stop.cancelled() => break,
-                () = tokio::time::sleep_until(self.reload_at) => {
-                    self.load().await;
-                }
-                () = sleep_until(self.decider.next(), &self.services) => {}
-                Some(ended) = self.commits.join_next() => match ended {
-                    Ok(Some(first)) => {
-                        if let Some(index) = self.in_flight.iter().position(|earliest| *earliest == first) {
-                            self.in_flight.swap_remove(index);
+                            () = self.stop.cancelled() => break,
+                            () = tokio::time::sleep_until(self.reload_at) => {
+                                self.load().await;
+            self.store_cursor();
+                            }
+                            () = sleep_until(self.decider.next(), &self.services) => {}
+                            Some(ended) = self.commits.join_next() => match ended {
+                                Ok(Some(first)) => {
+                                    if let Some(index) = self.in_flight.iter().position(|earliest| *earliest == first) {
+                                        self.in_flight.swap_remove(index);
+                                    }
+                                }
+                                Ok(None) => break,
+                                Err(error) => {
+                                    tracing::error!(%error, "a commit of ticks failed; the timers start over");
+                                    break;
+                                }
+                            },
+                            item = self.changes.next() => match item {
+                                Some(SubscriptionItem::Event(event)) => self.changed(&event).await,
+                                Some(SubscriptionItem::Lost(_)) => self.reload_at = Instant::now(),
+                                None => break,
+                            },
                         }
-                    }
-                    Ok(None) => break,
-                    Err(error) => {
-                        tracing::error!(%error, "a commit of ticks failed; the timers start over");
-                        break;
-                    }
-                },
-                item = self.changes.next() => match item {
-                    Some(SubscriptionItem::Event(event)) => self.changed(&event).await,
-                    Some(SubscriptionItem::Lost(_)) => self.reload_at = Instant::now(),
-                    None => break,
-                },
-            }
         }
         // Commits under way may still succeed. If they take longer than the lease, this future is dropped.
         while self.commits.join_next().await.is_some() {}
@@ -152,6 +159,7 @@ impl Engine {
         let now = self.services.now();
         while self.in_flight.len() < MAX_COMMITS && self.decider.next().is_some_and(|next| next <= now) {
             let Effects { ticks, missed } = self.decider.take_due(TICKS_PER_COMMIT, now);
+            self.last_due = now;
             for missed in missed {
                 self.stats.missed(missed.count);
                 let (count, coalesced) = (missed.count, missed.coalesced);
@@ -159,18 +167,36 @@ impl Engine {
             }
             let Some(first) = ticks.iter().map(|tick| tick.at).min() else { continue };
             self.in_flight.push(first);
-            let mut batch = Batch::with_fence(self.fence.clone());
-            if let Some(cursor) = self.next_cursor() {
-                // Replaces the former one, whatever its revision is.
-                batch.delete::<TimerCursor>(cursor.id, None).insert(&cursor);
-            }
-            let (services, stats, stop) = (self.services.clone(), self.stats.clone(), self.stop.clone());
-            self.commits.spawn(async move {
-                let is_stored = commit(&services, &batch, &ticks, &stats, &stop).await;
-                is_stored.then_some(first)
-            });
+            let cursor = self.next_cursor();
+            self.start_commit(first, ticks, cursor);
         }
         self.decider.take_due(0, now);
+    }
+
+    /// Moves the stored cursor past the last tick if no later tick has done so. Otherwise the next holder would catch up
+    /// on that tick again, once its trigger instance has been deleted.
+    fn store_cursor(&mut self) {
+        if self.in_flight.is_empty()
+            && self.cursor < self.last_due
+            && let Some(cursor) = self.next_cursor()
+        {
+            self.in_flight.push(cursor.at);
+            self.start_commit(cursor.at, Vec::new(), Some(cursor));
+        }
+    }
+
+    /// Starts a commit, whose entry in `in_flight` is `first`.
+    fn start_commit(&mut self, first: Timestamp, ticks: Vec<Tick>, cursor: Option<TimerCursor>) {
+        let mut batch = Batch::with_fence(self.fence.clone());
+        if let Some(cursor) = cursor {
+            // Replaces the former one, whatever its revision is.
+            batch.delete::<TimerCursor>(cursor.id, None).insert(&cursor);
+        }
+        let (services, stats, stop) = (self.services.clone(), self.stats.clone(), self.stop.clone());
+        self.commits.spawn(async move {
+            let is_stored = commit(&services, &batch, &ticks, &stats, &stop).await;
+            is_stored.then_some(first)
+        });
     }
 
     /// Returns a new cursor for the next commit, if it has moved far enough. The distance counts, not the time since
@@ -197,7 +223,7 @@ impl Engine {
     /// another attempt follows soon.
     async fn load(&mut self) -> bool {
         self.reload_at = Instant::now() + DEPENDENCY_RETRY_DELAY;
-        let mut gone: HashSet<Id> = self.decider.ids().into_iter().collect();
+        let mut gone: HashSet<Id> = self.decider.ids().into_iter().chain(self.stopped.keys().copied()).collect();
         let types = TYPES.iter().map(|name| (*name).into()).collect();
         let query = Query::filter(Condition::In("type", types)).limit(PAGE_SIZE);
         let mut after = None;
@@ -210,15 +236,18 @@ impl Engine {
                     return false;
                 }
             };
+            if let Err(error) = self.put_all(&page).await {
+                tracing::warn!(%error, "can't read the timers' rules; trying again");
+                return false;
+            }
             for trigger in page {
                 gone.remove(&trigger.id);
-                self.put(&trigger);
             }
             // Due ticks don't wait until all timers are read.
             self.tick();
         }
         for id in gone {
-            self.decider.remove(id);
+            self.remove(id);
         }
         self.is_loaded = true;
         self.reload_at = Instant::now() + self.settings.reload_interval;
@@ -230,22 +259,46 @@ impl Engine {
         if collection != Trigger::COLLECTION.name {
             return;
         }
-        match self.services.store.read::<Trigger>(*id).await {
-            Ok(Some(trigger)) => self.put(&trigger),
-            Ok(None) => self.decider.remove(*id),
-            Err(error) => {
-                tracing::warn!(trigger = %id, %error, "can't read a changed trigger; reading all");
-                self.reload_at = Instant::now();
-            }
+        if let Err(error) = self.reload(*id).await {
+            tracing::warn!(trigger = %id, %error, "can't read a changed trigger; reading all");
+            self.reload_at = Instant::now();
         }
     }
 
-    fn put(&mut self, trigger: &Trigger) {
-        if !TYPES.contains(&trigger.type_ref.as_str()) {
-            return;
+    async fn reload(&mut self, id: Id) -> Result<(), StoreError> {
+        match self.services.store.read::<Trigger>(id).await?.filter(|trigger| trigger.is_timer()) {
+            Some(timer) => self.put_all(&[timer]).await?,
+            None => self.remove(id),
         }
-        let schedule = match Schedule::parse(&trigger.type_ref, &trigger.parameters, trigger.created_at) {
-            Ok(schedule) => schedule,
+        Ok(())
+    }
+
+    fn remove(&mut self, id: Id) {
+        self.decider.remove(id);
+        self.stopped.remove(&id);
+    }
+
+    /// Schedules timers, or stops them if all of their rules are disabled.
+    async fn put_all(&mut self, timers: &[Versioned<Trigger>]) -> Result<(), StoreError> {
+        let now = self.services.now();
+        let references: Vec<&str> = timers.iter().map(|timer| timer.reference.as_str()).collect();
+        let stopped = stopped_timers::select(&self.services, &references).await?;
+        for timer in timers {
+            if stopped.contains(&timer.reference) {
+                self.decider.remove(timer.id);
+                self.stopped.insert(timer.id, now);
+            } else {
+                self.put(timer);
+            }
+        }
+        Ok(())
+    }
+
+    fn put(&mut self, trigger: &Trigger) {
+        let parsed = Schedule::parse(&trigger.type_ref, &trigger.parameters, trigger.created_at)
+            .and_then(|schedule| Ok((schedule, CatchUp::from_parameters(&trigger.parameters)?)));
+        let (schedule, catch_up) = match parsed {
+            Ok(parsed) => parsed,
             Err(error) => {
                 tracing::warn!(trigger = trigger.reference, %error, "the timer can't fire");
                 return;
@@ -261,8 +314,9 @@ impl Engine {
             trigger: trigger.id,
             reference: trigger.reference.as_str().into(),
             trace_tag: format!("{type_name}-{}", trigger.name).into(),
-            created_at: trigger.created_at,
+            started_at: trigger.restarted_at.max(self.stopped.remove(&trigger.id)).unwrap_or(trigger.created_at),
             schedule,
+            catch_up,
         };
         self.decider.upsert(definition, self.services.now());
     }

@@ -258,6 +258,7 @@ impl Bench {
             context: Object::new(),
             tags: Vec::new(),
             metadata_file: String::new(),
+            flow: model::FlowControl::default(),
         };
         RuleInput { rule, trigger_type: trigger.to_owned(), trigger_parameters: Object::new() }
     }

@@ -304,6 +304,7 @@ pub const DIFFERENCES: &[(&str, &str)] = &[
     ("apikey load {dir}/apikeys.json", "StackStorm's client fails on a key without id"),
     ("action clone golden.params golden cli_clone", "an end of input means no"),
     ("action clone golden.nope golden cli_clone2", "an unknown action is an error"),
+    ("inquiry list", "ours also shows the question and the workflow"),
     ("workflow inspect", "our own words"),
     ("execution tail 000000000000000000000000", "our own words"),
     ("run core.local cmd='echo $CLI_X' -e", "our token isn't handed to the action; Python adds a variable of its own"),

@@ -1,8 +1,10 @@
 //! Workflows on a real node: the examples, and requests to pause, cancel and re-run them.
 
+mod approvals;
 mod bed;
 mod control;
 mod examples;
+mod flow_control;
 mod mistral;
 mod nesting;
 mod recovery;

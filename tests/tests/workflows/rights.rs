@@ -20,7 +20,7 @@ permission_grants:
 ";
 
 /// Starts a node with RBAC, and signs Ana in.
-async fn with_ana() -> Result<(Bed, Api)> {
+pub(super) async fn with_ana() -> Result<(Bed, Api)> {
     let bed = Bed::with_settings(&[("SQUALL_RBAC__ENABLE", "true")]).await?;
     let data = &bed.node.data_dir;
     let users = std::fs::read_to_string(data.join("htpasswd"))?;

@@ -72,12 +72,15 @@ async fn secret_responses_are_masked_in_later_tasks() -> Result<()> {
     let bed = Bed::with_settings(&[]).await?;
     let input = json!({"schema": {"type": "object", "properties": {"code": {"type": "string", "secret": true}}}});
     bed.workflow("asks", "orquesta", json!({}), &passes_on("core.ask", &input, "<% result().response.code %>")).await?;
-    let id = bed.api.run("default.asks", json!({})).await?;
-    let inquiry = eventually("it asks", TEST_TIMEOUT, || async {
-        bed.api.get("/v1/inquiries").await.ok()?[0]["id"].as_str().map(str::to_owned)
-    })
-    .await;
-    let response = json!({"id": inquiry, "response": {"code": "second-factor"}});
-    ensure!(bed.api.call(Method::PUT, &format!("/v1/inquiries/{inquiry}"), Some(&response)).await?.status == 200);
-    assert_masked(&bed, &id, "second-factor").await
+    for code in ["second-factor", "x7Qz"] {
+        let id = bed.api.run("default.asks", json!({})).await?;
+        let inquiry = eventually("it asks", TEST_TIMEOUT, || async {
+            bed.api.get("/v1/inquiries").await.ok()?[0]["id"].as_str().map(str::to_owned)
+        })
+        .await;
+        let response = json!({"id": inquiry, "response": {"code": code}});
+        ensure!(bed.api.call(Method::PUT, &format!("/v1/inquiries/{inquiry}"), Some(&response)).await?.status == 200);
+        assert_masked(&bed, &id, code).await?;
+    }
+    Ok(())
 }

@@ -1009,7 +1009,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List pending inquiries.
+         * List pending or completed inquiries.
          * @description Needs: The permission `inquiry_list`.
          */
         get: operations["get_inquiries"];
@@ -1039,6 +1039,46 @@ export interface paths {
          */
         put: operations["put_inquiries_id"];
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/inquiries/{id}/approve": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Approve a pending approval.
+         * @description Needs: The permission `inquiry_respond`.
+         */
+        post: operations["post_inquiries_id_approve"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/inquiries/{id}/reject": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Reject a pending approval.
+         * @description Needs: The permission `inquiry_respond`.
+         */
+        post: operations["post_inquiries_id_reject"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1829,6 +1869,50 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/rulemutes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the mutes of rules that are in effect.
+         * @description Needs: The permission `rule_list`.
+         */
+        get: operations["get_rulemutes"];
+        put?: never;
+        /**
+         * Mute a rule, the rules of a pack, or all rules for some time.
+         * @description Needs: The permission `rule_modify`.
+         */
+        post: operations["post_rulemutes"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rulemutes/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * End a mute.
+         * @description Needs: The permission `rule_modify`.
+         */
+        delete: operations["delete_rulemutes_id"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/rules": {
         parameters: {
             query?: never;
@@ -1956,6 +2040,46 @@ export interface paths {
          * @description Needs: The permission `rule_delete`.
          */
         delete: operations["delete_rules_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rules/{ref}/resume": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Resume a suspended rule.
+         * @description Needs: The permission `rule_modify`.
+         */
+        post: operations["post_rules_ref_resume"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/rulesuspensions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the rules that are suspended for exceeding their rate.
+         * @description Needs: The permission `rule_list`.
+         */
+        get: operations["get_rulesuspensions"];
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -2641,6 +2765,58 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/webhooksettings": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the settings of webhooks.
+         * @description Needs: The permission `webhook_list`.
+         */
+        get: operations["get_webhooksettings"];
+        put?: never;
+        /**
+         * Create a webhook's settings.
+         * @description Needs: The permission `webhook_create`.
+         */
+        post: operations["post_webhooksettings"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/webhooksettings/{ref}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a webhook's settings.
+         * @description Needs: The permission `webhook_view`.
+         */
+        get: operations["get_webhooksettings_ref"];
+        /**
+         * Replace a webhook's settings.
+         * @description Needs: The permission `webhook_create`.
+         */
+        put: operations["put_webhooksettings_ref"];
+        post?: never;
+        /**
+         * Delete a webhook's settings.
+         * @description Needs: The permission `webhook_delete`.
+         */
+        delete: operations["delete_webhooksettings_ref"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/workflows/inspect": {
         parameters: {
             query?: never;
@@ -3081,6 +3257,18 @@ export interface components {
             /** @description The StackStorm release that the API is compatible with. */
             version: string;
             docs_url: string;
+        };
+        /** @description The subject of an approval, and the decision once there is one. The execution's result has the same members. */
+        Approval: {
+            title: string;
+            details: string;
+            /** @description `false` if the user who started the workflow may not decide. */
+            allow_requester: boolean;
+            /** @description `true` only once a person has approved. */
+            approved: boolean;
+            decided_by: string | null;
+            decided_at: string | null;
+            comment: string | null;
         };
         AssignmentFile: {
             username: string;
@@ -3541,7 +3729,7 @@ export interface components {
             } | null;
         };
         /** @description Outcome of a rule enforcement. */
-        EnforcementStatus: "failed" | "succeeded" | string;
+        EnforcementStatus: "failed" | "succeeded" | "suppressed" | "deferred" | string;
         /** @description The reason why a request failed. */
         Error: {
             /** @description Id of the existing resource that caused a 409; null if it is unknown. */
@@ -3820,6 +4008,8 @@ export interface components {
             schema: {
                 [key: string]: unknown;
             };
+            /** @description Present if the inquiry is an approval. */
+            approval?: components["schemas"]["Approval"] | null;
         };
         /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
         InquiryEntry: components["schemas"]["InquiryRow"] | components["schemas"]["Inquiry"];
@@ -3847,6 +4037,14 @@ export interface components {
             schema: {
                 [key: string]: unknown;
             };
+            /** @description Present if the inquiry is an approval. */
+            approval?: components["schemas"]["Approval"] | null;
+            /** @description The title of an approval, or the descriptions in the schema, as one line. */
+            question: string;
+            /** @description Status of the execution. */
+            status: components["schemas"]["Status"];
+            completed_at: string | null;
+            responded_by: string | null;
             asked_at: string;
             expires_at: string | null;
             asked_by: string | null;
@@ -4305,6 +4503,12 @@ export interface components {
              */
             found: number;
         };
+        /** @description A number of executions in a sliding window. */
+        Rate: {
+            /** Format: uint32 */
+            executions: number;
+            within: string;
+        };
         /** @description Number of changes made by applying definitions. */
         RbacChanges: {
             /**
@@ -4387,6 +4591,11 @@ export interface components {
             policies?: number | null;
             /** Format: uint */
             configs?: number | null;
+            /**
+             * Format: uint
+             * @description Settings of webhooks; absent if there are none.
+             */
+            webhooks?: number | null;
         };
         /** @description A node's own report. That of another node than the one that answers may be a minute old. */
         ReportedNodeState: {
@@ -4484,6 +4693,18 @@ export interface components {
             criteria: {
                 [key: string]: unknown;
             };
+            /** @description Path of a list in the event. The rule applies to each element, as `item`. */
+            for_each?: string | null;
+            /** @description Template of the text by which events are grouped. By default, all events of the rule have the same key. */
+            key?: string | null;
+            while_running?: components["schemas"]["WhileRunning"] | null;
+            /** @description Criteria of events that cancel the key's executions and end its window. */
+            cancel_when?: {
+                [key: string]: unknown;
+            } | null;
+            throttle?: components["schemas"]["Throttle"] | null;
+            /** @description Rate of executions above which the rule is suspended. */
+            max_rate?: components["schemas"]["Rate"] | null;
             action: components["schemas"]["RuleAction"];
             enabled: boolean;
             /** @description Its `user` is the one who last wrote the rule through the API. */
@@ -4518,6 +4739,15 @@ export interface components {
             rule: components["schemas"]["EnforcedRule"];
             enforced_at: string;
             status: components["schemas"]["EnforcementStatus"];
+            /** @description The rule's key; absent if it has none, or if the record is about several keys. */
+            key?: string | null;
+            /** @description Explanation of what flow control decided, with one line for each key. */
+            reason?: string | null;
+            /**
+             * Format: uint64
+             * @description Number of events or elements that the record is about; absent if that is one.
+             */
+            count?: number | null;
         };
         /** @description A rule enforcement with its trigger instance and its execution. */
         RuleEnforcementView: {
@@ -4528,8 +4758,30 @@ export interface components {
             rule: components["schemas"]["EnforcedRule"];
             enforced_at: string;
             status: components["schemas"]["EnforcementStatus"];
+            /** @description The rule's key; absent if it has none, or if the record is about several keys. */
+            key?: string | null;
+            /** @description Explanation of what flow control decided, with one line for each key. */
+            reason?: string | null;
+            /**
+             * Format: uint64
+             * @description Number of events or elements that the record is about; absent if that is one.
+             */
+            count?: number | null;
             trigger_instance: components["schemas"]["EnforcedInstance"];
             execution: components["schemas"]["EnforcedExecution"];
+        };
+        /** @description A mute of one rule, of a pack's rules or, without `rule` and `pack`, of all rules. */
+        RuleMute: {
+            id: string;
+            /** @description Ref of the rule. */
+            rule?: string | null;
+            pack?: string | null;
+            /** @description Limits the mute to events with this key. */
+            key?: string | null;
+            reason: string;
+            author: string;
+            created_at: string;
+            until: string;
         };
         /** @description A rule as it was when it started the execution. */
         RuleSnapshot: {
@@ -4552,10 +4804,19 @@ export interface components {
         } & {
             [key: string]: unknown;
         };
+        /** @description The suspension of a rule that exceeded its rate. It lasts until a person resumes the rule. */
+        RuleSuspension: {
+            /** @description Ref of the rule. */
+            rule: string;
+            since: string;
+            reason: string;
+            /** @description Refs of the rules whose executions led from this rule back to it; empty if there was no loop. */
+            loop: string[];
+        };
         /** @description Dry run of a rule on one trigger instance. */
         RuleTrial: {
             result: components["schemas"]["TrialResult"];
-            /** @description Why the rule fails. */
+            /** @description Why the rule fails, or why it is suppressed or deferred. */
             reason: string | null;
             /** @description Null if the response would be too large. */
             criteria: components["schemas"]["TriedCriterion"][] | null;
@@ -4570,6 +4831,8 @@ export interface components {
             rule: string;
             trigger_instance: string;
             occurrence_time: string;
+            /** @description The decisions about the event's elements; only for rules with flow control, as far as they fit into the response. */
+            decisions?: components["schemas"]["TrialDecision"][];
         };
         RuleTrials: {
             trials: components["schemas"]["RuleTrial"][];
@@ -4808,6 +5071,33 @@ export interface components {
             password: boolean;
             sso: boolean;
         };
+        /**
+         * @description Hash function of an HMAC.
+         * @enum {string}
+         */
+        SignatureAlgorithm: "sha1" | "sha256" | "sha512";
+        /**
+         * @description Encoding of a signature in its header.
+         * @enum {string}
+         */
+        SignatureEncoding: "hex" | "base64";
+        /** @description Format of the signatures of the senders `hmac` and `grafana`. */
+        SignatureOptions: {
+            /** @description Header with the signature. */
+            header?: string | null;
+            /** @description `sha256` by default. */
+            algorithm?: components["schemas"]["SignatureAlgorithm"] | null;
+            /** @description `hex` by default. */
+            encoding?: components["schemas"]["SignatureEncoding"] | null;
+            /** @description Text in front of the signature, such as `sha256=`. */
+            prefix?: string | null;
+            /** @description Header with the time of signing, in seconds since 1970. */
+            timestamp_header?: string | null;
+            /** @description Text that is signed. It ends with `{body}`, and has `{timestamp}` if there is a `timestamp_header`. */
+            signed_text?: string | null;
+            /** @description Header with an id that stays the same when a delivery is repeated. */
+            id_header?: string | null;
+        };
         SsoStatus: {
             enabled: boolean;
         };
@@ -4824,6 +5114,16 @@ export interface components {
         Tag: {
             name: string;
             value: string;
+        };
+        /** @description One of `once_within`; `once_after`, optionally with `max_wait`; `threshold` with `within`; or `missing_for`. */
+        Throttle: {
+            once_within?: string | null;
+            once_after?: string | null;
+            max_wait?: string | null;
+            /** Format: uint32 */
+            threshold?: number | null;
+            within?: string | null;
+            missing_for?: string | null;
         };
         /** @description A trigger that fires on a schedule. */
         Timer: {
@@ -4887,12 +5187,30 @@ export interface components {
             updated_at: string;
             caused_by: components["schemas"]["TraceCause"];
         };
+        /** @description A decision of flow control in a dry run. */
+        TrialDecision: {
+            result: components["schemas"]["TrialResult"];
+            /** @description Time of the decision. One in the future assumes that no further event arrives. */
+            at: string;
+            /**
+             * Format: uint
+             * @description Index in the list that `for_each` names.
+             */
+            item?: number | null;
+            key?: string | null;
+            reason?: string | null;
+            /** @description The action's parameters, with secrets masked; absent if the caller may not view its executions. */
+            parameters?: {
+                [key: string]: unknown;
+            } | null;
+        };
         /**
          * @description Outcome of a rule for one trigger instance: it `fires`; it `fails`, because it can't be matched or its action can't be
-         *     run; it `refuses`, because its criteria don't match; or, as a backstop rule, it `yields` to a standard rule.
+         *     run; it `refuses`, because its criteria don't match; as a backstop rule, it `yields` to a standard rule; or the
+         *     event is `suppressed` or `deferred`, as in rule enforcements.
          * @enum {string}
          */
-        TrialResult: "fires" | "fails" | "refuses" | "yields";
+        TrialResult: "fires" | "fails" | "refuses" | "yields" | "suppressed" | "deferred";
         TriedCriterion: {
             /** @description The field, as the rule names it. */
             field: string;
@@ -5092,6 +5410,37 @@ export interface components {
          * @enum {string}
          */
         WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner";
+        /**
+         * @description The system that signs a webhook's requests.
+         * @enum {string}
+         */
+        WebhookSender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
+        /** @description Settings of a webhook's URL, with which a sender's signature replaces the login. */
+        WebhookSettings: {
+            id: string;
+            ref: string;
+            pack: string;
+            name: string;
+            description?: string | null;
+            /**
+             * @description Disabled settings accept no signatures.
+             * @default true
+             */
+            enabled: boolean;
+            /** @description The `url` of the rules' triggers, without slashes at its ends. */
+            url: string;
+            sender: components["schemas"]["WebhookSender"];
+            /** @description Names of the system-scoped datastore keys with the secrets: one, or two during a rotation. */
+            secret_keys: string[];
+            signature?: components["schemas"]["SignatureOptions"] | null;
+            /** @default  */
+            metadata_file: string;
+        };
+        /**
+         * @description Handling of an event whose key has an execution that hasn't completed.
+         * @enum {string}
+         */
+        WhileRunning: "run" | "skip" | "queue" | "replace";
         WorkflowEdge: {
             from: string;
             to: string;
@@ -5234,6 +5583,7 @@ export type AliasMatch = components['schemas']['AliasMatch'];
 export type AnnouncementEvent = components['schemas']['AnnouncementEvent'];
 export type ApiKey = components['schemas']['ApiKey'];
 export type ApiVersion = components['schemas']['ApiVersion'];
+export type Approval = components['schemas']['Approval'];
 export type AssignmentFile = components['schemas']['AssignmentFile'];
 export type AuditEntry = components['schemas']['AuditEntry'];
 export type AuditEvent = components['schemas']['AuditEvent'];
@@ -5342,6 +5692,7 @@ export type PolicyPermits = components['schemas']['PolicyPermits'];
 export type PolicyType = components['schemas']['PolicyType'];
 export type PolicyWait = components['schemas']['PolicyWait'];
 export type PurgeOutcome = components['schemas']['PurgeOutcome'];
+export type Rate = components['schemas']['Rate'];
 export type RbacChanges = components['schemas']['RbacChanges'];
 export type RbacDefinitions = components['schemas']['RbacDefinitions'];
 export type RbacPreview = components['schemas']['RbacPreview'];
@@ -5359,7 +5710,9 @@ export type RuleAction = components['schemas']['RuleAction'];
 export type RuleActivity = components['schemas']['RuleActivity'];
 export type RuleEnforcement = components['schemas']['RuleEnforcement'];
 export type RuleEnforcementView = components['schemas']['RuleEnforcementView'];
+export type RuleMute = components['schemas']['RuleMute'];
 export type RuleSnapshot = components['schemas']['RuleSnapshot'];
+export type RuleSuspension = components['schemas']['RuleSuspension'];
 export type RuleTrial = components['schemas']['RuleTrial'];
 export type RuleTrials = components['schemas']['RuleTrials'];
 export type RuleTrigger = components['schemas']['RuleTrigger'];
@@ -5386,10 +5739,14 @@ export type ServiceMember = components['schemas']['ServiceMember'];
 export type ServiceMembers = components['schemas']['ServiceMembers'];
 export type SessionUser = components['schemas']['SessionUser'];
 export type SignInMethods = components['schemas']['SignInMethods'];
+export type SignatureAlgorithm = components['schemas']['SignatureAlgorithm'];
+export type SignatureEncoding = components['schemas']['SignatureEncoding'];
+export type SignatureOptions = components['schemas']['SignatureOptions'];
 export type SsoStatus = components['schemas']['SsoStatus'];
 export type Status = components['schemas']['Status'];
 export type StatusChange = components['schemas']['StatusChange'];
 export type Tag = components['schemas']['Tag'];
+export type Throttle = components['schemas']['Throttle'];
 export type Timer = components['schemas']['Timer'];
 export type Token = components['schemas']['Token'];
 export type TokenValidation = components['schemas']['TokenValidation'];
@@ -5397,6 +5754,7 @@ export type Trace = components['schemas']['Trace'];
 export type TraceCause = components['schemas']['TraceCause'];
 export type TraceCauseKind = components['schemas']['TraceCauseKind'];
 export type TraceComponent = components['schemas']['TraceComponent'];
+export type TrialDecision = components['schemas']['TrialDecision'];
 export type TrialResult = components['schemas']['TrialResult'];
 export type TriedCriterion = components['schemas']['TriedCriterion'];
 export type Trigger = components['schemas']['Trigger'];
@@ -5415,6 +5773,9 @@ export type UserFile = components['schemas']['UserFile'];
 export type UserSession = components['schemas']['UserSession'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
+export type WebhookSender = components['schemas']['WebhookSender'];
+export type WebhookSettings = components['schemas']['WebhookSettings'];
+export type WhileRunning = components['schemas']['WhileRunning'];
 export type WorkflowEdge = components['schemas']['WorkflowEdge'];
 export type WorkflowEngine = components['schemas']['WorkflowEngine'];
 export type WorkflowFault = components['schemas']['WorkflowFault'];
@@ -7623,6 +7984,8 @@ export interface operations {
                 id?: string;
                 /** @description `row` adds who asks, for which workflow, and whether the caller may respond. */
                 view?: string;
+                /** @description `pending` (the default), or `completed` for past inquiries, the newest first. */
+                state?: string;
             };
             header?: never;
             path?: never;
@@ -7630,7 +7993,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description List pending inquiries. */
+            /** @description List pending or completed inquiries. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7692,6 +8055,70 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["InquiryResponse"];
+                };
+            };
+        };
+    };
+    post_inquiries_id_approve: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Reason for the decision. */
+                    comment?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Approve a pending approval. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+        };
+    };
+    post_inquiries_id_reject: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": {
+                    /** @description Reason for the decision. */
+                    comment?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Reject a pending approval. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
         };
@@ -8033,7 +8460,7 @@ export interface operations {
             content: {
                 "application/json": {
                     /** @description Kinds of resources; all by default. */
-                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs")[] | null;
+                    types?: ("all" | "runner" | "action" | "actions" | "trigger" | "triggers" | "sensor" | "sensors" | "rule" | "rules" | "rule_type" | "rule_types" | "alias" | "aliases" | "policy_type" | "policy_types" | "policy" | "policies" | "config" | "configs" | "webhook" | "webhooks")[] | null;
                     /** @description Names of packs; all by default. */
                     packs?: string[] | null;
                     /** @description Fail at the first invalid file instead of skipping it; `true` by default. */
@@ -8962,6 +9389,8 @@ export interface operations {
                 rule_id?: string;
                 /** @description Id of the trigger instance. */
                 trigger_instance?: string;
+                /** @description `succeeded`, `failed`, `suppressed` or `deferred`. */
+                status?: string;
                 /** @description Only those after this time. */
                 enforced_at_gt?: string;
                 /** @description Only those before this time. */
@@ -9005,6 +9434,8 @@ export interface operations {
                 rule_id?: string;
                 /** @description Id of the trigger instance. */
                 trigger_instance?: string;
+                /** @description `succeeded`, `failed`, `suppressed` or `deferred`. */
+                status?: string;
                 /** @description Only those after this time. */
                 enforced_at_gt?: string;
                 /** @description Only those before this time. */
@@ -9076,6 +9507,83 @@ export interface operations {
             };
         };
     };
+    get_rulemutes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the mutes of rules that are in effect. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleMute"][];
+                };
+            };
+        };
+    };
+    post_rulemutes: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Ref or id of a rule. */
+                    rule?: string | null;
+                    pack?: string | null;
+                    all?: boolean | null;
+                    /** @description Limits the mute to events with this key. */
+                    key?: string | null;
+                    /** @description Length of the mute, such as `2h`. */
+                    duration: string;
+                    reason: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Mute a rule, the rules of a pack, or all rules for some time. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleMute"];
+                };
+            };
+        };
+    };
+    delete_rulemutes_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description End a mute. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_rules: {
         parameters: {
             query?: {
@@ -9144,6 +9652,23 @@ export interface operations {
                         description?: string | null;
                     };
                     criteria?: Record<string, unknown> | null;
+                    for_each?: string | null;
+                    key?: string | null;
+                    /** @enum {string|null} */
+                    while_running?: "run" | "skip" | "queue" | "replace" | null;
+                    cancel_when?: Record<string, unknown> | null;
+                    throttle?: {
+                        once_within?: string | null;
+                        once_after?: string | null;
+                        max_wait?: string | null;
+                        threshold?: number | null;
+                        within?: string | null;
+                        missing_for?: string | null;
+                    } | null;
+                    max_rate?: {
+                        executions?: number | null;
+                        within?: string | null;
+                    } | null;
                     action: {
                         ref: string;
                         description?: string | null;
@@ -9204,6 +9729,23 @@ export interface operations {
                             description?: string | null;
                         };
                         criteria?: Record<string, unknown> | null;
+                        for_each?: string | null;
+                        key?: string | null;
+                        /** @enum {string|null} */
+                        while_running?: "run" | "skip" | "queue" | "replace" | null;
+                        cancel_when?: Record<string, unknown> | null;
+                        throttle?: {
+                            once_within?: string | null;
+                            once_after?: string | null;
+                            max_wait?: string | null;
+                            threshold?: number | null;
+                            within?: string | null;
+                            missing_for?: string | null;
+                        } | null;
+                        max_rate?: {
+                            executions?: number | null;
+                            within?: string | null;
+                        } | null;
                         action: {
                             ref: string;
                             description?: string | null;
@@ -9228,6 +9770,11 @@ export interface operations {
                      * @description Number of trigger instances to try: 50 by default, and at most 1000.
                      */
                     limit?: number | null;
+                    /**
+                     * @description Time for which each execution is assumed to run, such as `5m`. By default, it is that of the rule's actual execution
+                     *     for the event, or else one minute.
+                     */
+                    execution_duration?: string | null;
                 };
             };
         };
@@ -9393,6 +9940,23 @@ export interface operations {
                         description?: string | null;
                     };
                     criteria?: Record<string, unknown> | null;
+                    for_each?: string | null;
+                    key?: string | null;
+                    /** @enum {string|null} */
+                    while_running?: "run" | "skip" | "queue" | "replace" | null;
+                    cancel_when?: Record<string, unknown> | null;
+                    throttle?: {
+                        once_within?: string | null;
+                        once_after?: string | null;
+                        max_wait?: string | null;
+                        threshold?: number | null;
+                        within?: string | null;
+                        missing_for?: string | null;
+                    } | null;
+                    max_rate?: {
+                        executions?: number | null;
+                        within?: string | null;
+                    } | null;
                     action: {
                         ref: string;
                         description?: string | null;
@@ -9444,6 +10008,49 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    post_rules_ref_resume: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Resume a suspended rule. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    get_rulesuspensions: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the rules that are suspended for exceeding their rate. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RuleSuspension"][];
+                };
             };
         };
     };
@@ -10695,6 +11302,193 @@ export interface operations {
                 content: {
                     "application/json": unknown;
                 };
+            };
+        };
+    };
+    get_webhooksettings: {
+        parameters: {
+            query?: {
+                /** @description Page size; -1 for all entries. */
+                limit?: number;
+                /** @description Number of entries to skip. */
+                offset?: number;
+                /** @description Attributes to include. */
+                include_attributes?: string[];
+                /** @description Attributes to exclude. */
+                exclude_attributes?: string[];
+                /** @description Up to 100 comma-separated ids, or an id prefix followed by `*`. */
+                id?: string;
+                pack?: string;
+                url?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the settings of webhooks. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookSettings"][];
+                };
+            };
+        };
+    };
+    post_webhooksettings: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    id?: string | null;
+                    ref?: string | null;
+                    pack?: string | null;
+                    name: string;
+                    description?: string | null;
+                    enabled?: boolean | null;
+                    url: string;
+                    /** @enum {string} */
+                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
+                    secret_keys: string[];
+                    signature?: {
+                        header?: string | null;
+                        /** @enum {string|null} */
+                        algorithm?: "sha1" | "sha256" | "sha512" | null;
+                        /** @enum {string|null} */
+                        encoding?: "hex" | "base64" | null;
+                        prefix?: string | null;
+                        timestamp_header?: string | null;
+                        signed_text?: string | null;
+                        id_header?: string | null;
+                    } | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create a webhook's settings. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookSettings"];
+                };
+            };
+        };
+    };
+    get_webhooksettings_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a webhook's settings. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookSettings"];
+                };
+            };
+        };
+    };
+    put_webhooksettings_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    id?: string | null;
+                    ref?: string | null;
+                    pack?: string | null;
+                    name: string;
+                    description?: string | null;
+                    enabled?: boolean | null;
+                    url: string;
+                    /** @enum {string} */
+                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
+                    secret_keys: string[];
+                    signature?: {
+                        header?: string | null;
+                        /** @enum {string|null} */
+                        algorithm?: "sha1" | "sha256" | "sha512" | null;
+                        /** @enum {string|null} */
+                        encoding?: "hex" | "base64" | null;
+                        prefix?: string | null;
+                        timestamp_header?: string | null;
+                        signed_text?: string | null;
+                        id_header?: string | null;
+                    } | null;
+                    metadata_file?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Replace a webhook's settings. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookSettings"];
+                };
+            };
+        };
+    };
+    delete_webhooksettings_ref: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a webhook's settings. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };

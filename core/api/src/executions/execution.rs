@@ -1,6 +1,8 @@
 //! An execution in StackStorm's form.
 
 pub use model::StatusChange;
+use std::sync::Arc;
+
 use model::resource::to_object;
 use model::{Id, Object, Status, Timestamp};
 use schemars::JsonSchema;
@@ -72,7 +74,7 @@ impl Execution {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum ExecutionParameters {
-    ByName(Object),
+    ByName(Arc<Object>),
     /// One mask for all parameters, if the action has one that is named `secret`.
     Masked(String),
 }
@@ -85,14 +87,14 @@ impl ExecutionParameters {
 
 impl Default for ExecutionParameters {
     fn default() -> Self {
-        Self::ByName(Object::new())
+        Self::ByName(Arc::default())
     }
 }
 
 impl From<ExecutionParameters> for Value {
     fn from(parameters: ExecutionParameters) -> Self {
         match parameters {
-            ExecutionParameters::ByName(parameters) => Self::Object(parameters),
+            ExecutionParameters::ByName(parameters) => Self::Object(Arc::unwrap_or_clone(parameters)),
             ExecutionParameters::Masked(mask) => Self::String(mask),
         }
     }

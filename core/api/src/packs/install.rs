@@ -24,6 +24,7 @@ pub struct PackRegistrationInput {
     #[schemars(extend("items" = {"type": "string", "enum": [
         "all", "runner", "action", "actions", "trigger", "triggers", "sensor", "sensors", "rule", "rules", "rule_type",
         "rule_types", "alias", "aliases", "policy_type", "policy_types", "policy", "policies", "config", "configs",
+        "webhook", "webhooks",
     ]}))]
     pub types: Option<Vec<String>>,
     /// Names of packs; all by default.
@@ -46,6 +47,8 @@ pub struct RegisteredCounts {
     pub aliases: Option<usize>,
     pub policies: Option<usize>,
     pub configs: Option<usize>,
+    /// Settings of webhooks; absent if there are none.
+    pub webhooks: Option<usize>,
 }
 
 #[skip_serializing_none]

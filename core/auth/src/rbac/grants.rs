@@ -157,6 +157,14 @@ impl Grants {
         holds(&target.uid) || (inherits && target.pack.as_deref().is_some_and(holds))
     }
 
+    /// Returns `true` if the user may decide an approval of this workflow. Unlike for other inquiries, `inquiry_view` isn't
+    /// enough.
+    pub fn can_decide_approval(&self, workflow: &Target) -> bool {
+        self.global.contains(Permission::InquiryRespond.as_str())
+            || self.can(Permission::InquiryAll)
+            || self.can_on(Permission::ActionExecute, workflow)
+    }
+
     /// Returns the system-scoped datastore keys that grants name, without the prefix `st2kv.system:`.
     pub fn system_keys(&self) -> impl Iterator<Item = &str> {
         self.on
@@ -191,6 +199,16 @@ mod tests {
     fn grants_without_roles_deny_everything() {
         let grants = Grants::default();
         assert!(!grants.can(Permission::ActionList) && !grants.can_on(Permission::ActionView, &Target::action("a.b")));
+    }
+
+    #[test]
+    fn viewers_of_inquiries_cannot_decide_approvals() {
+        for (uid, name, expected) in
+            [(None, "inquiry_view", false), (None, "inquiry_respond", true), (Some("pack:a"), "action_execute", true)]
+        {
+            let grants = Grants::from_roles([&role("r", false, &[(uid, &[name])])]);
+            assert_eq!(grants.can_decide_approval(&Target::action("a.b")), expected, "{name}");
+        }
     }
 
     #[test]

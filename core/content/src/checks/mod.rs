@@ -5,9 +5,11 @@
 mod pack;
 mod resources;
 pub mod runner_names;
+mod webhooks;
 
 pub use pack::{config_values, pack};
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};
+pub use webhooks::webhook_settings;
 
 use domain::DomainError;
 use model::Object;

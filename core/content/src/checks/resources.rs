@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::{invalid, object, runner_names, text};
 use crate::builtin;
 
-fn check(schema: &Value, source: &Object) -> Result<()> {
+pub(super) fn check(schema: &Value, source: &Object) -> Result<()> {
     Ok(validate(schema, &Value::Object(source.clone()))?)
 }
 
@@ -25,7 +25,7 @@ fn stays_below(path: &str) -> bool {
 
 /// Converts a checked object to a resource: adds the pack unless it is named, and the fields that follow from pack and
 /// name. `kind` begins the uid.
-fn to_resource<T: Resource>(source: &Object, kind: &str, default_pack: &str, now: Timestamp) -> Result<T> {
+pub(super) fn to_resource<T: Resource>(source: &Object, kind: &str, default_pack: &str, now: Timestamp) -> Result<T> {
     let mut source = source.clone();
     // Null stands for an absent field.
     source.retain(|_, value| !value.is_null());
@@ -93,6 +93,7 @@ pub fn trigger_type(source: &Object, default_pack: &str, now: Timestamp) -> Resu
 
 /// Checks a rule, except for its trigger and criteria, which `domain::rules` checks.
 pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
+    domain::flow_control::settings::parse(source)?;
     check(&definitions::RULE, source)?;
     let invocation = |field: &str, default: &str| {
         let given = object(source, field);

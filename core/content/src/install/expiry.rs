@@ -66,7 +66,7 @@ async fn busy(services: &Services) -> Result<Option<BTreeSet<String>>> {
     let query = Query::filter(Condition::In("status", live)).and(Condition::Lt("start_timestamp", long_ago));
     // Workflows and inquiries wait for others, possibly for weeks, and no longer need the files of their packs.
     let query = WorkflowLanguage::all_runner_types()
-        .chain(["inquirer"])
+        .chain(domain::executions::inquiry::RUNNERS)
         .fold(query, |query, runner| query.and(Condition::Ne("runner", runner.into())));
     let running = services.store.distinct(Execution::COLLECTION, "action", &query, MAX_LONG_RUNNING_ACTIONS).await?;
     let is_all = (running.len() as u64) < MAX_LONG_RUNNING_ACTIONS;

@@ -5,6 +5,7 @@ use domain::rules::{self, RuleInput};
 use domain::{DomainError, Result, Services, triggers};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, Rule, SensorType, Trigger, TriggerType,
+    WebhookSettings,
 };
 use store::{Condition, Query, StoreExt};
 
@@ -22,6 +23,7 @@ pub struct RegistrationBackup {
     trigger_types: Vec<TriggerType>,
     triggers: Vec<Id>,
     policies: Vec<Policy>,
+    webhooks: Vec<WebhookSettings>,
     aliases: Vec<ActionAlias>,
     actions: Vec<Action>,
     schemas: Vec<ConfigSchema>,
@@ -47,6 +49,7 @@ impl RegistrationBackup {
             trigger_types: all(services, &of_pack).await?,
             triggers: all::<Trigger>(services, &of_pack).await?.iter().map(|trigger| trigger.id).collect(),
             policies: all(services, &of_pack).await?,
+            webhooks: all(services, &of_pack).await?,
             aliases: all(services, &of_pack).await?,
             actions: all(services, &of_pack).await?,
             schemas: all(services, &of_pack).await?,
@@ -68,6 +71,7 @@ impl RegistrationBackup {
         self.trigger_types_back(services, &of_pack).await?;
         self.rules_back(services).await?;
         back(services, &of_pack, &self.policies).await?;
+        back(services, &of_pack, &self.webhooks).await?;
         back(services, &of_pack, &self.aliases).await?;
         back(services, &of_pack, &self.actions).await?;
         back(services, &of_pack, &self.schemas).await?;

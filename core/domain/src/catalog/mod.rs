@@ -4,6 +4,7 @@
 mod cache;
 mod durations;
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,14 +12,15 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, Policy, Resource, ResourceSnapshot, Rule, RunnerType,
-    Trigger, TriggerType, WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, Policy, Resource, ResourceSnapshot, Rule, RuleBreaker,
+    RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
 };
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
 
 use crate::datastore_quota::DatastoreUsage;
+use crate::flow_control::brakes::Brakes;
 use cache::Cache;
 
 /// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
@@ -77,9 +79,11 @@ struct Caches {
     runner_types: Cache<Arc<RunnerType>>,
     plans: Cache<Arc<Plan>>,
     rules: Cache<Arc<Vec<Arc<Rule>>>>,
+    brakes: Cache<Arc<Brakes>>,
     triggers: Cache<Arc<Trigger>>,
     triggers_by_type: Cache<Arc<Vec<Arc<Trigger>>>>,
     webhooks: Cache<Arc<Vec<Arc<Trigger>>>>,
+    webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
     trigger_types: Cache<Arc<TriggerType>>,
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
@@ -96,9 +100,11 @@ impl Caches {
         self.runner_types.clear_if(is(RunnerType::COLLECTION));
         self.plans.clear_if(is(Action::COLLECTION) || is(RunnerType::COLLECTION));
         self.rules.clear_if(is(Rule::COLLECTION));
+        self.brakes.clear_if(is(Rule::COLLECTION) || is(RuleMute::COLLECTION) || is(RuleBreaker::COLLECTION));
         self.triggers.clear_if(is(Trigger::COLLECTION));
         self.triggers_by_type.clear_if(is(Trigger::COLLECTION));
         self.webhooks.clear_if(is(Trigger::COLLECTION));
+        self.webhook_settings.clear_if(is(WebhookSettings::COLLECTION));
         self.trigger_types.clear_if(is(TriggerType::COLLECTION));
         self.policies.clear_if(is(Policy::COLLECTION));
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
@@ -149,6 +155,12 @@ impl Catalog {
         Ok(self.caches.rules.get(trigger_ref, self.several(query)).await?.unwrap_or_default())
     }
 
+    /// Returns the mutes and suspensions of rules.
+    pub async fn brakes(&self) -> Result<Arc<Brakes>, StoreError> {
+        let load = async { Ok(Some(Arc::new(Brakes::read(&*self.store).await?))) };
+        Ok(self.caches.brakes.get("", load).await?.unwrap_or_default())
+    }
+
     pub async fn trigger(&self, reference: &str) -> Result<Option<Arc<Trigger>>, StoreError> {
         self.caches.triggers.get(reference, self.one("ref", reference)).await
     }
@@ -171,6 +183,17 @@ impl Catalog {
             Ok((!found.is_empty()).then(|| Arc::new(found)))
         };
         self.caches.webhooks.get(url, load).await
+    }
+
+    /// Returns the settings of a webhook's URL, if they are enabled. Those of all URLs are one entry of the cache, because
+    /// anonymous callers choose the URL.
+    pub async fn webhook_settings(&self, url: &str) -> Result<Option<Arc<WebhookSettings>>, StoreError> {
+        let load = async {
+            let all = self.store.find_all::<WebhookSettings>(&Query::all()).await?;
+            let enabled = all.into_iter().filter(|settings| settings.enabled);
+            Ok(Some(Arc::new(enabled.map(|settings| (settings.url.clone(), Arc::new(settings.doc))).collect())))
+        };
+        Ok(self.caches.webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
     }
 
     /// Returns the enabled policies of an action, sorted by name.

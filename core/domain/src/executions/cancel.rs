@@ -8,8 +8,8 @@ use model::{Execution, Id, ResultValue, Status, Versioned};
 use serde_json::json;
 use store::StoreExt;
 
-use super::StoredExecution;
 use super::update::{advance, change_stored};
+use super::{StoredExecution, approval};
 use crate::{Result, Services};
 
 #[derive(Debug, Clone)]
@@ -47,14 +47,26 @@ pub async fn cancel(services: &Services, id: Id, expected: Option<u64>, user: &s
 
 /// Returns the root of the workflows that the execution belongs to.
 pub(super) async fn root_of(services: &Services, execution: &Execution) -> Result<Option<Id>> {
-    let (mut root, mut next) = (None, execution.parent);
+    Ok(ancestors(services, execution).await?.last().map(|(root, _)| *root))
+}
+
+/// Returns `true` if a workflow at any level above the execution is canceling or completed.
+pub(super) async fn is_below_stopped_workflow(services: &Services, execution: &Execution) -> Result<bool> {
+    let above = ancestors(services, execution).await?;
+    Ok(above.iter().any(|(_, status)| *status == Status::Canceling || status.is_completed()))
+}
+
+/// Returns the workflows that the execution belongs to, from its parent to the root.
+async fn ancestors(services: &Services, execution: &Execution) -> Result<Vec<(Id, Status)>> {
+    let (mut found, mut next) = (Vec::new(), execution.parent);
     // Imported executions may name any parent, so the links could form a cycle.
     let mut visited = HashSet::new();
     while let Some(parent) = next.filter(|parent| visited.insert(*parent)) {
         let Some(above) = services.store.read::<Execution>(parent).await? else { break };
-        (root, next) = (Some(above.id), above.parent);
+        found.push((above.id, above.status));
+        next = above.parent;
     }
-    Ok(root)
+    Ok(found)
 }
 
 /// Like [`cancel`], but doesn't cancel the workflows above the execution.
@@ -71,6 +83,12 @@ async fn cancel_and_forward(services: &Services, id: Id, expected: Option<u64>, 
 pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
     let mut accepted = false;
     let execution = change_stored(services, id, None, expected, |execution, now| {
+        if execution.status == Status::Pending && execution.runner_type == approval::RUNNER {
+            // Nothing runs, and the result still says what was to be approved.
+            accepted = true;
+            execution.context.cancelled_by.set(user);
+            return advance(execution, Status::Canceled, now).map(|()| true);
+        }
         accepted = execution.status.is_cancelable();
         if !accepted {
             return Ok(false);

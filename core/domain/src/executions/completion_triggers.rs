@@ -63,7 +63,8 @@ pub(super) fn follower_id(kind: &str, execution: &Execution, parts: &[&str]) -> 
 
 fn instance(services: &Services, execution: &Execution, id: Id, trigger: &str, payload: Value) -> TriggerInstance {
     let trace_context = Some(execution.child_trace_context());
-    pending_instance(services, id, trigger, payload, services.now(), trace_context)
+    let instance = pending_instance(services, id, trigger, payload, services.now(), trace_context);
+    TriggerInstance { caused_by: Some(execution.id), ..instance }
 }
 
 /// Returns the preview that replaces a result that is too large for a payload.

@@ -13,8 +13,10 @@
 //! [`update`](mod@update) stores the changes of all steps. A runner may leave an execution to an outside system
 //! ([`external`]).
 //! Besides, an execution may be canceled ([`cancel`](mod@cancel)) or paused ([`pause`](mod@pause)), wait for a person
-//! ([`inquiry`]), or come from another installation ([`adopt()`]). [`RunningClaims`] tells which nodes run executions.
+//! ([`inquiry`], [`approval`]), or come from another installation ([`adopt()`]). [`RunningClaims`] tells which nodes run
+//! executions.
 
+pub mod approval;
 pub mod authorship;
 pub mod cancel;
 pub mod claim;
@@ -47,7 +49,7 @@ pub use external::{hand_over, is_external, next_check};
 pub use finish::{Outcome, adopt, claim_and_finish, finish, finish_masking};
 pub use live_parameters::ParameterSource;
 pub use output::{OutputPosition, append_output};
-pub use pause::{apply_requested_status, pause, resume};
+pub use pause::{apply_requested_status, pause, require_pausable, require_resumable, resume};
 pub use request::{ExecutionRequest, Origin, PreparedExecution, Rerun, prepare, request, rerun, submit};
 pub use running_claims::RunningClaims;
 pub use schedule::{NextStep, delay, enqueue_for_run, next_step};

@@ -1,14 +1,19 @@
 //! Pausing and resuming workflows. The execution's status records the request, and the workflow engine carries it out.
 
 use model::{Execution, Id, Status, Timestamp, WorkflowLanguage};
+use store::StoreExt;
 
 use super::cancel::request_workflow_cancel;
 use super::update::update;
+use super::{approval, inquiry};
 use crate::results::StoredResult;
 use crate::{DomainError, Result, Services};
 
 /// Pauses a workflow for `user`. Repeating the request changes nothing.
 pub async fn pause(services: &Services, id: Id, user: &str) -> Result<()> {
+    if let Some(workflow) = services.store.read::<Execution>(id).await? {
+        require_pausable(services, &workflow).await?;
+    }
     let changed = update(services, id, |execution, now| mark_pausing(execution, user, now)).await?;
     request_workflow_cancel(services, &changed).await;
     Ok(())
@@ -16,6 +21,9 @@ pub async fn pause(services: &Services, id: Id, user: &str) -> Result<()> {
 
 /// Resumes a workflow for `user`. Repeating the request changes nothing.
 pub async fn resume(services: &Services, id: Id, user: &str) -> Result<()> {
+    if let Some(workflow) = services.store.read::<Execution>(id).await? {
+        require_resumable(services, &workflow).await?;
+    }
     let changed = update(services, id, |execution, now| match execution.status {
         Status::Resuming => Ok(false),
         _ => mark_resuming(execution, user, now),
@@ -23,6 +31,27 @@ pub async fn resume(services: &Services, id: Id, user: &str) -> Result<()> {
     .await?;
     request_workflow_cancel(services, &changed).await;
     Ok(())
+}
+
+/// Fails if the workflow waits for an approval: a pause wouldn't keep it from continuing after the decision.
+pub async fn require_pausable(services: &Services, workflow: &Execution) -> Result<()> {
+    let Some(id) = inquiry::find_awaited(services, workflow).await? else { return Ok(()) };
+    if services.store.read::<Execution>(id).await?.is_none_or(|inquiry| inquiry.runner_type != approval::RUNNER) {
+        return Ok(());
+    }
+    Err(DomainError::Invalid(format!(
+        "The workflow is waiting for approval {id}, and will continue once that is decided. To prevent that, reject \
+         the approval or cancel the workflow."
+    )))
+}
+
+/// Fails if the workflow waits for an inquiry: only the end of the inquiry lets it continue.
+pub async fn require_resumable(services: &Services, workflow: &Execution) -> Result<()> {
+    let Some(inquiry) = inquiry::find_awaited(services, workflow).await? else { return Ok(()) };
+    Err(DomainError::Invalid(format!(
+        "The workflow stays paused because it is waiting for inquiry {inquiry}. Respond to the inquiry, or cancel the \
+         workflow."
+    )))
 }
 
 /// Applies a status and a result that a client has requested. Returns `false` if there is nothing to do.
@@ -33,6 +62,9 @@ pub fn apply_requested_status(
     user: &str,
     now: Timestamp,
 ) -> Result<bool> {
+    if execution.runner_type == approval::RUNNER && to != Status::Canceled {
+        return Err(rejected("An approval can only be approved, rejected or canceled."));
+    }
     let from = execution.status;
     let is_changed = match to {
         Status::Paused if from == Status::Pausing => mark_status(execution, to, now)?,

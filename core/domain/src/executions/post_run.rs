@@ -16,10 +16,13 @@ use super::request::{PreparedExecution, submit};
 use super::retry_policy::retries;
 use crate::{DomainError, Result, Services};
 
-/// Returns `true` if a notification, a policy, a workflow, or a rule on the action trigger depends on the execution's
+/// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's
 /// completion. For most executions nothing does, and then they cost only three durable writes.
 pub async fn needs_post_run(services: &Services, execution: &Execution) -> Result<bool> {
     if execution.notify.is_some() || execution.parent.is_some() || execution.workflow_execution.is_some() {
+        return Ok(true);
+    }
+    if execution.cause.as_ref().is_some_and(|cause| cause.rule_key.is_some()) {
         return Ok(true);
     }
     if !services.catalog.policies_of(&execution.action).await?.is_empty() {
@@ -36,6 +39,7 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
             return Ok(());
         }
         services.notify_parent_workflow(&execution).await?;
+        crate::flow_control::keys::on_completed(services, &execution).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);

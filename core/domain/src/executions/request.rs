@@ -99,6 +99,9 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
     let Some(plan) = services.catalog.plan(&request.action).await? else {
         return Err(missing(services, &request.action).await);
     };
+    if plan.runner.name == super::approval::RUNNER {
+        services.require_upgraded_nodes(&request.action)?;
+    }
     // The user is that of the parent execution, if there is one.
     if let Some(user) = request.context.parent.get().map(|parent| parent.user.clone()).filter(Field::is_present) {
         request.context.user = user;
@@ -148,6 +151,8 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
             return Err(DomainError::InvalidField { field: parameter, text: mask(text) });
         }
     };
+    // Only their names are needed from here on, and validation makes another copy.
+    request.parameters.values_mut().for_each(|given| *given = Value::Null);
     if let Some(cause) = &failure {
         if request.origin == Origin::Rule {
             // A parameter is still a template, because of the cause.
@@ -222,7 +227,7 @@ fn build(
         runner_type: plan.runner.name.clone(),
         action_snapshot: action_snapshot.id,
         runner_snapshot: plan.runner_snapshot.id,
-        parameters,
+        parameters: Arc::new(parameters),
         secrets: None,
         untrusted: request.untrusted,
         result: None,
@@ -253,6 +258,7 @@ fn build(
         heard: model::WorkflowRevisions::default(),
         external: None,
         released_at: None,
+        expires_at: None,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
     if let Some(text) = &failure {

@@ -4,6 +4,7 @@
 //! Nodes of earlier releases read parameters only in clear. So they are stored in clear until every node is upgraded.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use model::{Execution, Id, Object};
 use serde::{Deserialize, Serialize};
@@ -54,7 +55,7 @@ pub fn parameters<'a>(services: &Services, execution: &'a Execution) -> Result<C
     if execution.secrets.is_none() {
         return Ok(Cow::Borrowed(&execution.parameters));
     }
-    let mut parameters = execution.parameters.clone();
+    let mut parameters = Object::clone(&execution.parameters);
     parameters.extend(ExecutionSecrets::open(services, execution)?.parameters);
     Ok(Cow::Owned(parameters))
 }
@@ -74,15 +75,15 @@ pub fn protect(
     }
     let mut secrets = ExecutionSecrets::open(services, execution)?;
     let mut is_changed = secrets.texts.extend(texts);
-    let hidden = hidden.unwrap_or_else(|| execution.parameters.clone());
+    let hidden = hidden.unwrap_or_else(|| Object::clone(&execution.parameters));
     for (name, masked) in &hidden {
         secrets.texts.add_hidden(masked, execution.parameters.get(name).unwrap_or(&Value::Null));
     }
     let masker = Masker::new(&secrets.texts);
     for (name, masked) in hidden {
         let masked = masker.mask(masked);
-        let stored = execution.parameters.get_mut(&name).filter(|stored| !stored.is_null() && **stored != masked);
-        if let Some(stored) = stored {
+        let is_hidden = execution.parameters.get(&name).is_some_and(|stored| !stored.is_null() && *stored != masked);
+        if is_hidden && let Some(stored) = Arc::make_mut(&mut execution.parameters).get_mut(&name) {
             let stored = std::mem::replace(stored, masked);
             // A parameter that has been masked before is there in clear.
             secrets.parameters.entry(name).or_insert(stored);

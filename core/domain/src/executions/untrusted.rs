@@ -37,7 +37,7 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
     if services.settings.evaluate_untrusted_text {
         return Ok(false);
     }
-    if execution.untrusted.in_result || execution.runner_type == inquiry::RUNNER {
+    if execution.untrusted.in_result || inquiry::is_inquiry(execution) {
         return Ok(true);
     }
     let packs: Vec<&str> = execution.context.levels().take(2).filter_map(|context| context.pack.as_deref()).collect();

@@ -22,6 +22,12 @@ pub struct Limit {
     pub cancel: bool,
 }
 
+impl Limit {
+    pub fn policy_id(&self) -> Option<model::Id> {
+        self.key.split(':').next()?.parse().ok()
+    }
+}
+
 fn is_concurrency(policy: &Policy) -> bool {
     policy.policy_type == CONCURRENCY_POLICY || policy.policy_type == ATTRIBUTE_CONCURRENCY_POLICY
 }

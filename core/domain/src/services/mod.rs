@@ -12,6 +12,7 @@ use bus::{Bus, BusError, Change, Event, Job, Queue};
 use coordinator::Coordinator;
 use model::{Clock, Execution, Id, Resource, Status, Timestamp, TriggerInstance, Versioned};
 use store::Store;
+use tokio::sync::Notify;
 
 use crate::aliases::CompiledAliases;
 use crate::catalog::Catalog;
@@ -45,6 +46,8 @@ pub struct Services {
     pub aliases: Compiled<CompiledAliases>,
     /// Notifies recovery of stored work that is in no queue.
     pub backlog: Backlog,
+    /// Notifies this node's rules engine of a key that has to be checked soon.
+    pub due_rule_keys: Notify,
     pub crash_guard: CrashGuard,
     pub releases: PermitReleaser,
     /// `None` if no key is configured: then secrets can't be stored.
@@ -70,6 +73,7 @@ impl Services {
             catalog: Catalog::new(store.clone()),
             aliases: Compiled::default(),
             backlog: Backlog::default(),
+            due_rule_keys: Notify::new(),
             crash_guard: CrashGuard::default(),
             releases: PermitReleaser::new(coordinator.clone()),
             store,

@@ -10,12 +10,12 @@ mod input;
 mod operators;
 mod pattern;
 mod search;
+mod selector;
 mod text_pattern;
 
 use std::borrow::Cow;
 
 use model::Object;
-use pycompat::is_truthy;
 use serde_json::Value;
 
 use crate::jsonpath::JsonPath;
@@ -23,6 +23,7 @@ pub use input::MatchInput;
 use operators::Operator;
 use pattern::Pattern;
 use search::Search;
+pub use selector::{Element, Selection, Selector};
 use text_pattern::TextPattern;
 pub use text_pattern::wildcard_regex;
 
@@ -136,7 +137,7 @@ impl CompiledCriteria {
         if self.0.is_empty() {
             return Ok(verdict);
         }
-        if !is_truthy(&input.root[input.name]) {
+        if !input.has_payload() {
             return Ok(MatchOutcome::default());
         }
         for criterion in &self.0 {
@@ -151,8 +152,9 @@ impl CompiledCriteria {
     /// Returns the decision of each criterion, also of those that [`Self::matches`] doesn't reach. The values are those
     /// of `shown`, a copy of the payload in which secrets can be masked.
     pub fn explain(&self, input: &MatchInput<'_>, shown: &Value) -> Result<Vec<CriterionVerdict>, MatchError> {
-        let has_payload = is_truthy(&input.root[input.name]);
-        let shown = Value::Object(Object::from_iter([(input.name.to_owned(), shown.clone())]));
+        let has_payload = input.has_payload();
+        let item = input.root.get("item").map(|item| ("item", item.clone()));
+        let shown = Value::from_iter([("trigger", shown.clone())].into_iter().chain(item));
         let verdict = |criterion: &Criterion| -> Result<CriterionVerdict, MatchError> {
             let mut failures = Vec::new();
             let matched = has_payload && criterion.evaluate(input, &mut failures)?;
@@ -222,7 +224,7 @@ impl Criterion {
                 return Ok(false);
             }
         };
-        let found = path.first(&input.root);
+        let found = input.find(path);
         let value = found.as_deref().unwrap_or(&Value::Null);
         let operator = operator.as_ref().map_err(|name| MatchError(name.clone()))?;
         let result = match (operator, &self.text_pattern, &self.search) {

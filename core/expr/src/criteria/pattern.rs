@@ -50,7 +50,7 @@ impl Pattern {
             Self::Plain(value) => return Ok(Cow::Borrowed(value)),
             Self::Template { text, typed, .. } => (text, typed),
         };
-        let lookup = |name: &str| (name == input.name).then(|| input.jinja());
+        let lookup = |name: &str| input.variable(name);
         let variables = Variables { lookup: &lookup, keys: input.keys, user_keys: false };
         let run = |compiled: &Result<Arc<Compiled>, RenderError>| match compiled {
             Ok(compiled) => compiled.text(&variables),

@@ -56,7 +56,7 @@ pub fn render(template: &Value, context: &Context<'_>) -> Result<Value, RenderEr
     context.with(|variables| render_value(template, variables))
 }
 
-fn render_value(template: &Value, variables: &Variables<'_>) -> Result<Value, RenderError> {
+pub(crate) fn render_value(template: &Value, variables: &Variables<'_>) -> Result<Value, RenderError> {
     match template {
         Value::String(text) if is_template(text) => {
             let mut value = engine::compile(text, true)?.value(variables)?;

@@ -78,7 +78,8 @@ impl<'v> Graph<'v> {
         self.nodes[node].value = Some(value);
     }
 
-    /// Adds a value, or a template with its dependencies. Text with a syntax error is a plain value.
+    /// Adds a value, or a template with its dependencies. Text with a syntax error is a plain value. A parameter can read
+    /// the variable that it hides, as in `item: "{{ item }}"`.
     fn add(&mut self, name: &str, value: &'v Value) -> Result<(), ParamError> {
         if !has_template(value) {
             self.add_value(name, value);
@@ -98,7 +99,7 @@ impl<'v> Graph<'v> {
         for used in &compiled.names {
             if is_global(used) {
                 self.optional.push((used.clone(), node));
-            } else if used != "st2kv" {
+            } else if used != "st2kv" && !(used == name && self.context.vars.contains_key(name)) {
                 let source = self.node(used);
                 self.nodes.update_edge(source, node, ());
             }
@@ -164,6 +165,9 @@ impl<'v> Graph<'v> {
             let Node { name, value, template, is_untrusted } = &self.nodes[node];
             if *is_untrusted {
                 untrusted.insert(name.clone());
+            }
+            if let Some(hidden) = template.as_ref().and_then(|_| self.context.vars.get(name)) {
+                resolved.insert(name.clone(), hidden.clone());
             }
             let value = match template {
                 Some(template) => render(name, template, &Context { vars: &resolved, keys: self.context.keys })?,

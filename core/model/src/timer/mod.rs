@@ -4,6 +4,7 @@
 //! [`check`] validates a trigger's parameters, [`Schedule::parse`] compiles them, and [`Schedule::next_after`] returns
 //! the next instant. The timers engine in `scheduler` does the rest.
 
+mod catch_up;
 mod cron;
 mod cursor;
 mod date;
@@ -14,6 +15,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+pub use catch_up::CatchUp;
 pub use cron::Cron;
 pub use cursor::TimerCursor;
 pub use zone::local as local_zone;
@@ -50,6 +52,7 @@ pub fn check(type_ref: &str, parameters: &Object) -> Result<(), String> {
     if !TYPES.contains(&type_ref) {
         return Ok(());
     }
+    CatchUp::from_parameters(parameters)?;
     Schedule::parse(type_ref, parameters, Timestamp::default()).map(drop)
 }
 

@@ -159,6 +159,10 @@ impl OrquestaInstance {
             self.event(&running.task, running.route, TaskEvent::new(running.item, Status::Running, None), env);
         }
         self.event(&running.task, running.route, TaskEvent::new(running.item, status, result.map(Arc::new)), env);
+        if status == Status::Canceled && self.conductor.status() == Status::Paused {
+            // A paused conductor ignores the end of a task, so the workflow would wait forever.
+            let _ = self.conductor.request_status(Status::Canceled);
+        }
     }
 
     /// Passes an event of a task to the conductor. An error fails the workflow.

@@ -56,9 +56,10 @@ pub fn inspection(found: &[InspectionFault], recorded: Option<&Value>, differenc
 pub fn last(conductor: &Conductor, recorded: Option<&Value>, differences: &mut Vec<String>) {
     let Some(recorded) = recorded else { return };
     let state = conductor.state();
-    // Orquesta records no error for an abandoned task. docs/reference/compatibility.md lists this difference.
+    // Orquesta records no error for these tasks. docs/reference/compatibility.md lists this difference.
+    let added = ["Execution was abandoned", "Execution timed out"];
     let errors =
-        Vec::from_iter(state.errors.iter().filter(|error| !error.message.starts_with("Execution was abandoned")));
+        Vec::from_iter(state.errors.iter().filter(|error| !added.iter().any(|text| error.message.starts_with(text))));
     let found = json!({"workflow_status": state.status, "output": state.output, "errors": errors});
     for (key, found) in found.as_object().into_iter().flatten() {
         if let Some(recorded) = recorded.get(key) {

@@ -26,9 +26,9 @@ impl Handler for GetExecutionOutputLines {
         if after.is_some() && (before.is_some() || text.is_some()) {
             return Err(ApiError::bad_request("\"after\" can't be combined with \"before\" or \"q\"."));
         }
-        let root = find(&ctx, &self.id, Permission::ExecutionView).await?;
+        let root = find(&ctx, &self.id, Permission::ExecutionView).await?.id;
         let services = ctx.services();
-        let output = StoredOutput::select(services, root.id, &query.output).await?;
+        let output = StoredOutput::select(services, root, &query.output).await?;
         let page = match (text, after) {
             (Some(text), _) => search(services, &output, text, before, lines).await?,
             (None, Some(after)) => output.read(services, Direction::Forward, Some(after), lines).await?,

@@ -7,7 +7,7 @@ use domain::Services;
 use model::{Id, OutputChunk, OutputType};
 use store::StoreError;
 
-use super::stored_output::{Cursor, Direction, OutputPage, StoredOutput};
+use super::stored_output::{Cursor, Direction, MAX_PAGE_BYTES, OutputPage, StoredOutput};
 
 const READ_LINES: usize = 5000;
 /// Time after which a response has what was found so far.
@@ -15,7 +15,8 @@ const MAX_TIME: Duration = Duration::from_secs(1);
 /// Longer lines are searched in parts.
 const MAX_LINE_BYTES: usize = 64 * 1024;
 
-/// Returns lines that contain the text in any case, each as a chunk of its own: at least `limit`, if there are as many.
+/// Returns lines that contain the text in any case, each as a chunk of its own: at least `limit`, if there are as many
+/// and they fit on a page.
 pub async fn search(
     services: &Services,
     output: &StoredOutput,
@@ -32,7 +33,8 @@ pub async fn search(
             search.add(chunk);
         }
         next = page.next;
-        if next.is_none() || search.found.len() >= limit || begun.elapsed() > MAX_TIME {
+        let bytes: usize = search.found.iter().map(|line| line.data.len()).sum();
+        if next.is_none() || bytes >= MAX_PAGE_BYTES || search.found.len() >= limit || begun.elapsed() > MAX_TIME {
             break;
         }
     }

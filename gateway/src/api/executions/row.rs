@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
 use domain::execution_view::{self, ViewOptions};
+use domain::executions::approval;
 use domain::{DomainError, Services};
 use model::{Execution, Object, Versioned};
 use serde_json::Value;
@@ -47,7 +48,10 @@ pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow 
         action: execution.action.clone(),
         is_workflow: execution.action_is_workflow,
         about: match &shown.parameters {
-            Some(ExecutionParameters::ByName(parameters)) => about(parameters),
+            Some(ExecutionParameters::ByName(parameters)) => match parameters.get("title").and_then(Value::as_str) {
+                Some(title) if execution.runner_type == approval::RUNNER => cut(title, MAX_LINE_CHARS),
+                _ => about(parameters),
+            },
             Some(ExecutionParameters::Masked(_)) | None => String::new(),
         },
         error: shown.result.as_ref().and_then(fault::line).map(|line| cut(&line, MAX_LINE_CHARS)),
@@ -80,8 +84,8 @@ pub(crate) fn task(execution: &Execution) -> Option<ExecutionTask> {
 
 /// Returns the first parameters as one line: `host=web1  port=80`, or only the value if there is one parameter.
 pub(crate) fn about(parameters: &Object) -> String {
-    if let Some(question) = parameters.get("schema").and_then(question) {
-        return cut(&question, MAX_LINE_CHARS);
+    if let Some(question) = parameters.get("schema").and_then(Value::as_object).and_then(question) {
+        return question;
     }
     let shown = parameters.iter().filter_map(|(name, value)| Some((name, short(value)?)));
     let shown: Vec<(&String, String)> = shown.take(MAX_PARAMETERS).collect();
@@ -92,10 +96,10 @@ pub(crate) fn about(parameters: &Object) -> String {
 }
 
 /// Returns what an inquiry asks, from the schema of the response.
-fn question(schema: &Value) -> Option<String> {
+pub(crate) fn question(schema: &Object) -> Option<String> {
     let properties = schema.get("properties")?.as_object()?.values();
     let texts: Vec<&str> = properties.filter_map(|property| property.get("description")?.as_str()).collect();
-    (!texts.is_empty()).then(|| texts.join("  "))
+    (!texts.is_empty()).then(|| cut(&texts.join("  "), MAX_LINE_CHARS))
 }
 
 /// Returns a value as one line; `None` for values that say nothing.

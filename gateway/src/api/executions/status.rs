@@ -11,9 +11,10 @@ use domain::results::store_result;
 use http::StatusCode;
 use model::{Execution, Status, Versioned};
 use serde_json::Value;
-use store::{Query as Find, StoreExt};
+use store::Query as Find;
 
 use super::{find, show};
+use crate::http::pages::summaries;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
 impl Handler for CancelExecution {
@@ -73,6 +74,11 @@ impl Handler for UpdateExecution {
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
             return accepted(&ctx, &execution, secrets).await;
         }
+        if matches!(status, Status::Resuming | Status::Running) {
+            executions::require_resumable(ctx.services(), &execution).await?;
+        } else if matches!(status, Status::Pausing | Status::Paused) {
+            executions::require_pausable(ctx.services(), &execution).await?;
+        }
         let expected = ctx.expected(&execution);
         let result = match result {
             Some(result) => {
@@ -112,6 +118,7 @@ async fn is_under_way(ctx: &RequestContext, execution: &Execution) -> Result<boo
     {
         return Ok(true);
     }
-    let below = services.store.find_all::<Execution>(&Find::eq("parent", execution.id)).await?;
-    Ok(below.iter().any(|child| !child.status.is_completed() && child.status != Status::Paused))
+    let if_active =
+        |child: Execution| (!child.status.is_completed() && child.status != Status::Paused).then_some(child.id);
+    Ok(!summaries(services, Find::eq("parent", execution.id), if_active).await?.is_empty())
 }

@@ -9,13 +9,14 @@ use model::{Execution, Id, Key, OutputChunk, Resource};
 use store::{Condition, Order, Query, StoreError, StoreExt};
 
 use super::row;
+use crate::http::pages::summaries;
 
 /// Maximum number of executions whose output is merged; of more, the latest ones on each level are.
 const MAX_EXECUTIONS: usize = 1000;
 /// Maximum number of chunks in a page.
 const MAX_CHUNKS: usize = 2000;
 /// Size of a page in bytes from which it takes no more chunks.
-const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
+pub const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
 /// Number of chunks that are read first. Most pages need no more, and a chunk may have 32 KiB.
 const FIRST_CHUNKS: usize = 8;
 const MAX_PART_CHUNKS: usize = 64;
@@ -192,11 +193,11 @@ impl TaskNames {
             return Ok(());
         }
         let find = Query::filter(Condition::IdIn(unknown.clone()));
-        let executions = services.store.find_all::<Execution>(&find).await?;
+        let name = |execution: Execution| Some((execution.id, row::task(&execution).and_then(|task| task.name)));
+        let names = summaries(services, find, name).await?;
         // Executions that were deleted have no names.
         self.0.extend(unknown.into_iter().map(|id| (id, None)));
-        self.0
-            .extend(executions.iter().map(|execution| (execution.id, row::task(execution).and_then(|task| task.name))));
+        self.0.extend(names);
         Ok(())
     }
 

@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use api::executions::ExecutionRow;
 use api::workflows::{WorkflowEngine, WorkflowStatus, WorkflowTask, WorkflowView};
 use domain::workflows::WorkflowService;
-use futures::future::{BoxFuture, try_join_all};
+use futures::future::BoxFuture;
 use model::{Execution, Id, Key, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 
 use super::row;
-use crate::http::{RequestContext, Result};
+use crate::http::{DocumentPages, RequestContext, Result};
 
 /// Maximum number of task instances with rows, in the workflow and those below it; of more, the latest ones have them.
 const MAX_TASKS: usize = 1000;
@@ -53,30 +54,30 @@ impl<'a> TaskRows<'a> {
             let mut tries = self.tries(&plain, is_chain).await?;
             if let Some((owner, end)) = former_run {
                 // Later tries are those of the re-run.
-                let is_shown =
-                    |tried: &Versioned<Execution>| tried.parent == Some(owner) || tried.start_timestamp <= end;
+                let is_shown = |tried: &ExecutionRow| tried.parent == Some(owner) || tried.start_timestamp <= end;
                 tries.values_mut().for_each(|executions| executions.retain(is_shown));
             }
             for task in tasks.iter_mut() {
                 let Some(id) = task.id else { continue };
-                let executions: Vec<Versioned<Execution>> = if has_items(task) {
+                let executions: Vec<ExecutionRow> = if has_items(task) {
                     if !matches!(task.item_counts, Some(Some(_))) {
                         task.item_counts = Some(Some(self.count_items(id).await?));
                     }
-                    self.decisive_item(id, task).await?.into_iter().collect()
+                    match self.decisive_item(id, task).await? {
+                        Some(item) => vec![row::read(self.ctx.services(), &item).await?],
+                        None => Vec::new(),
+                    }
                 } else {
                     tries.remove(&id).unwrap_or_default()
                 };
-                let below =
-                    executions.last().filter(|latest| latest.action_is_workflow && depth > 0 && !has_items(task));
+                let below = executions.last().filter(|latest| latest.is_workflow && depth > 0 && !has_items(task));
                 if let Some(latest) = below
                     && let Some(mut below) = self.engine.view(latest.id).await?
                 {
                     self.add(&mut below, depth - 1).await?;
                     task.workflow = Some(Box::new(below));
                 }
-                let rows = executions.iter().map(|execution| row::read(self.ctx.services(), execution));
-                task.executions = Some(try_join_all(rows).await?);
+                task.executions = Some(executions);
             }
             workflow.truncated |= surplus > 0;
             Ok(())
@@ -84,8 +85,8 @@ impl<'a> TaskRows<'a> {
     }
 
     /// Returns the executions of tasks without items, oldest first.
-    async fn tries(&self, tasks: &[Id], is_chain: bool) -> Result<HashMap<Id, Vec<Versioned<Execution>>>> {
-        let mut tries: HashMap<Id, Vec<Versioned<Execution>>> = HashMap::new();
+    async fn tries(&self, tasks: &[Id], is_chain: bool) -> Result<HashMap<Id, Vec<ExecutionRow>>> {
+        let mut tries: HashMap<Id, Vec<ExecutionRow>> = HashMap::new();
         for part in tasks.chunks(MAX_READ_TASKS) {
             // Tasks of action chains have the ids of their executions.
             let condition = if is_chain {
@@ -94,10 +95,11 @@ impl<'a> TaskRows<'a> {
                 Condition::In("task_execution", part.iter().copied().map(Key::from).collect())
             };
             let find = Query::filter(condition).limit(MAX_READ_EXECUTIONS);
-            let found = self.ctx.services().store.find_all::<Execution>(&find).await?;
-            for execution in found {
+            let mut pages = DocumentPages::read::<Execution>(self.ctx.services(), find).await?;
+            while let Some(execution) = pages.next_row::<Execution>().await? {
                 let task = execution.task_execution.filter(|_| !is_chain).unwrap_or(execution.id);
-                tries.entry(task).or_default().push(execution);
+                let row = row::read(self.ctx.services(), &execution).await?;
+                tries.entry(task).or_default().push(row);
             }
         }
         for executions in tries.values_mut() {

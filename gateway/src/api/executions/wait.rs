@@ -2,15 +2,17 @@
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
-use std::slice;
+use std::sync::Arc;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
-use model::{Execution, Id, Permit, Policy, Resource, Status, Timestamp, Versioned};
+use domain::executions::inquiry;
+use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 
 use super::find;
 use super::outage::Outage;
+use crate::http::pages::summaries;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, query};
 
 /// Maximum number of waiting executions that are searched for those ahead.
@@ -24,7 +26,7 @@ impl Handler for GetExecutionWait {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Wait>> {
         let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
-        let wait = reasons(&ctx, slice::from_ref(&execution)).await?.pop();
+        let wait = reasons(&ctx, &[without_data(execution.doc)]).await?.pop();
         Response::json(&wait.ok_or_else(|| ApiError::unknown_id(&self.id))?)
     }
 }
@@ -34,23 +36,41 @@ impl Handler for ListExecutionWaits {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Waits>> {
         let ids = query::ids("id", &Self::query(&ctx)?.id.unwrap_or_default())?.unwrap_or_default();
-        let mut found = ctx.services().store.find_all::<Execution>(&Find::filter(Condition::IdIn(ids))).await?;
-        found.retain(|execution| ctx.require_execution(Permission::ExecutionView, execution).is_ok());
+        let if_visible = |execution: Execution| {
+            ctx.require_execution(Permission::ExecutionView, &execution).is_ok().then(|| without_data(execution))
+        };
+        let found = summaries(ctx.services(), Find::filter(Condition::IdIn(ids)), if_visible).await?;
         let reasons = reasons(&ctx, &found).await?;
         let by_id: Waits = found.iter().map(|execution| execution.id.to_string()).zip(reasons).collect();
         Response::json(&by_id)
     }
 }
 
+/// Drops the parts of an execution that may be large, and have no bearing on why it waits.
+fn without_data(mut execution: Execution) -> Execution {
+    let mut context = ExecutionContext::default();
+    context.paused_by = execution.context.paused_by.take();
+    Execution {
+        context,
+        parameters: Arc::default(),
+        secrets: None,
+        result: None,
+        cause: None,
+        notify: None,
+        callback: None,
+        ..execution
+    }
+}
+
 /// Returns for each execution why it doesn't go on.
-async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> Result<Vec<Wait>> {
+async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<Wait>> {
     let now = ctx.services().now();
     let limited = executions.iter().filter(|execution| !execution.waits_for.is_empty());
     let waiters = match limited.map(|execution| execution.start_timestamp).max() {
         Some(last) => waiters_before(ctx, last).await?,
         None => Vec::new(),
     };
-    let is_active = |execution: &Versioned<Execution>| !execution.status.is_completed();
+    let is_active = |execution: &Execution| !execution.status.is_completed();
     let dependencies =
         if executions.iter().any(is_active) { ctx.gateway.options.readiness.check().await } else { Vec::new() };
     let mut known: HashMap<&str, PolicyWait> = HashMap::new();
@@ -62,17 +82,14 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
                 Entry::Occupied(known) => known.get().clone(),
                 Entry::Vacant(place) => place.insert(policy(ctx, key).await?).clone(),
             };
-            let is_ahead = |waiter: &&Versioned<Execution>| {
+            let is_ahead = |waiter: &&Execution| {
                 waiter.start_timestamp < execution.start_timestamp && waiter.waits_for.contains(key)
             };
             policy.ahead = waiters.iter().filter(is_ahead).count() as u64;
             policies.push(policy);
         }
         let mut reason = reason(execution, now);
-        let inquiry = match execution.status {
-            Status::Paused => pending_child(ctx, execution).await?,
-            _ => None,
-        };
+        let inquiry = inquiry::find_awaited(ctx.services(), execution).await?;
         if inquiry.is_some() {
             reason = Some(WaitReason::Response);
         }
@@ -96,12 +113,6 @@ async fn reasons(ctx: &RequestContext, executions: &[Versioned<Execution>]) -> R
     Ok(found)
 }
 
-/// Returns the inquiry for which a workflow has paused, if it is a task of its own.
-async fn pending_child(ctx: &RequestContext, execution: &Execution) -> Result<Option<Id>> {
-    let find = Find::eq("parent", execution.id).and(Condition::Eq("status", Status::Pending.into()));
-    Ok(ctx.services().store.find_first::<Execution>(&find).await?.map(|inquiry| inquiry.id))
-}
-
 fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
     match execution.status {
         Status::Pending => Some(WaitReason::Response),
@@ -123,12 +134,12 @@ async fn count_ahead(ctx: &RequestContext, execution: &Execution) -> Result<u64>
 }
 
 /// Returns the executions that began to wait before this time, for any policy.
-async fn waiters_before(ctx: &RequestContext, time: Timestamp) -> Result<Vec<Versioned<Execution>>> {
+async fn waiters_before(ctx: &RequestContext, time: Timestamp) -> Result<Vec<Execution>> {
     let find = Find::eq("status", Status::Delayed)
         .and(Condition::Lt("start_timestamp", time.into()))
         .order(Order::Desc("start_timestamp"))
         .limit(MAX_WAITERS);
-    Ok(ctx.services().store.find_all::<Execution>(&find).await?)
+    Ok(summaries(ctx.services(), find, |waiter| Some(without_data(waiter))).await?)
 }
 
 /// Returns a policy that executions wait for, with the holders of its permits. The caller sets `ahead`.
@@ -141,16 +152,11 @@ async fn policy(ctx: &RequestContext, key: &str) -> Result<PolicyWait> {
     };
     let permits = store.find_all::<Permit>(&Find::eq("key", key).limit(MAX_HOLDERS)).await?;
     let ids = permits.iter().map(|permit| permit.execution).collect();
-    let holders = store.find_all::<Execution>(&Find::filter(Condition::IdIn(ids))).await?;
-    let holders = holders
-        .into_iter()
-        .filter(|holder| ctx.require_execution(Permission::ExecutionView, holder).is_ok())
-        .map(|Versioned { doc, .. }| BlockingExecution {
-            id: doc.id,
-            action: doc.action,
-            start_timestamp: doc.start_timestamp,
-        })
-        .collect();
+    let if_visible = |holder: Execution| {
+        ctx.require_execution(Permission::ExecutionView, &holder).ok()?;
+        Some(BlockingExecution { id: holder.id, action: holder.action, start_timestamp: holder.start_timestamp })
+    };
+    let holders = summaries(ctx.services(), Find::filter(Condition::IdIn(ids)), if_visible).await?;
     let threshold = policy.as_ref().and_then(|policy| policy.parameters.get("threshold")?.as_i64());
     Ok(PolicyWait { reference: policy.map(|policy| policy.doc.reference), threshold, holders, ahead: 0 })
 }

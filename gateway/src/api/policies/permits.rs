@@ -6,6 +6,7 @@ use model::{Execution, Permit, Policy, Status, Timestamp};
 use serde_json::Value;
 use store::{Condition, Order, Query, StoreExt};
 
+use crate::http::pages::summaries;
 use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
 const MAX_HOLDERS: u64 = 100;
@@ -25,33 +26,30 @@ impl Handler for GetPolicyPermits {
         let permits = Query::filter(Condition::Prefix("key", prefix.clone())).limit(MAX_HOLDERS);
         let permits = store.find_all::<Permit>(&permits).await?;
         let ids = permits.iter().map(|permit| permit.execution).collect();
-        let executions = store.find_all::<Execution>(&Query::filter(Condition::IdIn(ids))).await?;
         let is_visible = |execution: &Execution| ctx.require_execution(Permission::ExecutionView, execution).is_ok();
-        let mut holders: Vec<PermitExecution> = permits
-            .iter()
-            .filter_map(|permit| {
-                let holder = executions.iter().find(|execution| execution.id == permit.execution)?;
-                is_visible(holder).then(|| show(holder, &permit.key, permit.since))
-            })
-            .collect();
+        let if_visible = |holder: Execution| {
+            let permit = permits.iter().find(|permit| permit.execution == holder.id)?;
+            is_visible(&holder).then(|| show(&holder, &permit.key, permit.since))
+        };
+        let mut holders = summaries(ctx.services(), Query::filter(Condition::IdIn(ids)), if_visible).await?;
         holders.sort_by_key(|holder| holder.since);
 
         let delayed = Query::eq("action", policy.resource_ref.as_str())
             .and(Condition::Eq("status", Status::Delayed.into()))
             .order(Order::Asc("start_timestamp"))
             .limit(MAX_WAITERS);
-        let delayed = store.find_all::<Execution>(&delayed).await?;
-        let waiters: Vec<(&Execution, &String)> = delayed
-            .iter()
-            .filter_map(|waiter| Some((&waiter.doc, waiter.waits_for.iter().find(|key| key.starts_with(&prefix))?)))
-            .collect();
-        let shown = waiters.iter().filter(|(waiter, _)| is_visible(waiter)).take(MAX_SHOWN_WAITERS);
+        // Waiters that the caller may not see are counted, too.
+        let if_waiting = |waiter: Execution| {
+            let key = waiter.waits_for.iter().find(|key| key.starts_with(&prefix))?;
+            Some(is_visible(&waiter).then(|| show(&waiter, key, waiter.start_timestamp)))
+        };
+        let waiters = summaries(ctx.services(), delayed, if_waiting).await?;
         Response::json(&PolicyPermits {
             threshold: policy.parameters.get("threshold").and_then(Value::as_i64),
             held: permits.len(),
             holders,
             waiting: waiters.len(),
-            waiters: shown.map(|(waiter, key)| show(waiter, key, waiter.start_timestamp)).collect(),
+            waiters: waiters.into_iter().flatten().take(MAX_SHOWN_WAITERS).collect(),
         })
     }
 }

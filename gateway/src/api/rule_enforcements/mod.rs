@@ -100,6 +100,7 @@ fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> 
         (Filter::Text("execution"), &query.execution),
         (Filter::Text("rule_id"), &query.rule_id),
         (Filter::Text("rule_ref"), &query.rule_ref),
+        (Filter::Text("status"), &query.status),
         (Filter::Text("trigger_instance"), &query.trigger_instance),
     ];
     List::new(ctx, &query.list, &filters)

@@ -1,5 +1,6 @@
 //! Rules.
 
+mod brakes;
 mod types;
 
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
     let mut routes = routes_of![ListRules, CreateRule, ListRuleViews, GetRuleView, GetRule, UpdateRule, DeleteRule];
+    routes.extend(brakes::routes());
     routes.extend(types::routes());
     routes
 }
@@ -194,4 +196,9 @@ pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
         ))
         .permission(Permission::ActionExecute)
     })
+}
+
+/// Returns `true` unless isolation hides the rule from the caller.
+pub(super) fn is_own(ctx: &RequestContext, rule: &Rule) -> bool {
+    ctx.isolated_user().is_none_or(|user| rule.user() == user)
 }

@@ -10,21 +10,20 @@ use serde_json::Value;
 use store::{Condition, Query as Find, StoreExt};
 
 use super::roots::Root;
+use crate::http::pages::summaries;
 use crate::http::{RequestContext, Result};
 
 /// Returns the traces that start with these roots, with everything that belongs to them.
 pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>) -> Result<Vec<Trace>> {
-    let mut executions = parts_of::<Execution>(ctx, &roots).await?;
-    let mut instances = parts_of::<TriggerInstance>(ctx, &roots).await?;
-    if let Some(user) = ctx.isolated_user() {
-        executions.retain(|row| row.user() == Some(user));
-    }
-    executions.sort_by_key(|row| (row.start_timestamp, row.id));
-    instances.sort_by_key(|row| (row.occurrence_time, row.id));
-    let trace_of: HashMap<Id, Id> = instances.iter().map(|row| (row.id, row.trace_id())).collect();
+    let if_visible = |row: Execution| {
+        ctx.isolated_user().is_none_or(|user| row.user() == Some(user)).then(|| (row.trace_id(), of_execution(&row)))
+    };
+    let executions = parts_of(ctx, &roots, if_visible).await?;
+    let instances = parts_of(ctx, &roots, |row: TriggerInstance| Some((row.trace_id(), of_instance(&row)))).await?;
+    let trace_of: HashMap<Id, Id> = instances.iter().map(|(trace, instance)| (instance.object_id, *trace)).collect();
     let enforcements = matches(ctx, trace_of.keys()).await?;
-    let mut executions = by_trace(executions.iter().map(|row| (row.trace_id(), of_execution(row))));
-    let mut instances = by_trace(instances.iter().map(|row| (row.trace_id(), of_instance(row))));
+    let mut executions = by_trace(executions.into_iter());
+    let mut instances = by_trace(instances.into_iter());
     let mut rules =
         by_trace(enforcements.iter().filter_map(|row| Some((*trace_of.get(&row.trigger_instance_id)?, of_rule(row)))));
     let trace = |Root { id, start, tag }| Trace {
@@ -79,13 +78,19 @@ fn of_rule(row: &RuleEnforcement) -> TraceComponent {
     }
 }
 
-/// Returns the documents that start one of the traces or belong to it.
-async fn parts_of<T: Resource>(ctx: &RequestContext, roots: &[Root]) -> Result<Vec<Versioned<T>>> {
-    let store = &ctx.services().store;
+/// Returns the components for the documents that start one of the traces or belong to it, with the ids of their traces,
+/// in the order of their time.
+async fn parts_of<T: Resource>(
+    ctx: &RequestContext,
+    roots: &[Root],
+    component: impl Fn(T) -> Option<(Id, TraceComponent)>,
+) -> Result<Vec<(Id, TraceComponent)>> {
     let traces = Condition::In("trace", roots.iter().map(|root| root.id.into()).collect());
-    let mut found = store.find_all::<T>(&Find::filter(traces).limit(ctx.gateway.options.limits.max_rows)).await?;
+    let members = Find::filter(traces).limit(ctx.gateway.options.limits.max_rows);
+    let mut found = summaries(ctx.services(), members, &component).await?;
     let starts = Condition::IdIn(roots.iter().map(|root| root.id).collect());
-    found.extend(store.find_all::<T>(&Find::filter(starts)).await?);
+    found.extend(summaries(ctx.services(), Find::filter(starts), &component).await?);
+    found.sort_by_key(|(_, component)| (component.updated_at, component.object_id));
     Ok(found)
 }
 

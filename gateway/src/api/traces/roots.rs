@@ -5,7 +5,7 @@ use model::trace::{EXECUTION_TAG_PREFIX, TRIGGER_INSTANCE_TAG_PREFIX};
 use model::{Execution, Id, Resource, RuleEnforcement, Timestamp, TriggerInstance};
 use store::{Condition, Order, Query as Find, StoreExt};
 
-use crate::http::pages::MAX_COUNTED;
+use crate::http::pages::{MAX_COUNTED, summaries};
 use crate::http::query::ids;
 use crate::http::{Page, RequestContext, Result, too_long};
 use crate::lookup;
@@ -61,10 +61,11 @@ async fn wanted(ctx: &RequestContext, query: &TraceListQuery) -> Result<Vec<Cond
     if let Some(rule) = query.rule.as_deref() {
         let matches =
             Find::eq("rule_id", rule).order(Order::Desc("enforced_at")).limit(ctx.gateway.options.limits.max_rows);
-        let matches = store.find_all::<RuleEnforcement>(&matches).await?;
-        let instances = matches.iter().map(|row| row.trigger_instance_id).collect();
-        let instances = store.find_all::<TriggerInstance>(&Find::filter(Condition::IdIn(instances))).await?;
-        conds.push(Condition::IdIn(instances.iter().map(|instance| instance.trace_id()).collect()));
+        let instances =
+            summaries(ctx.services(), matches, |row: RuleEnforcement| Some(row.trigger_instance_id)).await?;
+        let instances = Find::filter(Condition::IdIn(instances));
+        let traces = summaries(ctx.services(), instances, |row: TriggerInstance| Some(row.trace_id())).await?;
+        conds.push(Condition::IdIn(traces));
     }
     if let Some(tag) = query.trace_tag.as_deref() {
         // Generated tags are not indexed, but contain the id of the document that they belong to.
@@ -99,14 +100,13 @@ pub async fn find(ctx: &RequestContext, query: &TraceListQuery, page: Page) -> R
         executions.offset = before(ctx, &executions, page.offset, ascending).await?;
         events.offset = page.offset - executions.offset;
         (
-            store.find_all::<TriggerInstance>(&events).await?,
+            summaries(ctx.services(), events.clone(), |row: TriggerInstance| Some(Root::from(&row))).await?,
             store.count_up_to(TriggerInstance::COLLECTION, &events, counted).await?,
         )
     };
     let of_executions = store.count_up_to(Execution::COLLECTION, &executions, counted).await?;
-    let executions = store.find_all::<Execution>(&executions).await?;
-    let mut roots: Vec<Root> = executions.iter().map(|row| Root::from(&row.doc)).collect();
-    roots.extend(instances.iter().map(|row| Root::from(&row.doc)));
+    let mut roots = summaries(ctx.services(), executions, |row: Execution| Some(Root::from(&row))).await?;
+    roots.extend(instances);
     // Traces with the same time stay in this order, on which `before` relies.
     match ascending {
         true => roots.sort_by_key(|root| root.start),

@@ -63,6 +63,7 @@ impl Handler for CreateTrigger {
             type_ref,
             parameters,
             ref_count: 0,
+            restarted_at: None,
             created_at: now,
         };
         ctx.insert(&trigger).await?;

@@ -2,6 +2,7 @@
 
 use api::triggers::{GetTimer, ListTimers, Timer};
 use auth::Permission;
+use domain::stopped_timers;
 use model::timer::{self, Schedule};
 use model::{Timestamp, Trigger};
 
@@ -30,10 +31,17 @@ impl Handler for ListTimers {
         {
             found.push(ctx.services().catalog.triggers_of_type(timer_type).await?);
         }
+        let references: Vec<&str> =
+            found.iter().flat_map(|timers| timers.iter()).map(|timer| timer.reference.as_str()).collect();
+        let stopped = stopped_timers::select(ctx.services(), &references).await?;
         let now = ctx.services().now();
         // There may be thousands of schedules to parse, which would hold up other requests.
         let show_all = move || -> Vec<Timer> {
-            found.iter().flat_map(|triggers| triggers.iter()).map(|trigger| show(trigger, now)).collect()
+            found
+                .iter()
+                .flat_map(|triggers| triggers.iter())
+                .map(|trigger| show(trigger, stopped.contains(&trigger.reference), now))
+                .collect()
         };
         Response::json(&tokio::task::spawn_blocking(show_all).await.map_err(ApiError::internal)?)
     }
@@ -47,7 +55,8 @@ impl Handler for GetTimer {
         if !timer::TYPES.contains(&trigger.type_ref.as_str()) {
             return Err(ApiError::unknown_ref(&self.reference));
         }
-        Response::json(&show(&trigger, ctx.services().now()))
+        let is_stopped = stopped_timers::is_stopped(ctx.services(), &trigger).await?;
+        Response::json(&show(&trigger, is_stopped, ctx.services().now()))
     }
 }
 
@@ -58,6 +67,6 @@ pub fn next_times(trigger: &Trigger, now: Timestamp) -> impl Iterator<Item = Tim
     std::iter::successors(next(&now), next)
 }
 
-fn show(trigger: &Trigger, now: Timestamp) -> Timer {
-    Timer { trigger: trigger.into(), next_time: next_times(trigger, now).next() }
+fn show(trigger: &Trigger, is_stopped: bool, now: Timestamp) -> Timer {
+    Timer { trigger: trigger.into(), next_time: next_times(trigger, now).next().filter(|_| !is_stopped) }
 }

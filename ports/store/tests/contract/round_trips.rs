@@ -52,7 +52,15 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
     let invocation = json!({"ref": "a.b", "parameters": {"a": value}});
     let own = match collection {
         name if name == model::Rule::COLLECTION.name => json!({"type": invocation, "action": invocation}),
+        name if name == model::RuleKey::COLLECTION.name => {
+            json!({"digest": id(number), "source": id(1), "state": {}, "check_at": time})
+        }
+        name if name == model::RuleMute::COLLECTION.name => json!({"rule": "a.b", "reason": "r", "until": time}),
+        name if name == model::RuleBreaker::COLLECTION.name => json!({"buckets": [[time, 1]]}),
         name if name == model::AuditEntry::COLLECTION.name => json!({"status": 200}),
+        name if name == model::WebhookSettings::COLLECTION.name => {
+            json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
+        }
         name if name == model::Permit::COLLECTION.name => json!({"token": u64::MAX}),
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),

@@ -17,8 +17,9 @@ use crate::orquesta::{ErrorEntry, NodeId, RetryState, Status, TaskState};
 type Outcome = (u32, Vec<(TaskRoute, Command)>);
 
 const FAILED: &str = "Execution failed. See result for details.";
-/// Orquesta records no error for an abandoned execution, so its workflows fail without a reason.
+/// Orquesta records no error for an execution that was abandoned or timed out, so its workflows fail without a reason.
 const ABANDONED: &str = "Execution was abandoned: its node stopped or was lost before the action ended.";
+const TIMED_OUT: &str = "Execution timed out. See result for details.";
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum TaskEvent {
@@ -96,6 +97,7 @@ impl Conductor {
         let failure = match &event {
             TaskEvent::Action { status, result } | TaskEvent::Item { status, result, .. } => match status {
                 Status::Failed => Some((FAILED, result.clone())),
+                Status::Timeout => Some((TIMED_OUT, result.clone())),
                 Status::Abandoned => Some((ABANDONED, result.clone())),
                 _ => None,
             },

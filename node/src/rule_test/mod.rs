@@ -2,6 +2,8 @@
 //!
 //! Rule and trigger instance come from files or from an API. Nothing is run, stored or changed.
 
+mod replay;
+
 use std::io::Write;
 use std::path::Path;
 
@@ -10,9 +12,9 @@ use api::keys::GetKey;
 use api::rules::GetRule;
 use api::trigger_instances::GetTriggerInstance;
 use api::triggers::GetTrigger;
-use expr::criteria::{CompiledCriteria, CriterionVerdict, MatchError, MatchInput};
+use expr::criteria::{CompiledCriteria, CriterionVerdict, MatchError, MatchInput, Selection, Selector};
 use expr::{FetchedKeys, KeyLookup};
-use model::{Clock, Scope, SystemClock, Timestamp};
+use model::{Clock, FlowControl, Scope, SystemClock, Timestamp};
 use serde_json::Value;
 
 use crate::api_client::ApiClient;
@@ -47,10 +49,12 @@ async fn decide(test: &RuleTestArguments) -> Result<(String, bool)> {
         (None, Some(reference)) => api()?.send(GetRule { reference: reference.clone() }).await?.document(),
         (None, None) => bail!("specify a rule with --rule or --rule-ref"),
     };
+    let definition = rule.as_object().context("the rule is not an object")?;
+    let flow = domain::flow_control::settings::parse(definition)?;
     let instance = match (&test.trigger_instance, &test.trigger_instance_id) {
         (Some(file), _) => read(file)?,
-        (None, Some(id)) => api()?.send(GetTriggerInstance { id: id.clone() }).await?.document(),
-        (None, None) => bail!("specify a trigger instance with --trigger-instance or --trigger-instance-id"),
+        (None, Some(id)) if flow.is_empty() => api()?.send(GetTriggerInstance { id: id.clone() }).await?.document(),
+        (None, _) => return replay::run(&api()?, test, definition).await,
     };
     let trigger = instance["trigger"].as_str().context("the trigger instance names no trigger")?;
     if !names(&rule["trigger"], trigger) {
@@ -67,7 +71,10 @@ async fn decide(test: &RuleTestArguments) -> Result<(String, bool)> {
     let mut keys = FetchedKeys::default();
     let now = SystemClock.now();
     for _ in 0..ROUNDS {
-        let (mut text, matched) = judge(&rule, &instance["payload"], &keys, now)?;
+        let (mut text, matched) = match flow.is_empty() {
+            true => judge(&rule, &instance["payload"], &keys, now)?,
+            false => select(&rule, &flow, &MatchInput::new(&instance["payload"], &keys, now)),
+        };
         let missing = keys.take_missing();
         if missing.is_empty() {
             if !matched && instance.get("payload").is_none() {
@@ -112,6 +119,23 @@ fn judge(rule: &Value, payload: &Value, keys: &FetchedKeys, now: Timestamp) -> R
     }
     text.push_str(if all { "The rule matches" } else { "The rule doesn't match" });
     Ok((text, all))
+}
+
+/// Like [`judge`], for a rule with flow control: lists the elements that concern it, with their keys.
+fn select(rule: &Value, flow: &FlowControl, input: &MatchInput<'_>) -> (String, bool) {
+    let criteria = CompiledCriteria::from_stored(&rule["criteria"].as_object().cloned().unwrap_or_default());
+    let elements = Selector::new(flow).select(rule["name"].as_str().unwrap_or_default(), &criteria, input);
+    let mut text = String::new();
+    for element in &elements {
+        let (key, outcome) = match &element.selection {
+            Ok(Selection { key, cancels: true }) => (key.as_str(), "matches cancel_when"),
+            Ok(Selection { key, cancels: false }) => (key.as_str(), "matches the criteria"),
+            Err(error) => ("", error.as_str()),
+        };
+        text.push_str(&format!("{}{outcome}\n", replay::label(element.item, key)));
+    }
+    let matched = elements.iter().any(|element| element.selection.is_ok());
+    (text + if matched { "The rule matches" } else { "The rule doesn't match" }, matched)
 }
 
 /// Returns `true` if the rule's trigger (a reference, or an object as in files and the API) is this one.

@@ -1,30 +1,43 @@
 //! Webhooks: triggers of a type that has the URL as a parameter.
 
+mod cloud_events;
+mod delivery;
+mod settings;
+
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use api::triggers::Trigger as ShownTrigger;
-use api::webhooks::{GetWebhook, ListWebhooks, SendWebhook};
+use api::webhooks::{
+    CreateWebhookSettings, DeleteWebhookSettings, GetWebhook, GetWebhookSettings, ListWebhookSettings, ListWebhooks,
+    SendWebhook, UpdateWebhookSettings,
+};
 use auth::Permission;
 use domain::triggers::{self, NewTriggerInstance};
 use domain::{DomainError, Services};
 use http::StatusCode;
+use model::webhook::GENERIC_URL;
 use model::{Object, Rule, Trigger};
 use pycompat::to_repr;
 use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
-use crate::auth::trusted_proxies;
-use crate::http::body::over;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
-    routes_of![ListWebhooks, GetWebhook, SendWebhook]
+    routes_of![
+        ListWebhooks,
+        GetWebhook,
+        SendWebhook,
+        ListWebhookSettings,
+        GetWebhookSettings,
+        CreateWebhookSettings,
+        UpdateWebhookSettings,
+        DeleteWebhookSettings
+    ]
 }
 
-/// Headers that are left out of the payload.
-const SECRET_HEADERS: [&str; 4] = ["x-auth-token", "st2-api-key", "cookie", trusted_proxies::SECRET_HEADER];
 const TRACE_TAG: &str = "st2-trace-tag";
 
 /// Returns the triggers of a URL; none if there is no such webhook. The store is asked before a URL counts as unknown,
@@ -72,8 +85,10 @@ impl Handler for SendWebhook {
     const SPEC: Spec = Spec::requires("Send an event to a webhook.", Permission::WebhookSend);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Value>> {
-        let body = ctx.parsed_body()?;
-        if self.hook == "st2" { dispatch_named(&ctx, body).await } else { dispatch_at(&ctx, &self.hook, body).await }
+        match self.hook.as_str() {
+            GENERIC_URL => dispatch_named(&ctx, ctx.parsed_body()?).await,
+            hook => delivery::deliver(&ctx, hook).await,
+        }
     }
 }
 
@@ -81,58 +96,6 @@ fn trace_context(ctx: &RequestContext, hook: &str) -> Object {
     let new_tag = || format!("webhook-{hook}-{}", uuid::Uuid::new_v4().simple());
     let tag = ctx.header(TRACE_TAG).filter(|tag| !tag.is_empty()).map_or_else(new_tag, str::to_owned);
     Object::from_iter([("trace_tag".to_owned(), tag.into())])
-}
-
-/// Capitalizes a header's name: `x-foo-bar` becomes `X-Foo-Bar`, as in StackStorm's payloads. The HTTP library keeps
-/// lower case only.
-fn canonical(name: &str) -> String {
-    let mut is_first = true;
-    let capitalize = |letter: char| {
-        let is_upper = std::mem::replace(&mut is_first, letter == '-');
-        if is_upper { letter.to_ascii_uppercase() } else { letter }
-    };
-    name.chars().map(capitalize).collect()
-}
-
-/// Dispatches the triggers of a URL.
-async fn dispatch_at(ctx: &RequestContext, hook: &str, body: Value) -> Result<Response<Value>> {
-    if !body.is_object() && !body.is_array() {
-        return Err(ApiError::bad_request(format!("{} is not of type 'object', 'array'", to_repr(&body))));
-    }
-    let triggers = triggers_at(ctx.services(), hook).await?;
-    if triggers.is_empty() {
-        return Err(ApiError::not_found(format!("Webhook {hook} not registered with st2")));
-    }
-    let mut headers = Object::new();
-    let mut lower = Object::new();
-    for (name, value) in &ctx.headers {
-        let name = name.as_str();
-        if SECRET_HEADERS.contains(&name) || name == TRACE_TAG {
-            continue;
-        }
-        let value = Value::from(String::from_utf8_lossy(value.as_bytes()).into_owned());
-        headers.insert(canonical(name), value.clone());
-        lower.insert(name.to_owned(), value);
-    }
-    let reply = Response::json(&body)?.status(StatusCode::ACCEPTED);
-    let payload = Value::from_iter([("headers", headers.into()), ("headers_lower", lower.into()), ("body", body)]);
-    if triggers.len() > 1 {
-        budget::charge(budget::json::footprint(&payload) * (triggers.len() - 1)).map_err(over)?;
-    }
-    let payloads = std::iter::repeat_n(payload, triggers.len());
-    let trace = trace_context(ctx, hook);
-    let now = ctx.services().now();
-    let events = triggers.iter().zip(payloads).map(|(trigger, payload)| NewTriggerInstance {
-        trigger: trigger.reference.clone(),
-        payload,
-        occurrence_time: now,
-        id: ctx.derived_part(&trigger.reference),
-        trace_context: Some(trace.clone()),
-        validate: true,
-        fence: None,
-    });
-    triggers::dispatch_all(ctx.services(), events.collect()).await?;
-    Ok(reply)
 }
 
 /// Dispatches the trigger that the body names, for the webhook `st2`.
@@ -169,7 +132,7 @@ async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Va
         payload: payload.clone(),
         occurrence_time: ctx.services().now(),
         id: ctx.derived_id,
-        trace_context: Some(trace_context(ctx, "st2")),
+        trace_context: Some(trace_context(ctx, GENERIC_URL)),
         validate: true,
         fence: None,
     };
@@ -177,16 +140,5 @@ async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Va
         Ok(_) => Ok(Response::json(&body)?.status(StatusCode::ACCEPTED)),
         Err(DomainError::NotFound(text)) => Err(refused(&text)),
         Err(error) => Err(error.into()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn header_names() {
-        assert_eq!(canonical("x-github-event"), "X-Github-Event");
-        assert_eq!(canonical("host"), "Host");
     }
 }

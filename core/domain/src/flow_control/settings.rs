@@ -1,0 +1,40 @@
+//! Validation of the flow control in a rule's definition.
+
+use expr::criteria::Selector;
+use model::flow_control::check_window;
+use model::{FlowControl, Object};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::{DomainError, Result};
+
+/// Returns the flow control of a rule as a file or a request defines it. Errors name the field.
+pub fn parse(rule: &Object) -> Result<FlowControl> {
+    let flow = FlowControl {
+        for_each: field(rule, "for_each")?,
+        key: field(rule, "key")?,
+        while_running: field(rule, "while_running")?,
+        cancel_when: field(rule, "cancel_when")?,
+        throttle: field(rule, "throttle")?,
+        max_rate: field(rule, "max_rate")?,
+    };
+    if let Some(rate) = flow.max_rate {
+        check_window(rate.within).map_err(|text| invalid("max_rate", &text))?;
+        if rate.executions == 0 {
+            return Err(invalid("max_rate", "executions must be at least 1"));
+        }
+    }
+    if !flow.is_empty() {
+        let criteria = field(rule, "criteria")?.unwrap_or_default();
+        Selector::check(&flow, &criteria).map_err(|(name, text)| invalid(name, &text))?;
+    }
+    Ok(flow)
+}
+
+fn field<'a, T: Deserialize<'a>>(rule: &'a Object, name: &str) -> Result<Option<T>> {
+    Option::deserialize(rule.get(name).unwrap_or(&Value::Null)).map_err(|error| invalid(name, &error.to_string()))
+}
+
+fn invalid(field: &str, text: &str) -> DomainError {
+    DomainError::InvalidField { field: field.to_owned(), text: format!("Invalid {field}: {text}") }
+}

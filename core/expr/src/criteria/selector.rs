@@ -1,0 +1,176 @@
+//! The part of flow control that only looks at one event: `for_each`, `cancel_when` and `key`.
+
+use std::borrow::Cow;
+
+use model::{FlowControl, Object};
+use serde_json::Value;
+
+use super::{CompiledCriteria, Criterion, MatchInput};
+use crate::jinja::engine::{Variables, compile};
+use crate::jinja::{is_template, render_value};
+use crate::jsonpath::JsonPath;
+use crate::keys::EmptyKeySource;
+
+const MAX_ITEMS: usize = 10_000;
+const MAX_KEY_BYTES: usize = 256;
+/// Errors can quote the event, and each element can have one.
+const MAX_ERROR_CHARS: usize = 500;
+
+/// An event, or an element of its list, that concerns a rule.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Element {
+    /// Index in the list; `None` for the whole event.
+    pub item: Option<usize>,
+    /// The error says why the element can't be matched, or why it has no key.
+    pub selection: Result<Selection, String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Selection {
+    /// Empty if the rule has no `key`.
+    pub key: String,
+    /// The element matches `cancel_when`, which takes precedence over the criteria.
+    pub cancels: bool,
+}
+
+/// Finds the elements of an event that concern a rule.
+#[derive(Debug)]
+pub struct Selector {
+    for_each: Option<ListPath>,
+    key: Option<Value>,
+    cancel_when: Option<CompiledCriteria>,
+}
+
+/// The value of `for_each`.
+#[derive(Debug)]
+struct ListPath {
+    text: String,
+    /// Starts at the payload; `None` if the text isn't a path below `trigger`.
+    path: Option<JsonPath>,
+}
+
+impl ListPath {
+    fn new(text: &str) -> Self {
+        Self { text: text.to_owned(), path: text.strip_prefix("trigger.").and_then(|path| JsonPath::parse(path).ok()) }
+    }
+
+    fn items<'v>(&self, payload: &'v Value) -> Result<&'v [Value], String> {
+        let text = &self.text;
+        match self.path.as_ref().map(|path| path.find(payload)).unwrap_or_default()[..] {
+            [] => Err(format!("for_each: the event has no {text}")),
+            [Cow::Borrowed(Value::Array(items))] if items.len() <= MAX_ITEMS => Ok(items),
+            [Cow::Borrowed(Value::Array(items))] => {
+                Err(format!("for_each: {text} has {} elements, but the limit is {MAX_ITEMS}", items.len()))
+            }
+            _ => Err(format!("for_each: {text} is not a list")),
+        }
+    }
+}
+
+impl Selector {
+    pub fn new(flow: &FlowControl) -> Self {
+        Self {
+            for_each: flow.for_each.as_deref().map(ListPath::new),
+            key: flow.key.as_deref().map(Value::from),
+            cancel_when: flow.cancel_when.as_ref().map(CompiledCriteria::from_stored),
+        }
+    }
+
+    /// Checks the settings of a rule that has flow control. An error has the name of the field, and a message.
+    pub fn check(flow: &FlowControl, criteria: &Object) -> Result<(), (&'static str, String)> {
+        if flow.for_each.as_deref().is_some_and(|text| text.contains('*') || ListPath::new(text).path.is_none()) {
+            return Err(("for_each", "write the path of a list, such as trigger.body.alerts".to_owned()));
+        }
+        if let Some(key) = &flow.key {
+            if !is_template(key) {
+                return Err(("key", "write a template, such as \"{{ item.labels.instance }}\"".to_owned()));
+            }
+            compile(key, false).map_err(|error| ("key", error.to_string()))?;
+        }
+        if let Some(cancel_when) = &flow.cancel_when {
+            if cancel_when.is_empty() {
+                return Err(("cancel_when", "specify at least one criterion".to_owned()));
+            }
+            if cancel_when == criteria {
+                return Err(("cancel_when", "it is the same as criteria, so the rule could never fire".to_owned()));
+            }
+            CompiledCriteria::compile(cancel_when).map_err(|error| ("cancel_when", error.0))?;
+        }
+        let is_known = |path: &str| starts_at(path, "trigger") || flow.for_each.is_some() && starts_at(path, "item");
+        for (field, criteria) in [("criteria", Some(criteria)), ("cancel_when", flow.cancel_when.as_ref())] {
+            if let Some(path) = criteria.into_iter().flat_map(Object::keys).find(|path| !is_known(path)) {
+                return Err((field, format!("\"{path}\" must start with \"trigger\" or, with for_each, \"item\"")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns an element of the list that `for_each` names.
+    pub fn item<'v>(&self, payload: &'v Value, index: usize) -> Option<&'v Value> {
+        self.for_each.as_ref()?.items(payload).ok()?.get(index)
+    }
+
+    /// Returns the elements that match the criteria or `cancel_when`, and those with errors. `rule` is for messages.
+    pub fn select(&self, rule: &str, criteria: &CompiledCriteria, input: &MatchInput<'_>) -> Vec<Element> {
+        let element = |item: Option<usize>, input: &MatchInput<'_>| {
+            let selection = budget::transient(|| self.select_one(rule, criteria, input)).transpose()?;
+            Some(Element { item, selection: selection.map_err(|error| error.chars().take(MAX_ERROR_CHARS).collect()) })
+        };
+        match self.for_each.as_ref().map(|list| list.items(&input.root[input.name])) {
+            None => element(None, input).into_iter().collect(),
+            Some(Ok(items)) => {
+                items.iter().enumerate().filter_map(|(at, item)| element(Some(at), &input.with_item(item))).collect()
+            }
+            Some(Err(_)) if excludes_event(criteria, input) => Vec::new(),
+            Some(Err(error)) => vec![Element { item: None, selection: Err(error) }],
+        }
+    }
+
+    fn select_one(
+        &self,
+        rule: &str,
+        criteria: &CompiledCriteria,
+        input: &MatchInput<'_>,
+    ) -> Result<Option<Selection>, String> {
+        budget::check_time().map_err(|limit| limit.to_string())?;
+        let matches = |criteria: &CompiledCriteria| {
+            let outcome = criteria.matches(input).map_err(|error| error.to_string())?;
+            match outcome.failures.first() {
+                Some(failure) if !outcome.matched => Err(failure.text(rule)),
+                _ => Ok(outcome.matched),
+            }
+        };
+        let cancels = self.cancel_when.as_ref().map_or(Ok(false), matches)?;
+        if !cancels && !matches(criteria)? {
+            return Ok(None);
+        }
+        Ok(Some(Selection { key: self.render_key(input).map_err(|error| format!("key: {error}"))?, cancels }))
+    }
+
+    /// Keys are stored and shown in plaintext, so their templates can't read the datastore.
+    fn render_key(&self, input: &MatchInput<'_>) -> Result<String, String> {
+        let Some(template) = &self.key else { return Ok(String::new()) };
+        let variables = Variables { lookup: &|name| input.variable(name), keys: &EmptyKeySource, user_keys: false };
+        let value = render_value(template, &variables).map_err(|error| error.to_string())?;
+        let text = if value.is_null() { String::new() } else { pycompat::to_str(&value) };
+        match text.trim() {
+            "" => Err("the value is empty".to_owned()),
+            key if key.len() > MAX_KEY_BYTES => Err(format!("the value is longer than {MAX_KEY_BYTES} bytes")),
+            key if key.contains(char::is_control) => Err("the value contains a control character".to_owned()),
+            key => Ok(key.to_owned()),
+        }
+    }
+}
+
+fn starts_at(path: &str, variable: &str) -> bool {
+    path.trim_start_matches("$.").split(['.', '[', '#']).next() == Some(variable)
+}
+
+/// Returns `true` if a criterion on `trigger` shows that the event isn't meant for the rule, so it needs no list.
+fn excludes_event(criteria: &CompiledCriteria, input: &MatchInput<'_>) -> bool {
+    let excludes = |criterion: &Criterion| {
+        let mut failures = Vec::new();
+        criterion.evaluate(input, &mut failures) == Ok(false) && failures.is_empty()
+    };
+    criteria.0.iter().filter(|criterion| starts_at(&criterion.key, "trigger")).any(excludes)
+}

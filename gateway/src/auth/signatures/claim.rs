@@ -1,0 +1,74 @@
+//! Verification of an HMAC over a request's body.
+
+use std::time::Duration;
+
+use hmac::digest::KeyInit;
+use hmac::{Hmac, Mac};
+use model::Timestamp;
+use model::webhook::SignatureAlgorithm;
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+use subtle::ConstantTimeEq;
+
+/// Maximum difference between a signed timestamp and the node's clock.
+const MAX_CLOCK_SKEW: Duration = Duration::from_secs(300);
+
+#[derive(Debug, thiserror::Error)]
+pub enum SignatureError {
+    #[error("The header {0} is missing or malformed.")]
+    Header(String),
+    #[error("The signature doesn't match the body and the webhook's secret.")]
+    WrongSignature,
+    #[error("The token doesn't match the webhook's secret.")]
+    WrongToken,
+    #[error("The signed timestamp is not within {} seconds of the server's time.", MAX_CLOCK_SKEW.as_secs())]
+    Expired,
+}
+
+/// The signatures of a request, with what they claim to cover.
+#[derive(Debug)]
+pub struct Claim<'a> {
+    pub algorithm: SignatureAlgorithm,
+    /// Text that is signed in front of the body.
+    pub preamble: String,
+    /// Seconds since 1970, as the preamble contains them.
+    pub timestamp: Option<&'a str>,
+    /// Decoded signatures, of which one must be right.
+    pub signatures: Vec<Vec<u8>>,
+}
+
+impl Claim<'_> {
+    /// Checks that one of the keys made one of the signatures, and that the timestamp is recent.
+    pub fn verify(
+        &self,
+        mut keys: impl Iterator<Item = Vec<u8>>,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<(), SignatureError> {
+        let is_recent = |text: &str| {
+            let now = now.to_datetime().timestamp();
+            text.parse::<i64>().is_ok_and(|seconds| seconds.abs_diff(now) <= MAX_CLOCK_SKEW.as_secs())
+        };
+        if !self.timestamp.is_none_or(is_recent) {
+            return Err(SignatureError::Expired);
+        }
+        let is_valid = keys.any(|key| match self.algorithm {
+            SignatureAlgorithm::Sha1 => self.is_signed_with::<Hmac<Sha1>>(&key, body),
+            SignatureAlgorithm::Sha256 => self.is_signed_with::<Hmac<Sha256>>(&key, body),
+            SignatureAlgorithm::Sha512 => self.is_signed_with::<Hmac<Sha512>>(&key, body),
+        });
+        if is_valid { Ok(()) } else { Err(SignatureError::WrongSignature) }
+    }
+
+    fn is_signed_with<M: Mac + KeyInit>(&self, key: &[u8], body: &[u8]) -> bool {
+        <M as Mac>::new_from_slice(key).is_ok_and(|mac| {
+            let expected = mac.chain_update(&self.preamble).chain_update(body).finalize().into_bytes();
+            self.signatures.iter().any(|signature| signature.ct_eq(&expected).into())
+        })
+    }
+
+    /// Returns a hash of the signed text, if that has a timestamp. Without one, separate events may have the same text.
+    pub fn fingerprint(&self, body: &[u8]) -> Option<String> {
+        self.timestamp.map(|_| hex::encode(Sha256::new_with_prefix(&self.preamble).chain_update(body).finalize()))
+    }
+}

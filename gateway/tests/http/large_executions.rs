@@ -1,0 +1,54 @@
+//! Views of many large executions read them one by one.
+
+use std::time::Duration;
+
+use model::{Execution, Id};
+use serde_json::json;
+use store::StoreExt;
+
+use super::support::Server;
+
+/// Together, they take 120 MB once parsed, and more than one page as text.
+const CHILDREN: usize = 24;
+
+/// Returns the most memory that this process has had. Nextest gives each test a process of its own.
+fn peak_bytes() -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
+    peak.trim_end_matches("kB").trim().parse::<u64>().unwrap() * 1024
+}
+
+#[tokio::test]
+async fn traces_waits_and_children_are_complete() {
+    let server = Server::start().await;
+    server.action("acme", "noop", "noop", json!({})).await;
+    let made = server.post("/v1/executions", json!({"action": "acme.noop"})).await.json();
+    let root: Id = made["id"].as_str().unwrap().parse().unwrap();
+    let mut child = server.store.read::<Execution>(root).await.unwrap().unwrap().doc;
+    let parameters = json!({"rows": vec![json!({"a": 0}); 10_000], "text": "x".repeat(300_000)});
+    child.parameters = model::resource::to_object(&parameters).into();
+    child.parent = Some(root);
+    child.context.join_trace(root);
+    let mut ids = Vec::new();
+    for _ in 0..CHILDREN {
+        (child.id, child.liveaction_id) = (Id::fresh(server.now()), Id::fresh(server.now()));
+        child.start_timestamp = child.start_timestamp.saturating_sub(Duration::from_secs(1));
+        server.insert(&child).await;
+        ids.insert(0, child.id.to_string());
+    }
+
+    let before = peak_bytes();
+    let trace = server.get(&format!("/v1/traces/{root}")).await.json();
+    assert_eq!(trace["action_executions"].as_array().map(Vec::len), Some(CHILDREN + 1), "{trace}");
+    let waits = server.get(&format!("/v1/executions/views/waits?id={}", ids.join(","))).await.json();
+    assert_eq!(waits.as_object().map(serde_json::Map::len), Some(CHILDREN), "{waits}");
+    let growth = peak_bytes().saturating_sub(before);
+    assert!(growth < 80 << 20, "the process grew by {growth} bytes");
+
+    let children = server.get(&format!("/v1/executions/{root}/children")).await;
+    assert_eq!(children.header("transfer-encoding"), Some("chunked"));
+    let children = children.json();
+    let shown: Vec<&str> = children.as_array().unwrap().iter().filter_map(|child| child["id"].as_str()).collect();
+    assert_eq!(shown, ids);
+    assert!(children[CHILDREN - 1]["parameters"] == parameters);
+}

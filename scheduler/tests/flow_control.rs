@@ -1,0 +1,265 @@
+//! Flow control of rules on a real store, with a clock that the tests set.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use domain::Parts;
+use domain::executions::cancel;
+use domain::executions::post_run::ACTION_TRIGGER;
+use domain::flow_control::{brakes, settings};
+use domain::rules::RuleInput;
+use model::{AuditEntry, EnforcementStatus, Execution, Rule, RuleEnforcement, RuleKey, RuleMute, Status};
+use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine, run_scheduler};
+use serde_json::{Value, json};
+use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
+
+use crate::clock::TestClock;
+use crate::common::{Bench, Role, docs, eventually, object, run_actions};
+use crate::intercept::{Intercept, Intercepted};
+
+/// A rule on lists of alerts. No runner takes its executions, so they stay active.
+struct Alerts {
+    bench: Bench,
+    clock: TestClock,
+    rule: Rule,
+    _roles: [Role; 2],
+}
+
+fn definition(flow: Value, name: &str) -> RuleInput {
+    let mut all = object(json!({"for_each": "trigger.alerts", "key": "{{ item.host }}"}));
+    all.extend(object(flow));
+    let mut input = Bench::rule("alerts", "t.event", json!({}), "p.greet", json!({ "name": name }));
+    input.rule.flow = settings::parse(&all).unwrap();
+    input
+}
+
+fn roles(bench: &Bench) -> [Role; 2] {
+    [
+        Role::start(|cancel| run_rules_engine(bench.services.clone(), RulesSettings::default(), cancel)),
+        Role::start(|cancel| run_notifier(bench.services.clone(), cancel)),
+    ]
+}
+
+impl Alerts {
+    async fn new(flow: Value, name: &str) -> Self {
+        let bench = Bench::new().await;
+        let clock = TestClock::new(bench.services.now());
+        let bench = bench.with_parts(Parts { clock: Arc::new(clock.clone()), ..bench.parts() });
+        Self { rule: bench.add_rule(definition(flow, name)).await, _roles: roles(&bench), bench, clock }
+    }
+
+    /// Sends an event, and returns the reasons of its enforcements.
+    async fn send(&self, alerts: Value) -> String {
+        self.clock.advance(Duration::from_millis(1));
+        let id = self.bench.event(json!({ "alerts": alerts })).await.id;
+        self.bench.processed(id).await;
+        self.bench.records_of(id).await.into_iter().filter_map(|one| one.reason.or(one.failure_reason)).collect()
+    }
+
+    fn advance(&self, minutes: u64) {
+        self.clock.advance(Duration::from_secs(60 * minutes));
+        self.bench.services.due_rule_keys.notify_one();
+    }
+
+    /// Waits until exactly the executions with these names are active.
+    async fn active(&self, names: &[&str]) -> Vec<Execution> {
+        eventually(&format!("{names:?} are active"), || async {
+            let mut found =
+                docs(self.bench.store.find_all::<Execution>(&Query::eq("status", Status::Requested)).await.unwrap());
+            found.sort_by_key(|one| one.parameters["name"].to_string());
+            found.iter().map(|one| one.parameters["name"].as_str().unwrap()).eq(names.iter().copied()).then_some(found)
+        })
+        .await
+    }
+
+    async fn end(&self, execution: &Execution) {
+        cancel(&self.bench.services, execution.id, None, "ana").await.unwrap();
+    }
+
+    async fn keys_expire(&self) {
+        self.advance(60);
+        eventually("no key is left", || async { (self.bench.total::<RuleKey>().await == 0).then_some(()) }).await;
+    }
+}
+
+#[tokio::test]
+async fn repeated_alerts_are_explained_and_resolved_ones_cancel() {
+    let resolved = json!({"item.ok": {"type": "eq", "pattern": true}});
+    let flow = json!({"while_running": "skip", "throttle": {"once_within": "15m"}, "cancel_when": resolved});
+    let alerts = Alerts::new(flow, "{{ rule_key }}").await;
+    alerts.send(json!([{"host": "a"}])).await;
+    let reasons = alerts.send(json!([{"host": "a"}, {"host": "b"}])).await;
+    let active = alerts.active(&["a", "b"]).await;
+    assert_eq!(reasons, format!("skipped: execution {} is running for a", active[0].id));
+    alerts.end(&active[0]).await;
+    assert!(alerts.send(json!([{"host": "a"}, {"host": "b", "ok": true}])).await.contains("throttled"));
+    alerts.active(&[]).await;
+    alerts.send(json!([{"host": "a"}, {"host": "b"}])).await;
+    alerts.end(&alerts.active(&["b"]).await[0]).await;
+    alerts.keys_expire().await;
+    assert_eq!(alerts.bench.total::<Execution>().await, 3);
+}
+
+#[tokio::test]
+async fn executions_still_count_after_the_template_of_their_key_has_changed() {
+    let mut flow = json!({"while_running": "queue", "cancel_when": {"item.ok": {"type": "eq", "pattern": true}}});
+    let alerts = Alerts::new(flow.clone(), "x").await;
+    alerts.send(json!([{"host": "a"}])).await;
+    flow["key"] = "{{ item.host | lower }}".into();
+    domain::rules::replace(&alerts.bench.services, alerts.rule.id, None, definition(flow, "y")).await.unwrap();
+    assert!(alerts.send(json!([{"host": "A"}])).await.starts_with("queued"));
+    assert!(alerts.send(json!([{"host": "a", "ok": true}])).await.contains("canceled execution"));
+    alerts.active(&[]).await;
+}
+
+#[tokio::test]
+async fn parameters_can_have_the_names_of_variables() {
+    let bench = Bench::new().await;
+    bench.add_action("p.report", json!({"item": {"type": "object"}, "events": {"type": "array"}})).await;
+    let mut input = definition(json!({}), "");
+    input.rule.action.reference = "p.report".to_owned();
+    input.rule.action.parameters = object(json!({"item": "{{ item }}", "events": "{{ events }}"}));
+    bench.add_rule(input).await;
+    let (_roles, id) = (roles(&bench), bench.event(json!({"alerts": [{"host": "a"}]})).await.id);
+    bench.processed(id).await;
+    assert_eq!(
+        json!(bench.executions_of(id).await[0].parameters),
+        json!({"item": {"host": "a"}, "events": [{"host": "a"}]})
+    );
+}
+
+#[tokio::test]
+async fn queued_and_replacing_events_start_when_the_execution_has_ended() {
+    for (mode, order) in [("queue", &["1", "2", "3"][..]), ("replace", &["3"])] {
+        let alerts = Alerts::new(json!({ "while_running": mode }), "{{ item.n }}").await;
+        alerts.send(["1", "2", "3"].iter().map(|n| json!({"host": "a", "n": n})).collect()).await;
+        for name in order {
+            alerts.end(&alerts.active(&[name]).await[0]).await;
+        }
+        alerts.keys_expire().await;
+    }
+}
+
+#[tokio::test]
+async fn quiet_key_fires_with_all_its_events_as_text() {
+    let alerts =
+        Alerts::new(json!({"throttle": {"once_after": "1m"}}), "{{ events | map(attribute='n') | join }}").await;
+    alerts.send(json!([{"host": "a", "n": "x"}, {"host": "b", "n": "z"}])).await;
+    alerts.send(json!([{"host": "a", "n": "{{ 6 * 7 }}"}])).await;
+    alerts.advance(1);
+    assert!(alerts.active(&["x{{ 6 * 7 }}", "z"]).await[0].untrusted.parameters.contains("name"));
+    alerts.send(json!([{"host": "a", "n": "late"}])).await;
+    domain::rules::delete(&alerts.bench.services, alerts.rule.id, None).await.unwrap();
+    alerts.keys_expire().await;
+    let dropped = alerts.bench.store.find_all::<RuleEnforcement>(&Query::eq("status", "suppressed")).await.unwrap();
+    assert_eq!(dropped[0].reason.as_deref(), Some("dropped: the rule was disabled or deleted"));
+}
+
+#[tokio::test]
+async fn rule_without_key_fires_once_if_nothing_ever_came() {
+    let alerts = Alerts::new(json!({"key": null, "for_each": null, "throttle": {"missing_for": "1m"}}), "silent").await;
+    alerts.keys_expire().await;
+    assert!(alerts.active(&["silent"]).await[0].is_trace_root());
+}
+
+#[tokio::test]
+async fn bad_elements_fail_alone_and_use_up_no_window() {
+    let alerts = Alerts::new(json!({"throttle": {"once_within": "1m"}}), "{{ item.n }}").await;
+    assert_eq!(alerts.send(json!("text")).await, "for_each: trigger.alerts is not a list");
+    assert!(alerts.send(vec![0; 10_001].into()).await.contains("the limit is 10000"));
+    let reasons = alerts
+        .send(json!([{}, {"host": null}, {"host": "x".repeat(300)}, {"host": "a"}, {"host": "a", "n": "ok"}]))
+        .await;
+    for text in ["item 0: key:", "item 1: key: the value is empty", "item 2: key: the value is longer"] {
+        assert!(reasons.contains(text), "{reasons}");
+    }
+    alerts.active(&["ok"]).await;
+}
+
+#[tokio::test]
+async fn keys_beyond_the_limit_fail() {
+    let bench = Bench::new().await;
+    bench.add_rule(definition(json!({"throttle": {"once_within": "1h"}}), "x")).await;
+    let settings = RulesSettings { max_keys: 1, ..RulesSettings::default() };
+    let _engine = Role::start(|cancel| run_rules_engine(bench.services.clone(), settings, cancel));
+    for (host, status) in
+        [("a", EnforcementStatus::Succeeded), ("b", EnforcementStatus::Failed), ("a", EnforcementStatus::Suppressed)]
+    {
+        let id = bench.event(json!({"alerts": [{ "host": host }]})).await.id;
+        bench.processed(id).await;
+        assert_eq!(bench.records_of(id).await[0].status, status);
+    }
+}
+
+#[tokio::test]
+async fn key_that_falls_silent_during_a_mute_fires_afterwards() {
+    let alerts = Alerts::new(json!({"throttle": {"missing_for": "1m"}}), "{{ item.host }}").await;
+    let now = alerts.bench.services.now();
+    let until = now.saturating_add(Duration::from_secs(600));
+    let mute =
+        json!({"id": alerts.rule.id, "key": "a", "reason": "r", "author": "ana", "created_at": now, "until": until});
+    brakes::mute(&alerts.bench.services, &serde_json::from_value::<RuleMute>(mute).unwrap()).await.unwrap();
+    alerts.send(json!([{"host": "a"}, {"host": "b"}])).await;
+    alerts.advance(2);
+    alerts.active(&["b"]).await;
+    alerts.advance(9);
+    assert!(alerts.active(&["a", "b"]).await[0].start_timestamp > until);
+}
+
+/// Reports every third commit with decisions as failed, although it took effect.
+#[derive(Debug)]
+struct LosesAnswers(Arc<dyn Store>, AtomicU32);
+
+#[async_trait::async_trait]
+impl Intercept for LosesAnswers {
+    fn inner(&self) -> &dyn Store {
+        &*self.0
+    }
+
+    async fn commit(&self, batch: Batch) -> store::Result<Vec<WriteOutcome>> {
+        let outcomes = self.0.commit(batch).await?;
+        match outcomes.len() > 1 && self.1.fetch_add(1, Ordering::Relaxed).is_multiple_of(3) {
+            true => Err(StoreError::Unavailable("the answer was lost".to_owned())),
+            false => Ok(outcomes),
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn competing_engines_that_lose_answers_count_each_element_once() {
+    let bench = Bench::new().await;
+    bench.add_rule(definition(json!({"throttle": {"threshold": 50, "within": "1h"}}), "x")).await;
+    let nodes =
+        [(); 2].map(|()| bench.through(Arc::new(Intercepted(LosesAnswers(bench.store.clone(), AtomicU32::new(0))))));
+    let _roles = nodes.each_ref().map(roles);
+    let mut ids = Vec::new();
+    for _ in 0..4 {
+        let instance =
+            nodes[0].event(json!({"alerts": Value::from_iter((0..250).map(|n| json!({"host": n % 5})))})).await;
+        ids.push(instance.id);
+        nodes[1].services.enqueue_instance(instance).await;
+    }
+    for id in ids {
+        bench.processed(id).await;
+    }
+    assert_eq!((bench.total::<Execution>().await, bench.total::<RuleKey>().await), (20, 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rule_that_triggers_itself_is_suspended() {
+    let bench = Bench::new().await;
+    let bench = bench.with_parts(Parts { clock: Arc::new(TestClock::new(bench.services.now())), ..bench.parts() });
+    bench.add_type(ACTION_TRIGGER, json!({})).await;
+    let rule = bench.add_rule(Bench::rule("again", ACTION_TRIGGER, json!({}), "p.noop", json!({}))).await;
+    let scheduler = Role::start(|cancel| run_scheduler(bench.services.clone(), ScheduleSettings::default(), cancel));
+    let _roles = (roles(&bench), scheduler, run_actions(&bench.services, 8, Duration::ZERO));
+    bench.request("p.noop", json!({})).await;
+    for count in (100..=600).step_by(100) {
+        eventually("the loop goes on", || async { (bench.total::<Execution>().await >= count).then_some(()) }).await;
+    }
+    let suspended = || async { bench.services.catalog.brakes().await.unwrap().suspensions.get(&rule.id).cloned() };
+    assert_eq!(eventually("the rule is suspended", suspended).await.cycle, ["r.again", "r.again"]);
+    // The first execution, and the one that it caused, aren't part of the loop.
+    assert_eq!((bench.total::<Execution>().await, bench.total::<AuditEntry>().await), (602, 1));
+}

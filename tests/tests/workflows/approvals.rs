@@ -1,0 +1,195 @@
+//! Approvals: decisions, who may make them, and cancellations.
+
+use std::process::Command;
+
+use anyhow::{Result, ensure};
+use e2e::{Api, binary, eventually};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::bed::{Bed, TEST_TIMEOUT, text};
+use super::rights::with_ana;
+
+const RUNNERS: [&str; 3] = ["orquesta", "action-chain", "mistral-v2"];
+
+/// Creates the workflow `default.<name>`, which runs `core.noop` if `action` succeeds.
+async fn guarded(bed: &Bed, name: &str, runner: &str, action: &str, input: Value) -> Result<String> {
+    let act = json!({"action": "core.noop"});
+    let definition = match runner {
+        "orquesta" => {
+            let next = json!([{"when": "<% succeeded() %>", "do": "act"}]);
+            json!({"version": 1.0, "tasks": {"gate": {"action": action, "input": input, "next": next}, "act": act}})
+        }
+        "action-chain" => json!({"chain": [
+            {"name": "gate", "ref": action, "parameters": input, "on-success": "act"},
+            {"name": "act", "ref": "core.noop"},
+        ]}),
+        _ => json!({"version": "2.0", format!("default.{name}"): {
+            "tasks": {"gate": {"action": action, "input": input, "on-success": ["act"]}, "act": act},
+        }}),
+    };
+    bed.workflow(name, runner, json!({}), &definition.to_string().replace(r#""input":{},"#, "")).await?;
+    Ok(format!("default.{name}"))
+}
+
+/// Creates a workflow whose child workflow asks for an approval.
+async fn nested(bed: &Bed, runner: &str) -> Result<String> {
+    let inner = guarded(bed, &format!("inner-{runner}"), runner, "core.approve", json!({"title": "Go?"})).await?;
+    guarded(bed, &format!("outer-{runner}"), runner, &inner, json!({})).await
+}
+
+/// Returns the ids of the pending inquiries, once there are `N`.
+async fn pending<const N: usize>(bed: &Bed) -> [String; N] {
+    eventually(&format!("{N} inquiries wait"), TEST_TIMEOUT, || async {
+        let list = bed.api.get("/v1/inquiries").await.ok()?;
+        list.as_array()?.iter().map(|inquiry| text(&inquiry["id"])).collect::<Vec<_>>().try_into().ok()
+    })
+    .await
+}
+
+async fn assert_not_approvable(api: &Api, id: &str, status: u16, reason: &str) -> Result<()> {
+    let reply = api.call(Method::POST, &format!("/v1/inquiries/{id}/approve"), Some(&json!({}))).await?;
+    ensure!(reply.status == status && reply.text.contains(reason), "{reply:?}");
+    Ok(())
+}
+
+async fn count_acts(bed: &Bed) -> Result<usize> {
+    Ok(bed.api.get("/v1/executions?action=core.noop").await?.as_array().map_or(0, Vec::len))
+}
+
+fn st2_inquiry(bed: &Bed, arguments: &[&str]) -> Result<String> {
+    let output = Command::new(binary("st2"))
+        .env("HOME", bed.dir.path())
+        .env("ST2_API_URL", format!("{}/api/v1", bed.node.base))
+        .env("ST2_AUTH_TOKEN", &bed.api.token)
+        .arg("inquiry")
+        .args(arguments)
+        .output()?;
+    ensure!(output.status.success(), "{output:?}");
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn next_task_runs_only_after_approval() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    for runner in RUNNERS {
+        let action = nested(&bed, runner).await?;
+        for (verb, status, acts) in [("reject", "failed", 0), ("approve", "succeeded", 2)] {
+            let before = count_acts(&bed).await?;
+            let root = bed.api.run(&action, json!({})).await?;
+            let [id] = pending(&bed).await;
+            bed.becomes(&root, "paused").await;
+            assert!(bed.set(&root, "pausing").await.is_err_and(|error| error.to_string().contains("will continue")));
+            let resumed = bed.set(&root, "resuming").await;
+            assert!(resumed.is_err_and(|error| error.to_string().contains(&format!("waiting for inquiry {id}"))));
+            assert_eq!(bed.get(&root).await["status"], "paused");
+            let list = st2_inquiry(&bed, &["list", "--json"])?;
+            assert!(list.contains("Go?") && list.contains(&format!("default.inner-{runner}")), "{list}");
+
+            assert!(st2_inquiry(&bed, &[verb, &id, "--comment", "{{ 1 + 1 }}"])?.ends_with("ed: Go?\n"));
+            assert_eq!(bed.api.finished(&root, TEST_TIMEOUT).await["status"], status, "{runner}");
+            assert_eq!(count_acts(&bed).await? - before, acts, "{runner}");
+            let result = bed.becomes(&id, status).await["result"].take();
+            let decision = json!([result["approved"], result["decided_by"], result["comment"]]);
+            assert_eq!(decision, json!([acts > 0, "st2admin", "{{ 1 + 1 }}"]));
+            let history = bed.api.get("/v1/inquiries?view=row&state=completed").await?;
+            assert_eq!(history[0]["approval"]["decided_at"], text(&result["decided_at"]));
+            assert_not_approvable(&bed.api, &id, 400, "ed by st2admin").await?;
+        }
+    }
+
+    // An expired approval ends like any task that times out, but takes at least a minute.
+    let slow = guarded(&bed, "slow", "orquesta", "core.local", json!({"cmd": "sleep 600", "timeout": 1})).await?;
+    let error = bed.ends(&slow, json!({})).await?["result"]["errors"][0].take();
+    assert!(error["task_id"] == "gate" && text(&error["message"]).contains("timed out"), "{error}");
+
+    // Clients that only know inquiries decide with a response.
+    let id = bed.api.run("core.approve", json!({"title": "Go?"})).await?;
+    bed.becomes(&id, "pending").await;
+    assert!(bed.set(&id, "succeeded").await.is_err());
+    assert!(st2_inquiry(&bed, &["approve", &id, "--comment", &"x".repeat(2_001)]).is_err());
+    st2_inquiry(&bed, &["respond", &id, "-r", r#"{"approved": false}"#])?;
+    assert_eq!(bed.becomes(&id, "failed").await["result"]["error"], "Rejected by st2admin");
+
+    let ask = bed.api.run("core.ask", json!({})).await?;
+    bed.becomes(&ask, "pending").await;
+    assert_not_approvable(&bed.api, &ask, 400, "is not an approval").await?;
+    for (parameters, reason) in [
+        (json!({"title": " "}), "is empty"),
+        (json!({"title": "Go?", "details": "x".repeat(10_001)}), "longer than the limit"),
+        (json!({"title": "Go?", "roles": ["ops"]}), "needs role-based access control"),
+        (json!({"title": "Go?", "users": ["st2admin"], "allow_requester": false}), "Nobody can decide"),
+    ] {
+        let ended = bed.ends("core.approve", parameters).await?;
+        assert!(ended["status"] == "failed" && text(&ended["result"]["error"]).contains(reason), "{ended}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn canceled_workflow_completes_and_cannot_be_approved() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let cancel = async |id: &str| bed.set(id, "canceling").await;
+    for runner in RUNNERS {
+        let action = nested(&bed, runner).await?;
+        // The approval, its workflow, and the root.
+        for level in 0..3 {
+            let root = bed.api.run(&action, json!({})).await?;
+            let [id] = pending(&bed).await;
+            cancel([&id, &text(&bed.get(&id).await["parent"]), &root][level]).await?;
+            assert_not_approvable(&bed.api, &id, 400, "was canceled").await?;
+            assert_eq!(bed.api.finished(&root, TEST_TIMEOUT).await["status"], "canceled", "{runner} {level}");
+        }
+    }
+    let gate = json!({"with": "<% range(5).toList() %>", "action": "core.approve", "input": {"title": "Go?"}});
+    bed.workflow("items", "orquesta", json!({}), &json!({"version": 1.0, "tasks": {"gate": gate}}).to_string()).await?;
+    let root = bed.api.run("default.items", json!({})).await?;
+    pending::<5>(&bed).await;
+    cancel(&root).await?;
+    bed.becomes(&root, "canceled").await;
+    // The cancellation arrives at different points of the approvals' start.
+    for reads in 0..12 {
+        let root = bed.api.run(["default.items", "default.outer-orquesta"][reads % 2], json!({})).await?;
+        for _ in 0..reads {
+            bed.get(&root).await;
+        }
+        cancel(&root).await?;
+        bed.becomes(&root, "canceled").await;
+    }
+    let alone = bed.api.run("core.approve", json!({"title": "Go?"})).await?;
+    bed.becomes(&alone, "pending").await;
+    cancel(&alone).await?;
+    pending::<0>(&bed).await;
+    assert_eq!(count_acts(&bed).await?, 0);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_named_people_decide() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    for (name, input, excluded, reason, allowed) in [
+        ("second", json!({"title": "Go?", "allow_requester": false}), &bed.api, "someone else has to decide", &ana),
+        ("users", json!({"title": "Go?", "users": ["ana"]}), &bed.api, "does not have permission", &ana),
+        ("roles", json!({"title": "Go?", "roles": ["admin"]}), &ana, "does not have permission", &bed.api),
+    ] {
+        let root = bed.api.run(&guarded(&bed, name, "orquesta", "core.approve", input).await?, json!({})).await?;
+        let [id] = pending(&bed).await;
+        assert_not_approvable(excluded, &id, 403, reason).await?;
+        let response = json!({"id": id, "response": {"approved": true}});
+        assert_eq!(excluded.call(Method::PUT, &format!("/v1/inquiries/{id}"), Some(&response)).await?.status, 403);
+        allowed.post(&format!("/v1/inquiries/{id}/approve"), &json!({})).await?;
+        bed.becomes(&root, "succeeded").await;
+    }
+
+    // Neither the people who decide nor the rules that notify them see secrets.
+    let gate = json!({"action": "core.approve", "input": {"title": "Use <% ctx(key) %>?"}});
+    let definition = json!({"version": 1.0, "input": ["key"], "tasks": {"gate": gate}}).to_string();
+    bed.workflow("secret", "orquesta", json!({"key": {"type": "string", "secret": true}}), &definition).await?;
+    bed.api.run("default.secret", json!({"key": "correct-horse"})).await?;
+    pending::<1>(&bed).await;
+    for path in ["/v1/inquiries?view=row", "/v1/triggerinstances?trigger=core.st2.generic.inquiry"] {
+        let shown = bed.api.get(path).await?.to_string();
+        assert!(shown.contains("Use ********?") && !shown.contains("correct-horse"), "{shown}");
+    }
+    Ok(())
+}
