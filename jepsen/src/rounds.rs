@@ -26,9 +26,12 @@ use crate::show;
 
 const DISK_SIZE: &str = "200m";
 
-/// Returns all workloads, except for oversized input in an upgrade: it kills nodes of earlier releases.
+/// Returns all workloads, except for two in an upgrade: oversized input kills nodes of earlier releases, and these have no
+/// flow control.
 fn default_workloads(arguments: &RunArguments) -> Vec<WorkloadKind> {
-    let is_safe = |kind: &WorkloadKind| *kind != WorkloadKind::Oversized || arguments.former_bin_dir.is_none();
+    let is_safe = |kind: &WorkloadKind| {
+        !matches!(kind, WorkloadKind::Oversized | WorkloadKind::Storms) || arguments.former_bin_dir.is_none()
+    };
     WorkloadKind::value_variants().iter().copied().filter(is_safe).collect()
 }
 

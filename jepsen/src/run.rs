@@ -119,7 +119,7 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
     let caused = caused.await;
     tokio::time::sleep(options.calm_time).await;
     let ended = clock.now();
-    print_step(clock, "the clients stop; wait until everything is complete, for half a minute at most");
+    print_step(clock, "the clients stop; wait until everything is complete");
     let Results { records, mut problems } = workloads.stop().await;
     problems.extend(caused.err().map(|error| format!("{error:#}")));
     let abandoned = abandoned_since(&api, began).await.unwrap_or_else(|error| {

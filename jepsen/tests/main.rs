@@ -11,3 +11,4 @@ mod cluster_sensors;
 mod cluster_servers;
 mod faults;
 mod operators;
+mod storms_checker;

@@ -13,6 +13,7 @@ pub mod policies;
 pub mod registers;
 pub mod rules;
 pub mod sensors;
+pub mod storms;
 pub mod survival;
 pub mod timers;
 pub mod undone;
@@ -46,6 +47,7 @@ impl Violation {
 pub enum Record {
     Executions(executions::ExecutionsRecord),
     Rules(rules::RulesRecord),
+    Storms(storms::StormsRecord),
     Timers(timers::TimersRecord),
     Policies(policies::PoliciesRecord),
     Workflows(workflows::WorkflowsRecord),
@@ -61,6 +63,7 @@ impl Record {
         match self {
             Self::Executions(_) => "executions",
             Self::Rules(_) => "rules",
+            Self::Storms(_) => "storms",
             Self::Timers(_) => "timers",
             Self::Policies(_) => "policies",
             Self::Workflows(_) => "workflows",
@@ -76,6 +79,7 @@ impl Record {
         let mut violations = match self {
             Self::Executions(record) => executions::check(record),
             Self::Rules(record) => rules::check(record),
+            Self::Storms(record) => storms::check(record),
             Self::Timers(record) => timers::check(record),
             Self::Policies(record) => policies::check(record),
             Self::Workflows(record) => workflows::check(record),
@@ -98,6 +102,7 @@ impl Record {
         match self {
             Self::Executions(record) => !record.requested.executions.is_empty() && !record.requested.entries.is_empty(),
             Self::Rules(record) => !record.executions.is_empty() && !record.entries.is_empty(),
+            Self::Storms(record) => !record.suppressed.is_empty() && !record.entries.is_empty(),
             Self::Timers(record) => record.timers.iter().any(|timer| !timer.ticks.is_empty()),
             Self::Policies(record) => policies::is_threshold_reached(record),
             Self::Workflows(record) => !record.tasks.is_empty() && !record.requested.entries.is_empty(),
@@ -116,6 +121,7 @@ impl Record {
                 record.requested.samples().into_iter().chain(record.lists.iter().map(Operation::sample)).collect()
             }
             Self::Rules(record) => record.events.iter().map(Operation::sample).collect(),
+            Self::Storms(record) => record.sent.iter().map(Operation::sample).collect(),
             Self::Policies(record) => record.requested.samples(),
             Self::Workflows(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),

@@ -70,7 +70,7 @@ pub fn standstills(run: &RunRecord, ledger_origin: Micros) -> Vec<Standstill> {
                 let is_real = |gap: &Standstill| clock_error(&run.faults, gap.from) == 0;
                 found.extend(gaps("the timers", times, run.ended).into_iter().filter(is_real));
             }
-            Record::Registers(_) | Record::Packs(_) | Record::Leases(_) | Record::Oversized(_) => {}
+            Record::Storms(_) | Record::Registers(_) | Record::Packs(_) | Record::Leases(_) | Record::Oversized(_) => {}
         }
     }
     found

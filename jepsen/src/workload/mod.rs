@@ -13,11 +13,13 @@ mod requests;
 mod rules;
 mod running;
 mod sensors;
+mod storms;
 pub mod timers;
 mod workflows;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -80,6 +82,11 @@ pub trait Workload: Send + Sync {
     /// something isn't complete yet.
     async fn record(&self, context: &RunContext) -> Result<Record>;
 
+    /// Returns the time after the last request in which the workload may still cause executions.
+    fn grace_period(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Removes what would continue to work after the run, such as timers.
     async fn clean_up(&self, _context: &RunContext) -> Result<()> {
         Ok(())
@@ -92,6 +99,8 @@ pub enum WorkloadKind {
     Executions,
     /// Rules on webhooks, and events for them.
     Rules,
+    /// Concurrent alerts of the same key, for rules with each throttle and each setting of `while_running`.
+    Storms,
     /// Rules with timers of one to three seconds.
     Timers,
     /// Executions under a concurrency policy.
@@ -116,6 +125,7 @@ impl WorkloadKind {
         let workload: Arc<dyn Workload> = match self {
             Self::Executions => Arc::new(executions::Executions::new(shared)?),
             Self::Rules => Arc::new(rules::Rules::new(shared)?),
+            Self::Storms => Arc::new(storms::Storms::new(shared)?),
             Self::Timers => Arc::new(timers::Timers::default()),
             Self::Policies => Arc::new(policies::Policies::new(shared)?),
             Self::Workflows => Arc::new(workflows::Workflows::new(shared)?),

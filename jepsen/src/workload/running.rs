@@ -63,7 +63,8 @@ impl RunningWorkloads {
             results.problems.extend(ended.err().map(|error| format!("a workload failed: {error}")));
         }
         let end = Instant::now() + CONVERGENCE_TIMEOUT;
-        let settled = self.workloads.iter().map(|workload| settled(&self.context, &**workload, end));
+        let settled =
+            self.workloads.iter().map(|workload| settled(&self.context, &**workload, end + workload.grace_period()));
         for settled in join_all(settled).await {
             match settled {
                 Ok(record) => results.records.push(record),
