@@ -30,8 +30,8 @@ struct Arguments {
     /// Where to create the data directories: on a real disk, not a tmpfs.
     #[arg(long)]
     data_root: Option<PathBuf>,
-    /// Measurements to run: limits, latency, throughput, rules, criteria, chat, timers, idle, cli, workflows, python,
-    /// sensors, api, history. Everything of a single box if none is named.
+    /// Measurements to run: limits, latency, throughput, rules, storms, criteria, chat, timers, idle, cli, workflows,
+    /// python, sensors, api, history. Everything of a single box if none is named.
     /// After the word `cluster`: latency, backlog, workflows, failover, ticks, sensors, with three nodes (needs root).
     /// After the word `fill`: the data directory of a stopped node, and a number. It gets so many copies of its
     /// executions.

@@ -152,5 +152,7 @@ fn cause(execution: &Execution, rule: usize) -> TriggeredBy {
         trigger: execution.action_snapshot,
         trigger_type: execution.action_snapshot,
         trigger_instance: json!({"id": execution.id, "payload": {}}),
+        upstream_rules: Vec::new(),
+        rule_key: None,
     }
 }

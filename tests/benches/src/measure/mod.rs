@@ -9,6 +9,7 @@ pub mod history;
 mod idle;
 mod packs;
 mod rules;
+mod storms;
 mod timers;
 pub mod workflows;
 
@@ -25,7 +26,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules criteria chat timers cli workflows python sensors api history";
+const ALL: &str = "idle latency throughput rules storms criteria chat timers cli workflows python sensors api history";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -38,6 +39,7 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
             "latency" => executions::latency(&bench).await?,
             "throughput" => executions::throughput(&bench).await?,
             "rules" => rules::run(&bench).await?,
+            "storms" => storms::run(&bench).await?,
             "criteria" => criteria::run(&bench).await?,
             "chat" => chat::run(&bench).await?,
             "timers" => timers::run(&bench).await?,

@@ -15,22 +15,17 @@ const TIMERS: usize = 10_000;
 const PERIOD: usize = 10;
 const OBSERVED: Duration = Duration::from_secs(30);
 
-/// Measures 10,000 interval timers, each with its own trigger. Their rules are disabled, but timers tick all the same.
+/// Measures 10,000 interval timers, each with its own trigger. They have no rules, so their ticks start nothing.
 pub async fn run(bench: &Bench) -> Result<()> {
     let (_server, mut client) = bench.start().await?;
     let zones = chrono_tz::TZ_VARIANTS;
     for index in 0..TIMERS {
         let (delta, zone) = (PERIOD + index / zones.len(), zones[index % zones.len()].name());
-        let rule = json!({
-            "name": format!("t{index}"), "pack": "default", "enabled": false,
-            "trigger": {
-                "type": "core.st2.IntervalTimer",
-                "parameters": {"unit": "seconds", "delta": delta, "timezone": zone},
-            },
-            "criteria": {},
-            "action": {"ref": "core.noop", "parameters": {}},
+        let trigger = json!({
+            "type": "core.st2.IntervalTimer",
+            "parameters": {"unit": "seconds", "delta": delta, "timezone": zone},
         });
-        client.post("/api/v1/rules", &rule).await?;
+        client.post("/api/v1/triggers", &trigger).await?;
     }
     tokio::time::sleep(OBSERVED).await;
     // The node has closed the first connection, which was idle for too long.
