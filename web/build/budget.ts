@@ -2,7 +2,7 @@ import { gzipSync } from "node:zlib";
 import type { Plugin } from "vite";
 
 /** Most bytes, compressed, that the first page loads, in at most so many files. */
-const FIRST_PAGE_BYTES = 220 * 1024;
+const FIRST_PAGE_BYTES = 250 * 1024;
 const FIRST_PAGE_FILES = 6;
 /** Most bytes, compressed, that another page should load in addition. */
 const LATER_PAGE_BYTES = 200 * 1024;

@@ -24,6 +24,7 @@ import { parseListAddress } from "./executions/search.ts";
 import { App } from "./frame/App.tsx";
 import { NotFound } from "./frame/NotFound.tsx";
 import { InquiriesPage } from "./inquiries/InquiriesPage.tsx";
+import { InquiryPage } from "./inquiries/InquiryPage.tsx";
 import { InstallationPage } from "./packs/InstallationPage.tsx";
 import { PackPage } from "./packs/PackPage.tsx";
 import { PacksPage } from "./packs/PacksPage.tsx";
@@ -97,6 +98,12 @@ const inquiriesRoute = createRoute({
   getParentRoute: () => root,
   path: "/inquiries",
   component: InquiriesPage,
+});
+
+const inquiryRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/inquiries/$id",
+  component: InquiryPage,
 });
 
 const rulesRoute = createRoute({
@@ -313,6 +320,7 @@ export function createAppRouter() {
       actionsRoute,
       actionRoute,
       inquiriesRoute,
+      inquiryRoute,
       rulesRoute,
       newRuleRoute,
       ruleRoute,

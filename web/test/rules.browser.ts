@@ -250,7 +250,7 @@ it("sends a test event, and says what is wrong with one", async () => {
 it("says when a timer fires next, and where a webhook takes its events", async () => {
   const make = (name: string, trigger: unknown, enabled = false): Promise<Rule> =>
     call(api, "POST", "/rules", { pack: "acme", name, enabled, trigger, action: { ref: "core.noop" } });
-  await make("hourly", { type: "core.st2.IntervalTimer", parameters: { unit: "hours", delta: 1 } });
+  await make("hourly", { type: "core.st2.IntervalTimer", parameters: { unit: "hours", delta: 1 } }, true);
   await make("yearly", { type: "core.st2.CronTimer", parameters: { month: 2, day: 29, hour: 3 } }, true);
   await make("hooked", { type: "core.st2.webhook", parameters: { url: "builds" } });
   const { context, page, faults } = await visit(browser, "/rules/acme.hourly", signedIn);

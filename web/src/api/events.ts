@@ -164,3 +164,12 @@ export function enforcementsOf(event: string, signal?: AbortSignal): Promise<Enf
     signal,
   });
 }
+
+/** Returns the latest enforcements of a rule, newest first. */
+export function listEnforcements(
+  rule: string,
+  limit: number,
+  signal?: AbortSignal,
+): Promise<api.RuleEnforcement[]> {
+  return request("GET /api/v1/ruleenforcements", { query: { rule_ref: rule, limit }, signal });
+}

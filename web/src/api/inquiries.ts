@@ -1,5 +1,5 @@
 import type * as api from "./generated.ts";
-import { request } from "./request.ts";
+import { ApiError, request } from "./request.ts";
 import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 
 /** A question that an execution asks people. Nodes that are one release older omit what only rows have. */
@@ -17,10 +17,33 @@ export async function listInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
   return (await request(LIST, { query: { limit: MAX_INQUIRIES, view: "row" }, signal })).map(inquiryOf);
 }
 
-/** Returns an inquiry that waits. For any other, the error says what became of it. */
+const HISTORY_LENGTH = 20;
+
+/** Returns the last inquiries that completed, the newest first. */
+export async function listCompletedInquiries(signal?: AbortSignal): Promise<Inquiry[]> {
+  const query = { limit: HISTORY_LENGTH, view: "row", state: "completed" };
+  // Nodes that are one release older ignore the state.
+  return (await request(LIST, { query, signal })).map(inquiryOf).filter(inquiry => inquiry.completed_at);
+}
+
+/** Returns an inquiry. If it has completed and no list has it, the error says what became of it. */
 export async function getInquiry(id: string, signal?: AbortSignal): Promise<Inquiry> {
-  const [found] = await request(LIST, { query: { id, view: "row" }, signal });
-  return inquiryOf(found ?? (await request("GET /api/v1/inquiries/{id}", { path: { id }, signal })));
+  try {
+    for (const state of ["pending", "completed"]) {
+      const [found] = await request(LIST, { query: { id, view: "row", state }, signal });
+      if (found) return inquiryOf(found);
+    }
+  } catch (error) {
+    // Users who may run a workflow may respond to its inquiries, without permission to list any.
+    if (!(error instanceof ApiError && error.status === 403)) throw error;
+  }
+  return inquiryOf(await request("GET /api/v1/inquiries/{id}", { path: { id }, signal }));
+}
+
+export type Verdict = "approve" | "reject";
+
+export function decide(id: string, verdict: Verdict, comment: string): Promise<api.Approval> {
+  return request(`POST /api/v1/inquiries/{id}/${verdict}`, { path: { id }, body: { comment } });
 }
 
 export async function respond(id: string, response: Record<string, unknown>): Promise<void> {

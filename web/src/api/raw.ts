@@ -71,7 +71,10 @@ export function rowOfExecution(raw: RawExecution): Row {
     status: raw.status,
     action: raw.liveaction.action,
     isWorkflow: raw.liveaction.action_is_workflow,
-    about: aboutParameters(raw.parameters),
+    about:
+      raw.action?.runner_type === "approval"
+        ? String(namedParameters(raw.parameters).title ?? "")
+        : aboutParameters(raw.parameters),
     error: isFailed(raw.status) ? (faultOf(raw.result)?.summary ?? null) : null,
     started: Date.parse(raw.start_timestamp),
     ended: raw.end_timestamp ? Date.parse(raw.end_timestamp) : null,

@@ -34,9 +34,18 @@ export type Invocation = Pick<api.RuleAction, "ref"> & Partial<api.RuleAction>;
 
 type Definition = Body<"POST /api/v1/rules">;
 
+export type Throttle = api.Throttle;
+
+/** The settings with which a rule splits, groups and limits its events. */
+export interface FlowControl
+  extends Pick<api.Rule, "for_each" | "key" | "while_running" | "throttle" | "max_rate"> {
+  cancel_when?: Criteria;
+}
+
 /** A rule as the editor has it: a stored one, which is sent back with all its fields, or a new one. */
 export interface Rule
-  extends Omit<Definition, "id" | "ref" | "action">,
+  extends Omit<Definition, "id" | "ref" | "action" | keyof FlowControl>,
+    FlowControl,
     Partial<Pick<api.Rule, "id" | "ref">> {
   pack: string;
   enabled: boolean;
@@ -78,11 +87,14 @@ async function readRule(ref: string, signal?: AbortSignal) {
 
 export async function getRule(ref: string, signal?: AbortSignal): Promise<Version> {
   const { rule, tag } = await readRule(ref, signal);
-  return { rule: { ...rule, criteria: criteriaOf(rule.criteria) }, tag };
+  const cancel_when = rule.cancel_when ? criteriaOf(rule.cancel_when) : undefined;
+  return { rule: { ...rule, criteria: criteriaOf(rule.criteria), cancel_when }, tag };
 }
 
 /** Throws if the server has masked the action's parameters as a whole: it wouldn't accept the mask in their place. */
-function definitionOf(rule: Omit<Rule, "criteria"> & Pick<Definition, "criteria">): Definition {
+function definitionOf(
+  rule: Omit<Rule, "criteria" | "cancel_when"> & Pick<api.Rule, "criteria" | "cancel_when">,
+): Definition {
   const { parameters } = rule.action;
   if (typeof parameters === "string")
     throw new ApiError(400, "The action's parameters are masked: enter them again.");

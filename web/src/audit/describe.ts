@@ -22,6 +22,8 @@ const WORDS: Record<string, string> = {
   "POST /webhooks/{hook...}": "called webhook",
   "POST /workflows/try": "ran a draft of",
   "PUT /configs/{pack}": "configured",
+  "POST /inquiries/{id}/approve": "approved",
+  "POST /inquiries/{id}/reject": "rejected",
   "PUT /inquiries/{id}": "responded to",
   "PUT /rbac/definitions": "updated role definitions",
 };

@@ -4,6 +4,7 @@ import { type ReactNode, useState } from "react";
 import { type Enforcement, type EventStatus, enforcementsOf, getEvent, sendAgain } from "../api/events.ts";
 import { tryEvent } from "../api/rules.ts";
 import { randomName } from "../platform.ts";
+import { decisionOf } from "../rules/decisions.ts";
 import { TrialLine } from "../rules/TrialLine.tsx";
 import { useSession } from "../session.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
@@ -111,7 +112,7 @@ function Outcome({ id, status }: { id: string; status: EventStatus }): ReactNode
 }
 
 function Enforced({ enforcement }: { enforcement: Enforcement }): ReactNode {
-  const { rule, execution, execution_id, failure_reason } = enforcement;
+  const { rule, execution, execution_id, failure_reason, key, reason } = enforcement;
   return (
     <li>
       <Link to="/rules/$ref" params={{ ref: rule.ref }}>
@@ -123,11 +124,14 @@ function Enforced({ enforcement }: { enforcement: Enforcement }): ReactNode {
           <Link to="/executions/$id" params={{ id: execution_id }}>
             {execution.action?.ref ?? "an execution"}
           </Link>{" "}
+          {key && `for ${key} `}
           {execution.status && isStatus(execution.status) && <StatusText status={execution.status} />}
         </>
       ) : (
-        <pre>{failure_reason}</pre>
+        decisionOf(enforcement).toLowerCase()
       )}
+      {failure_reason && <pre>{failure_reason}</pre>}
+      {reason && <p className="reason">{reason}</p>}
     </li>
   );
 }

@@ -2,14 +2,14 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { type Inquiry, MAX_INQUIRIES } from "../api/inquiries.ts";
-import { Time } from "../time/Time.tsx";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
-import { Answer } from "./Answer.tsx";
-import { inquiriesQuery } from "./queries.ts";
+import { InquiryCard } from "./InquiryCard.tsx";
+import { Outcome } from "./Outcome.tsx";
+import { historyQuery, inquiriesQuery, inquiryQuery } from "./queries.ts";
 import "./inquiries.css";
 
-/** Everything that waits for an answer, with the forms to give it. */
+/** Everything that waits for an answer, with the forms to give it, and the last decisions. */
 export function InquiriesPage(): ReactNode {
   const inquiries = useQuery(inquiriesQuery);
   // An answered inquiry stays until the page is left, so that the confirmation can be read and nothing moves.
@@ -28,38 +28,45 @@ export function InquiriesPage(): ReactNode {
         </Notice>
       )}
       {shown.map(inquiry => (
-        <Asked
+        <ListedCard
           key={inquiry.id}
           inquiry={inquiry}
           isAbsent={!inquiries.data?.some(waiting => waiting.id === inquiry.id)}
         />
       ))}
+      <History shown={shown} />
     </div>
   );
 }
 
-function Asked({ inquiry, isAbsent }: { inquiry: Inquiry; isAbsent: boolean }): ReactNode {
-  const { workflow, asked_at, asked_by, expires_at } = inquiry;
+/** A card that finds out what became of its inquiry once that is absent from the pending ones. */
+function ListedCard({ inquiry, isAbsent }: { inquiry: Inquiry; isAbsent: boolean }): ReactNode {
+  const { data } = useQuery({
+    ...inquiryQuery(inquiry.id),
+    enabled: query => isAbsent && !query.state.data?.completed_at,
+  });
+  return <InquiryCard inquiry={data ?? inquiry} />;
+}
+
+/** The last completed inquiries, except those that are `shown` as cards. */
+function History({ shown }: { shown: Inquiry[] }): ReactNode {
+  const { data = [], error, refetch } = useQuery(historyQuery);
+  const past = data.filter(inquiry => !shown.some(card => card.id === inquiry.id));
+  if (past.length === 0 && !error) return null;
   return (
-    <article>
-      <h2>
-        <Link to="/executions/$id" params={{ id: workflow?.id ?? inquiry.id }}>
-          {workflow?.action ?? "Inquiry"}
-        </Link>
-        {workflow?.task && ` › ${workflow.task}`}
-      </h2>
-      {asked_at && (
-        <p>
-          Requested {asked_by && `by ${asked_by} `}
-          <Time at={Date.parse(asked_at)} />
-          {expires_at && (
-            <>
-              , expires <Time at={Date.parse(expires_at)} />
-            </>
-          )}
-        </p>
-      )}
-      <Answer id={inquiry.id} isAbsent={isAbsent} />
-    </article>
+    <section className="inquiry-history" aria-label="History">
+      <h2>History</h2>
+      {error && <Failure error={error} retry={refetch} />}
+      <ul>
+        {past.map(inquiry => (
+          <li key={inquiry.id}>
+            <Link to="/inquiries/$id" params={{ id: inquiry.id }}>
+              {inquiry.question || "Inquiry"}
+            </Link>
+            <Outcome inquiry={inquiry} />
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }

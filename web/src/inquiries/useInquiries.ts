@@ -16,7 +16,7 @@ export function useInquiries(canList: boolean): Inquiry[] {
       const hasAsked =
         message.kind === "rows" &&
         message.rows.some(row => row.phases.some(phase => phase.status === "pending"));
-      if (canList && (hasAsked || message.kind === "lost")) void client.refetchQueries(inquiriesQuery);
+      if (canList && (hasAsked || message.kind === "lost")) void client.invalidateQueries(inquiriesQuery);
     },
     [client, canList],
   );

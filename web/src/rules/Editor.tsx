@@ -11,12 +11,16 @@ import { useChangeable } from "../permissions.ts";
 import { isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { curlCommand, hasSecrets } from "../ui/commands.ts";
+import { BrakeList } from "./brakes/BrakeList.tsx";
+import { MuteButton } from "./brakes/MuteButton.tsx";
 import { Conflict } from "./Conflict.tsx";
 import { CriteriaRows } from "./criteria/CriteriaRows.tsx";
-import { pathsOf, pathsOfSchema } from "./criteria/paths.ts";
+import { pathsOf, pathsOfSchema, withItemPaths } from "./criteria/paths.ts";
+import { DecisionTable } from "./DecisionTable.tsx";
 import { DeleteButton } from "./DeleteButton.tsx";
 import { DryRun, Outlook } from "./DryRun.tsx";
 import { missingIn, valuesInFile, writtenPart } from "./draft.ts";
+import { FlowFields } from "./flow/FlowFields.tsx";
 import { type Draft, forgetDraft, keepDraft, keptDraft } from "./keptDraft.ts";
 import { isSame } from "./merge.ts";
 import { Names } from "./Names.tsx";
@@ -138,6 +142,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
           </Link>
         )}
         <CopyButton text={() => storeCommand(rule)} name="Copy as curl command" />
+        {ref && isAllowed && <MuteButton rule={base.rule} />}
         {ref && <DeleteButton version={base} />}
         <button
           type="button"
@@ -149,6 +154,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
           Save
         </button>
       </header>
+      {ref && <BrakeList rule={base.rule} />}
       <p role="status" className="outlook">
         {isAllowed === false && "You have read-only access to this rule. "}
         {isAllowed === false && isChanged && "Recent events are tested against the saved rule."}
@@ -184,11 +190,14 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
               onChange={criteria => change({ criteria })}
               paths={paths}
               refusals={refusals}
+              root={rule.for_each ? "item" : "trigger"}
             />
           </section>
           <Then action={rule.action} onChange={action => change({ action })} paths={paths} />
+          <FlowFields rule={rule} onChange={change} paths={paths} />
         </div>
       )}
+      {ref && <DecisionTable rule={ref} />}
       <DryRun rule={rule} trials={trials} isBehind={isBehind} limit={limit} onLimit={setLimit} />
     </form>
   );
@@ -215,7 +224,7 @@ function usePaths(rule: Rule): Map<string, unknown> {
   const { data: example } = useQuery(exampleQuery(rule));
   const { data: types } = useQuery(triggerTypesQuery);
   return useMemo(() => {
-    if (example) return pathsOf(example.payload);
+    if (example) return withItemPaths(pathsOf(example.payload), rule.for_each);
     return pathsOfSchema(types?.find(type => type.ref === rule.trigger.type)?.payload_schema ?? {});
-  }, [example, types, rule.trigger.type]);
+  }, [example, types, rule.trigger.type, rule.for_each]);
 }

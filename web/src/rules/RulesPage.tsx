@@ -14,6 +14,8 @@ import { SearchField } from "../ui/SearchField.tsx";
 import { Switch } from "../ui/Switch.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { firstRows, useRowLimit } from "../ui/useRowLimit.tsx";
+import { BrakeList } from "./brakes/BrakeList.tsx";
+import { brakesOf, labelOf, useBrakes } from "./brakes/useBrakes.ts";
 import { FoundRules } from "./FoundRules.tsx";
 import { findRules, groupRules } from "./find.ts";
 import { activityQuery, rulesQuery } from "./queries.ts";
@@ -30,6 +32,7 @@ export function RulesPage(): ReactNode {
     ...activityQuery,
     enabled: useCan("rule_enforcement_list") === true,
   });
+  const { data: brakes } = useBrakes();
   const text = useDeferredValue(q);
   const found = useMemo(() => findRules(rules.data ?? [], text), [rules.data, text]);
   const groups = useMemo(() => groupRules(found, by ?? "pack"), [found, by]);
@@ -64,6 +67,7 @@ export function RulesPage(): ReactNode {
         </label>
         <NewRule />
       </header>
+      {rules.data && <BrakeList />}
       {rules.isPending && <Skeleton />}
       {rules.error && (
         <Failure
@@ -110,6 +114,7 @@ export function RulesPage(): ReactNode {
                 <Line
                   key={rule.ref}
                   rule={rule}
+                  brake={brakes && labelOf(brakesOf(brakes, rule))}
                   activity={activity && (activity[rule.ref ?? ""] ?? null)}
                   next={nextTimes.get(rule.trigger?.ref ?? "")}
                   canChange={changeable?.has(rule.ref ?? "") ?? false}
@@ -148,10 +153,12 @@ interface LineProps {
   activity: Activity | null | undefined;
   /** When the rule's timer fires next. */
   next: string | undefined;
+  /** Label of a mute or suspension. */
+  brake: string | undefined;
   canChange: boolean;
 }
 
-function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
+function Line({ rule, activity, next, brake, canChange }: LineProps): ReactNode {
   const { ref, name, description, enabled, trigger, action } = rule;
   const client = useQueryClient();
   const switching = useMutation({
@@ -173,6 +180,7 @@ function Line({ rule, activity, next, canChange }: LineProps): ReactNode {
         <Link to="/rules/$ref" params={{ ref }}>
           {name}
         </Link>{" "}
+        {brake && <b>{brake} </b>}
         <span className="quiet-text">{description}</span>
       </td>
       <td data-label="Trigger">

@@ -1,5 +1,7 @@
 import type { Rule } from "../api/rules.ts";
+import { isFields } from "../ui/values.ts";
 import { missing } from "./criteria/criteria.ts";
+import { flowControlOf } from "./flow/settings.ts";
 
 /** A rule to begin with. */
 export function newRule(pack: string): Rule {
@@ -13,10 +15,15 @@ export function newRule(pack: string): Rule {
   };
 }
 
+/** Like `missingIn`, but only for the conditions. */
+export function missingInCriteria({ criteria, cancel_when }: Rule): string | null {
+  return missing(criteria) ?? missing(cancel_when ?? {});
+}
+
 /** Returns what is missing before the rule can be stored, in words; `null` if it is complete. */
 export function missingIn(rule: Rule): string | null {
   if (!rule.trigger.type) return "Select a trigger.";
-  const criteria = missing(rule.criteria);
+  const criteria = missingInCriteria(rule);
   if (criteria) return criteria;
   if (!rule.action.ref) return "Select an action.";
   return rule.name.trim() ? null : "Enter a name for the rule.";
@@ -34,19 +41,14 @@ export function writtenPart(rule: Rule): Record<string, unknown> {
 }
 
 /** Returns what the file of a pack has of a rule besides its name. */
-export function valuesInFile({
-  enabled,
-  description,
-  trigger,
-  criteria,
-  action,
-  type,
-}: Rule): Record<string, unknown> {
+export function valuesInFile(rule: Rule): Record<string, unknown> {
+  const { enabled, description, trigger, criteria, action, type } = rule;
   return {
     enabled,
     description,
     trigger: { type: trigger.type, parameters: trigger.parameters },
     criteria,
+    ...flowControlOf(rule),
     action: { ref: action.ref, parameters: action.parameters },
     type: type && type.ref !== "standard" ? { ref: type.ref } : undefined,
   };
@@ -63,17 +65,19 @@ export function withWrittenPart(rule: Rule, written: Record<string, unknown>): R
 
 /** Returns why a value that somebody wrote is no rule; `null` if it is one. */
 export function wrongShape(value: unknown): string | null {
-  const isObject = (part: unknown): part is Record<string, unknown> =>
-    typeof part === "object" && part !== null && !Array.isArray(part);
-  if (!isObject(value)) return "A rule must be an object with name, pack, trigger, criteria and action.";
-  const { trigger = {}, action = {}, criteria } = value;
-  if (!isObject(trigger) || typeof (trigger.type ?? "") !== "string")
+  if (!isFields(value)) return "A rule must be an object with name, pack, trigger, criteria and action.";
+  const { trigger = {}, action = {}, criteria, cancel_when } = value;
+  if (!isFields(trigger) || typeof (trigger.type ?? "") !== "string")
     return "“trigger” must be an object with a type.";
-  if (!isObject(action) || typeof (action.ref ?? "") !== "string")
+  if (!isFields(action) || typeof (action.ref ?? "") !== "string")
     return "“action” must be an object with a ref.";
-  if (!isObject(criteria ?? {})) return "“criteria” must be an object.";
+  return wrongCriteria("criteria", criteria) ?? wrongCriteria("cancel_when", cancel_when);
+}
+
+function wrongCriteria(name: string, criteria: unknown): string | null {
+  if (!isFields(criteria ?? {})) return `“${name}” must be an object.`;
   const wrong = Object.entries(criteria ?? {}).find(
-    ([, criterion]) => !isObject(criterion) || typeof criterion.type !== "string",
+    ([, criterion]) => !isFields(criterion) || typeof criterion.type !== "string",
   );
   return wrong ? `The condition on ${wrong[0]} must be an object with type and pattern.` : null;
 }

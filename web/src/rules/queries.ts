@@ -4,7 +4,7 @@ import { every } from "../api/every.ts";
 import { getActivity, getRule, listRules, type Rule, tryRule } from "../api/rules.ts";
 import { useCan } from "../permissions.ts";
 import { useSettled } from "../ui/useSettled.ts";
-import { missing } from "./criteria/criteria.ts";
+import { missingInCriteria } from "./draft.ts";
 
 export const rulesQuery = queryOptions({
   queryKey: ["rules"],
@@ -50,7 +50,7 @@ export function useTrials(rule: Rule, limit: number, canChange: boolean | undefi
   const trials = useQuery({
     queryKey: ["trials", settled, limit, canChange],
     queryFn: ({ signal }) => tryRule(canChange ? settled : (settled.ref ?? ""), limit, signal),
-    enabled: canChange !== undefined && settled.trigger.type !== "" && missing(settled.criteria) === null,
+    enabled: canChange !== undefined && settled.trigger.type !== "" && missingInCriteria(settled) === null,
     placeholderData: keepPreviousData,
     refetchInterval: every(15_000),
     // Each version of the rule has results of its own.

@@ -6,6 +6,8 @@ export const VERDICTS: Record<Trial["result"], string> = {
   fails: "Fails",
   refuses: "No match",
   yields: "Skipped",
+  suppressed: "Suppressed",
+  deferred: "Deferred",
 };
 
 const MAX_VALUE = 60;
@@ -41,5 +43,8 @@ export function summaryOf(trials: Trial[]): string {
   const [fires, fails] = [count("fires"), count("fails")];
   const events = trials.length === 1 ? "the last event" : `${fires} of the last ${trials.length} events`;
   const fired = trials.length === 1 && fires === 0 ? "Would not have fired" : "Would have fired";
-  return `${fired} for ${events}${fails > 0 ? `, and failed for ${fails}` : ""}.`;
+  const held = (["suppressed", "deferred"] as const)
+    .filter(count)
+    .map(result => ` ${count(result)} ${result}.`);
+  return `${fired} for ${events}${fails > 0 ? `, and failed for ${fails}` : ""}.${held.join("")}`;
 }

@@ -85,7 +85,7 @@ function parseItem(text: string): unknown {
 /** Returns what is missing in criteria, in words; `null` if they are complete. */
 export function missing(criteria: Criteria): string | null {
   for (const [key, criterion] of Object.entries(criteria)) {
-    if (/^(trigger|item)?\.?$/.test(fieldOf(key))) return "Enter a field for each condition.";
+    if (/^(trigger\.?|item\.|\.)?$/.test(fieldOf(key))) return "Enter a field for each condition.";
     const kind = findOperator(criterion.type)?.pattern;
     if (!kind) return `Unknown operator “${criterion.type}”.`;
     if (criterion.pattern === null || criterion.pattern === undefined) {

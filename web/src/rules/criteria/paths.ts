@@ -22,6 +22,15 @@ export function pathsOf(value: unknown, root = "trigger"): Map<string, unknown> 
   return found;
 }
 
+/** Adds the places in the first element of the list that a rule's `for_each` names. */
+export function withItemPaths(
+  paths: Map<string, unknown>,
+  forEach: string | null | undefined,
+): Map<string, unknown> {
+  const list = forEach && paths.get(forEach);
+  return Array.isArray(list) ? new Map([["item", list[0]], ...pathsOf(list[0], "item"), ...paths]) : paths;
+}
+
 /** Returns the places that a trigger's schema names, for the time before its first event. */
 export function pathsOfSchema(schema: ObjectSchema): Map<string, unknown> {
   return new Map(Object.keys(schema.properties ?? {}).map(name => [`trigger${part(name)}`, undefined]));

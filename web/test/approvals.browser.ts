@@ -1,0 +1,73 @@
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, expect, inject, it } from "vitest";
+import { call, cancel, createWorkflow, finished, login, start } from "./api.ts";
+import { asAdministrator, checkAccessibility, launch, picture, visit } from "./browser.ts";
+
+let browser: Browser;
+
+beforeAll(async () => {
+  browser = await launch();
+});
+
+afterAll(() => browser.close());
+
+const WORKFLOW = `version: 1.0
+tasks:
+  confirm:
+    action: core.approve
+    input:
+      title: Delete old logs on web1?
+      details: "/var is 97% full.\\n41 rotated files in /var/log/nginx take 12.4 GB."
+      ttl: 30
+`;
+
+it("decides approvals in the list and by a link on a phone, and keeps the decisions", async () => {
+  const api = await login(inject("base"), inject("password"));
+  const signedIn = await asAdministrator(browser);
+  await createWorkflow(api, "acme.free_disk", "orquesta", WORKFLOW);
+  const workflow = await start(api, "acme.free_disk", {});
+  const details = "The replica is 2 s behind. Writes stop for about a minute.";
+  const linked = await start(api, "core.approve", { title: "Fail over the orders database?", details });
+  const own = await start(api, "core.approve", { title: "Rotate the signing key?", allow_requester: false });
+
+  const { context, page, faults } = await visit(browser, "/inquiries", signedIn);
+  const card = (title: string) => page.getByRole("article").filter({ hasText: title });
+  const logs = card("Delete old logs on web1?");
+  for (const text of ["/var is 97% full.", "Requested by st2admin", /\d+ min left/])
+    await logs.getByText(text).waitFor();
+  const run = logs.getByRole("link", { name: "acme.free_disk › confirm" });
+  expect(await run.getAttribute("href")).toBe(`/executions/${workflow.id}`);
+  await card("Rotate").getByText("someone other than the requester").waitFor();
+  await logs.getByLabel("Comment").fill("We need them for the audit");
+  await logs.getByRole("button", { name: "Reject" }).click();
+  await logs.getByText("Rejected by st2admin").waitFor();
+  expect((await finished(api, workflow.id)).status).toBe("failed");
+
+  await page.reload();
+  await page.getByRole("region", { name: "History" }).getByText("We need them for the audit").waitFor();
+  await card("Fail over").waitFor();
+  await checkAccessibility(page);
+  await picture(page, "approvals");
+  await cancel(api, own.id);
+  await card("Rotate").getByText("Canceled").waitFor();
+
+  const path = "/triggerinstances?trigger=core.st2.generic.inquiry";
+  const events = await call<{ payload: { id: string; web_url: string } }[]>(api, "GET", path);
+  const link = new URL(events.find(event => event.payload.id === linked.id)?.payload.web_url ?? "");
+  const phone = await visit(browser, link.pathname, {
+    ...signedIn,
+    viewport: { width: 320, height: 640 },
+    hasTouch: true,
+    colorScheme: "dark",
+  });
+  await phone.page.getByText(details).waitFor();
+  await checkAccessibility(phone.page);
+  await picture(phone.page, "approval-320");
+  await phone.page.getByRole("button", { name: "Approve" }).tap();
+  await phone.page.getByText("Approved by st2admin").waitFor();
+  expect((await finished(api, linked.id)).status).toBe("succeeded");
+  await card("Fail over").getByText("Approved by st2admin").waitFor();
+  expect([...faults, ...phone.faults]).toEqual([]);
+  await phone.context.close();
+  await context.close();
+});
