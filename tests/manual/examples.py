@@ -26,13 +26,15 @@ from pathlib import Path
 
 from pages import ROOT, Block, code_blocks
 
-WALKTHROUGHS = ["README.md", "docs/getting-started/tutorial.md", "docs/guides/sensors.md"]
+WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/getting-started/tutorial.md", "docs/guides/sensors.md"]
 # The files on these pages are added to a copy of the tutorial's pack.
 PACK_ADDITIONS = [
     "docs/guides/chatops.md",
+    "docs/guides/webhooks.md",
     "docs/guides/writing-packs.md",
     "docs/reference/action-chains.md",
     "docs/reference/actions.md",
+    "docs/reference/approvals.md",
     "docs/reference/criteria.md",
     "docs/reference/datastore.md",
     "docs/reference/inquiries.md",
@@ -41,6 +43,11 @@ PACK_ADDITIONS = [
     "docs/reference/rules.md",
     "docs/reference/timers.md",
 ]
+# These pages show the demo's rule.
+DEMO_PAGES = WALKTHROUGHS[:2]
+DEMO_RULE = "packs/demo/rules/disk_full.yaml"
+# The walkthroughs run after this, which must not switch the demo off.
+REGISTER_EXAMPLES = "$ st2 pack register examples"
 COPY_PACK = "$ cp -r ~/squall-tutorial/alerts ~/alerts && cd ~/alerts && rm -rf .git"
 CHECK_ADDITIONS = """\
 $ squall pack validate .
@@ -193,14 +200,23 @@ def reader_environment(programs: Path, home: Path) -> dict[str, str]:
     return inherited | identity | settings | {"HOME": str(home), "PATH": path, "COLUMNS": "120", "no_proxy": "127.0.0.1"}
 
 
+def check_demo_listings() -> None:
+    rule = (ROOT / DEMO_RULE).read_text()
+    for page in DEMO_PAGES:
+        listing = code_blocks((ROOT / page).read_text())[0]
+        if not rule.endswith(listing.text):
+            raise ExampleError(f"{page}:{listing.line}: the rule differs from {DEMO_RULE}")
+
+
 def run_examples(programs: Path, home: Path) -> None:
     environment = reader_environment(programs, home)
-    # `make run`, on a free port and without the timer rule of `--demo`.
-    start_node = [str(programs / "squall"), "dev", "--listen", "127.0.0.1:0", "--log-level", "error"]
+    # `make run`, on a free port.
+    start_node = [str(programs / "squall"), "dev", "--demo", "--listen", "127.0.0.1:0", "--log-level", "error"]
     with running(start_node, home, environment) as node, running(["bash"], home, environment) as shell:
         greeting = read_until(node, r"(?s)(?P<url>http://127\.0\.0\.1:\d+).*\n *(?P<login>[^\n]*st2 login[^\n]*)\n")
         terminal = Terminal(shell, {"/tmp/squall-": f"{home}/", "http://127.0.0.1:8080": greeting["url"]})
         terminal.check("the node's greeting", Command(1, greeting["login"]), {})
+        terminal.follow("REGISTER_EXAMPLES", [Block("console", REGISTER_EXAMPLES, 1)])
         terminal.follow_pages(WALKTHROUGHS)
         terminal.follow("COPY_PACK", [Block("console", COPY_PACK, 1)])
         terminal.follow_pages(PACK_ADDITIONS)
@@ -214,6 +230,7 @@ def main() -> None:
         # A node that runs as root may run actions as another user.
         os.chmod(home, 0o755)
         try:
+            check_demo_listings()
             run_examples(Path(sys.argv[1]).resolve(), Path(home))
         except ExampleError as error:
             sys.exit(str(error))
