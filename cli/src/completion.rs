@@ -19,7 +19,10 @@ pub fn script(shell: &str) -> Option<String> {
 
 fn with_options_below(group: clap::Command) -> clap::Command {
     let options: Vec<clap::Arg> = group.get_subcommands().flat_map(clap::Command::get_arguments).cloned().collect();
-    group.args(options)
+    options.into_iter().filter(|option| !option.is_positional()).fold(group, |group, option| {
+        let is_known = group.get_arguments().any(|known| known.get_id() == option.get_id());
+        if is_known { group } else { group.arg(option) }
+    })
 }
 
 #[cfg(test)]
