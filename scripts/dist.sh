@@ -41,9 +41,18 @@ layout() { # prefix
 }
 for kind in "${kinds[@]}"; do
     case $kind in
-    deb) layout /usr && deploy/packages/deb.sh "$work/usr" "$version" $deb "$out" ;;
-    rpm) layout /usr && deploy/packages/rpm.sh "$work/usr" "$version" $rpm "$out" ;;
-    tarball) layout /usr/local && deploy/packages/tarball.sh "$work/usr/local" "$version" $deb "$out" ;;
+    deb)
+        layout /usr
+        deploy/packages/deb.sh "$work/usr" "$version" $deb "$out"
+        ;;
+    rpm)
+        layout /usr
+        deploy/packages/rpm.sh "$work/usr" "$version" $rpm "$out"
+        ;;
+    tarball)
+        layout /usr/local
+        deploy/packages/tarball.sh "$work/usr/local" "$version" $deb "$out"
+        ;;
     image) deploy/packages/image.sh "$out" "$version" $deb "$out" ;;
     *)
         echo "dist: '$kind' is none of deb, rpm, tarball, image" >&2

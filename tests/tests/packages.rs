@@ -55,6 +55,24 @@ fn packages_depend_on_neither_umask_nor_file_system() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn no_package_is_made_of_an_incomplete_layout() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    // This client fails when it is asked for its completions.
+    for name in ["squall", "st2"] {
+        std::fs::copy("/bin/false", dir.path().join(name))?;
+    }
+    let out = dir.path().join("out");
+    let made = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/dist.sh"))
+        .arg("tarball")
+        .env("DIST_BINARIES", dir.path())
+        .env("DIST_OUT", &out)
+        .env("SOURCE_DATE_EPOCH", "1700000000")
+        .output()?;
+    ensure!(!made.status.success() && std::fs::read_dir(out)?.next().is_none(), "{made:?}");
+    Ok(())
+}
+
 /// Copies StackStorm's commands for administrators to where the packages install them, relative to each other.
 fn install_commands(prefix: &Path) -> Result<()> {
     let (programs, library) = (prefix.join("bin"), prefix.join("lib/squall"));
