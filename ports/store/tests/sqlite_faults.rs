@@ -163,7 +163,7 @@ async fn fill(store: &SqliteStore, at_once: usize) -> Vec<Id> {
     panic!("the disk never filled up");
 }
 
-/// How many writes share a transaction depends on timing. One in each is the case that logs the most.
+/// The number of writes in a transaction depends on timing. The log grows fastest with one in each.
 #[tokio::test]
 async fn the_log_leaves_most_of_a_small_disk_to_documents() {
     let Some(disk) = SmallDisk::mount("10m") else { return };

@@ -286,7 +286,7 @@ pub const SCRIPT: &[&str] = &[
     "action list --pack golden -a ref -w 10 20",
     "action update golden.nope {dir}/action.yaml",
     "nope",
-    "rule nope",
+    "policy nope",
     "auth st2admin -p {password}",
     "auth st2admin -p {password} -t",
     "auth st2admin -p wrong",

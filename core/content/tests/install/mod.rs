@@ -88,6 +88,9 @@ impl Bench {
     async fn everything(&self) -> Value {
         let of_pack = Query::eq("pack", "p");
         let packs = self.dir.path().join("packs");
+        // A stopped timer keeps the time at which a rule last started it, which has no effect while it is stopped.
+        let stored = self.context.services.store.find_all::<Trigger>(&Query::all()).await.unwrap();
+        let triggers: Vec<_> = stored.into_iter().map(|one| Trigger { restarted_at: None, ..one.doc }).collect();
         json!({
             "pack": self.rows::<Pack>(&Query::eq("ref", "p")).await,
             "content": self.rows::<PackDeployment>(&of_pack).await,
@@ -97,7 +100,7 @@ impl Bench {
             "sensors": self.rows::<SensorType>(&of_pack).await,
             "rules": self.rows::<Rule>(&of_pack).await,
             "trigger types": self.rows::<TriggerType>(&of_pack).await,
-            "triggers": self.rows::<Trigger>(&Query::all()).await,
+            "triggers": triggers,
             "schema": self.rows::<ConfigSchema>(&of_pack).await,
             "config": self.rows::<Config>(&of_pack).await,
             "link": std::fs::read_link(packs.join("p")).ok(),
