@@ -52,6 +52,8 @@ export default defineConfig({
     cssCodeSplit: false,
     // Files as `data:` addresses would need exceptions in the content security policy.
     assetsInlineLimit: 0,
+    // `budget` limits the compressed size of each page instead.
+    chunkSizeWarningLimit: Number.POSITIVE_INFINITY,
     license: { fileName: "assets/licenses.md" },
     rolldownOptions: {
       output: {

@@ -18,6 +18,7 @@ import {
   manyTasks,
 } from "./api.ts";
 import { asAdministrator, checkAccessibility, launch, picture, visit } from "./browser.ts";
+import { node, panel } from "./designer.ts";
 
 let browser: Browser;
 let api: Api;
@@ -41,9 +42,6 @@ beforeEach(async () => {
 
 afterAll(() => browser?.close());
 
-const node = (page: Page, task: string): Locator =>
-  page.getByRole("region", { name: "Graph" }).getByRole("button", { name: new RegExp(`^${task}\\b`) });
-const panel = (page: Page, task: string): Locator => page.getByRole("region", { name: `Task ${task}` });
 const editor = (page: Page): Locator => page.getByRole("textbox", { name: `Source of ${name}` });
 
 async function save(page: Page): Promise<string> {
@@ -58,9 +56,9 @@ it("changes the text where the graph is changed, and nowhere else", async () => 
   await page.getByRole("link", { name, exact: true }).click();
   await node(page, "deploy").click();
   await panel(page, "deploy").getByRole("button", { name: "Add next task" }).click();
-  await page.getByRole("dialog").getByLabel("Action").fill("core.noop");
+  await page.getByLabel("Search actions").fill("core.noop");
   await page.keyboard.press("Enter");
-  await panel(page, "noop_2").getByLabel("Name").fill("look");
+  await panel(page, "core_noop").getByLabel("Name", { exact: true }).fill("look");
   await page.keyboard.press("Enter");
   await node(page, "look").waitFor();
   await page.getByText("No problems").waitFor();
@@ -71,7 +69,7 @@ it("changes the text where the graph is changed, and nowhere else", async () => 
     .replace("  announce:\n", "  look:\n    action: core.noop\n  announce:\n");
   expect(await save(page)).toBe(changed);
 
-  await panel(page, "look").getByRole("button", { name: "Delete" }).click();
+  await panel(page, "look").getByRole("button", { name: "Delete task" }).click();
   await node(page, "look").waitFor({ state: "detached" });
   expect(await save(page)).toBe(before);
   await page.getByRole("button", { name: "Undo" }).click();
@@ -110,7 +108,7 @@ it("runs a text that isn't saved, which is still there afterwards", async () => 
 });
 
 it("keeps what was typed just before the page is loaded again", async () => {
-  const { context, page, faults } = await visit(browser, `/workflows/${name}`, signedIn);
+  const { context, page, faults } = await visit(browser, `/workflows/${name}?view=split`, signedIn);
   await editor(page).click();
   await page.keyboard.press("Control+End");
   await page.keyboard.type("  # typed last");
@@ -129,8 +127,8 @@ it("keeps what was typed just before the page is loaded again", async () => {
 it("declares input, for which a run then asks", async () => {
   const { context, page, faults } = await visit(browser, `/workflows/${name}`, signedIn);
   await node(page, "build").waitFor();
-  await page.getByRole("button", { name: "Input", exact: true }).click();
-  const dialog = page.getByRole("dialog", { name: `Input of ${name}` });
+  await page.getByRole("button", { name: "Inputs", exact: true }).click();
+  const dialog = page.getByRole("dialog", { name: `Inputs of ${name}` });
   await dialog.locator('[name="name"]').fill("version");
   await dialog.getByRole("button", { name: "Add", exact: true }).click();
   await dialog.getByText("Parameter “version” already exists.").waitFor();
@@ -166,7 +164,7 @@ it("copies a task by keyboard", async () => {
 });
 
 it("says what is wrong, and locks the graph but never the text", async () => {
-  const { context, page, faults } = await visit(browser, `/workflows/${name}`, signedIn);
+  const { context, page, faults } = await visit(browser, `/workflows/${name}?view=split`, signedIn);
   await node(page, "build").click();
   await editor(page).click();
   await page.keyboard.press("Control+End");
@@ -175,7 +173,7 @@ it("says what is wrong, and locks the graph but never the text", async () => {
   await list.getByRole("button").first().waitFor();
   await picture(page, "designer-fault");
   await checkAccessibility(page);
-  expect(await page.getByRole("button", { name: "Add task", exact: true }).isDisabled()).toBe(true);
+  expect(await page.getByRole("button", { name: "Add task", exact: true }).count()).toBe(0);
   for (let typed = 0; typed < 4; typed++) await page.keyboard.press("Backspace");
   await page.keyboard.type("  unknown:\n    action: acme.nothing");
   await list.getByText('"acme.nothing" is not registered').waitFor();
@@ -210,7 +208,7 @@ it("shows what somebody else has saved meanwhile", async () => {
 it("takes what is typed while the graph isn't ready", async () => {
   await define(api, name, manyTasks(500));
   // The worker that reads and places the tasks gets its work when the test says so.
-  const { context, page, faults } = await visit(browser, `/workflows/${name}`, signedIn, page =>
+  const { context, page, faults } = await visit(browser, `/workflows/${name}?view=split`, signedIn, page =>
     page.addInitScript(() => {
       const send = Worker.prototype.postMessage;
       const waiting: (() => void)[] = [];
@@ -265,8 +263,8 @@ it("draws a Mistral workflow, which is changed in the text only", async () => {
   await createWorkflow(api, flow, "mistral-v2", definition);
   const { context, page, faults } = await visit(browser, "/workflows?q=mistral", signedIn);
   await page.getByRole("link", { name: flow, exact: true }).click();
-  await page.getByRole("button", { name: "left leads to meet" }).click();
-  await page.getByRole("button", { name: "right leads to meet" }).waitFor();
+  await page.getByRole("button", { name: /^left .* leads to meet/ }).click();
+  await page.getByRole("button", { name: /^right .* leads to meet/ }).waitFor();
   await page.getByText("Action chains and Mistral workflows can only be edited as YAML.").waitFor();
   await page.getByText("No problems").waitFor();
   await checkAccessibility(page);

@@ -112,12 +112,12 @@ export function cloneAction(ref: string, pack: string, name: string): Promise<St
 }
 
 /** A fault of a definition. */
-export type InspectionFault = Pick<api.WorkflowFault, "type" | "message" | "spec_path">;
+export type InspectionFault = Pick<api.WorkflowFault, "type" | "message" | "spec_path" | "severity">;
 
-/** Returns the faults of an Orquesta definition. */
+/** Returns the errors and warnings of an Orquesta definition. */
 export async function inspectWorkflow(text: string, signal?: AbortSignal): Promise<InspectionFault[]> {
   try {
-    return await request("POST /api/v1/workflows/inspect", { body: text, signal });
+    return await request("POST /api/v1/workflows/inspect", { body: text, query: { warnings: true }, signal });
   } catch (error) {
     // The text is too far from a definition to be inspected.
     if (!(error instanceof ApiError) || error.status !== 400) throw error;
@@ -138,10 +138,10 @@ export function tryWorkflow(
 
 export type PastValue = api.Evaluation;
 
-/** Returns the values that expressions had for a task in an execution. */
+/** Returns the values that expressions had for a task in an execution, or without a task at its end. */
 export function evaluateExpressions(
   execution: string,
-  task: string,
+  task: string | undefined,
   expressions: string[],
   signal?: AbortSignal,
 ): Promise<PastValue[]> {

@@ -1,29 +1,36 @@
 import { redo, undo } from "@codemirror/commands";
-import { setDiagnostics } from "@codemirror/lint";
+import { type Diagnostic, setDiagnostics } from "@codemirror/lint";
 import type { Text } from "@codemirror/state";
 import type { ViewUpdate } from "@codemirror/view";
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
-import { type ReactNode, useCallback, useEffect, useRef, useState } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import { namedParameters } from "../api/raw.ts";
 import type { SavedWorkflow } from "../api/workflows.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { useActionPermissions } from "../permissions.ts";
-import { Icon } from "../ui/Icon.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
-import { AddTask } from "./AddTask.tsx";
+import { useStable } from "../ui/useStable.ts";
+import type { Problem } from "./analysis/analyze.ts";
 import type { Analyses } from "./analysis/useAnalysis.ts";
 import { useInspection } from "./analysis/useInspection.ts";
+import { Canvas } from "./canvas/Canvas.tsx";
+import { DragLayer } from "./canvas/DragLayer.tsx";
 import { sourceOf } from "./editor/document.ts";
-import { Faults } from "./Faults.tsx";
-import { Graph } from "./Graph.tsx";
+import { useSamples } from "./expressions/useSamples.ts";
+import { IconButton } from "./icons.tsx";
+import { Problems } from "./Problems.tsx";
+import { ActionList } from "./panel/ActionList.tsx";
+import { SelectionPanel } from "./panel/SelectionPanel.tsx";
 import { RunDialog } from "./RunDialog.tsx";
-import { type Spot, TaskPanel } from "./TaskPanel.tsx";
+import type { DesignerSearch } from "./search.ts";
 import { Toolbar } from "./Toolbar.tsx";
-import { addTask, copyTask, pasteTasks } from "./text/operations.ts";
+import { TestsPanel } from "./testing/TestsPanel.tsx";
+import { copyTask, pasteTasks } from "./text/operations.ts";
 import { useClipboard } from "./useClipboard.ts";
 import { useCommands } from "./useCommands.ts";
 import { useEditor } from "./useEditor.ts";
+import { type Spot, useGraphEditing } from "./useGraphEditing.ts";
 import { readDraft, useKeptDraft } from "./useKeptDraft.ts";
 import { useSaving } from "./useSaving.ts";
 
@@ -37,25 +44,26 @@ interface Props {
   analyse: (text: Text) => void;
 }
 
-/** Graph and text side by side, faults below. Changes of the graph are changes of the text. */
+/** The canvas, the text, and the panel beside them. Changes of the graph are changes of the text. */
 export function Designer({ workflow, isReadOnly, known, analyse }: Props): ReactNode {
-  const { ref } = workflow.action;
+  const { ref, pack } = workflow.action;
   const search = route.useSearch();
+  const selected = search.task;
+  // The other languages are edited as text.
+  const layout = search.view ?? (workflow.action.runner_type === "orquesta" ? "graph" : "split");
   const navigate = route.useNavigate();
   const [kept] = useState(() => (isReadOnly ? null : readDraft(ref)));
   const { analysis, errors, text } = known;
   const [spot, setSpot] = useState<Spot | null>(null);
   const [running, setRunning] = useState<"form" | "quick" | null>(null);
+  const isOrquesta = analysis?.language === "orquesta";
+  const isYaml = errors.length === 0;
+  const canEdit = isOrquesta && isYaml && !isReadOnly;
 
-  const select = useCallback(
-    (task: string | undefined): void =>
-      void navigate({ search: old => ({ ...old, task }), replace: true, resetScroll: false }),
-    [navigate],
-  );
-  const latest = useRef({ known, selected: search.task });
-  useEffect(() => {
-    latest.current = { known, selected: search.task };
-  });
+  const show = (changed: DesignerSearch): void => {
+    setSpot(null);
+    void navigate({ search: old => ({ ...old, ...changed }), replace: true, resetScroll: false });
+  };
   const onUpdate = (update: ViewUpdate): void => {
     if (update.docChanged) {
       analyse(update.state.doc);
@@ -63,60 +71,74 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
       keepDraft(update.state);
       return;
     }
-    const { known, selected } = latest.current;
     // While the text is being analysed, the places of its tasks aren't known.
-    if (!update.selectionSet || known.text !== update.state.doc) return;
+    if (text !== update.state.doc || !update.transactions.some(change => change.isUserEvent("select")))
+      return;
     const at = update.state.selection.main.head;
-    const task = known.analysis?.tasks.find(task => task.from <= at && at < Math.max(task.to, task.from + 1));
-    if (task && task.name !== selected) select(task.name);
+    const task = analysis?.tasks.find(task => task.from <= at && at < Math.max(task.to, task.from + 1));
+    if (task && task.name !== selected) show({ task: task.name, edge: undefined });
   };
+  const loadSamples = useSamples(search.run);
   const editor = useEditor({
     label: `Source of ${ref}`,
     text: workflow.text,
     isReadOnly,
     onUpdate,
     analysis,
+    loadSamples,
   });
   const { view, edit, goTo, replace } = editor;
   const saving = useSaving(view, kept ? { ...workflow, text: kept.base } : workflow);
   const keepDraft = useKeptDraft(ref, saving.saved.text);
-  const inspected = useInspection(
-    errors.length === 0 && analysis && analysis.language !== "chain" ? text : null,
-  );
-  const faults = errors.length > 0 ? errors : inspected;
+  const draft = (): string | null => (saving.isChanged ? (view.current?.state.sliceDoc() ?? null) : null);
 
   // The text is analysed when the page opens, too.
   useEffect(() => {
     if (kept) replace(kept.text);
     if (view.current) analyse(view.current.state.doc);
   }, [view, analyse, replace, kept]);
+
+  const isInspected = isYaml && analysis !== null && analysis.language !== "chain";
+  const inspection = useInspection(isInspected ? text : null, analysis);
+  const checked = isInspected
+    ? inspection
+    : { ...inspection, problems: errors, isCurrent: true, error: null };
+  const { problems, isCurrent } = checked;
   useEffect(() => {
     const { current } = view;
-    if (!current || !faults || current.state.doc !== text) return;
+    if (!current || !isCurrent || current.state.doc !== text) return;
     const { length } = current.state.doc;
-    const marks = faults.map(({ from, to, message }) => {
-      return { from: Math.min(from, length), to: Math.min(to, length), message, severity: "error" as const };
+    const marks = problems.map(({ from, to, message, isWarning }): Diagnostic => {
+      return {
+        from: Math.min(from, length),
+        to: Math.min(to, length),
+        message,
+        severity: isWarning ? "warning" : "error",
+      };
     });
     current.dispatch(setDiagnostics(current.state, marks));
-  }, [view, faults, text]);
+  }, [view, problems, isCurrent, text]);
+  const openProblem = ({ task, from }: Problem): void => {
+    const needsText = layout === "graph" && !(task && isOrquesta);
+    show({ task, edge: undefined, panel: undefined, view: needsText ? "split" : search.view });
+    goTo(from);
+  };
 
-  const selected = search.task;
-  const canChange = analysis?.language === "orquesta";
-  const task = analysis?.tasks.find(task => task.name === selected);
-  const selectInBoth = useCallback(
-    (name: string): void => {
-      select(name);
-      const place = latest.current.known.analysis?.tasks.find(task => task.name === name);
-      if (place) goTo(place.from);
-    },
-    [select, goTo],
-  );
+  const select = useStable((task?: string, edge?: string): void => {
+    show({ task, edge, panel: undefined });
+    const place = analysis?.tasks.find(found => found.name === task);
+    if (place) goTo(place.from);
+  });
+  const editing = useGraphEditing(edit, select, setSpot);
+  const closeList = useStable(() => setSpot(null));
+  const toggleTests = (): void => show({ panel: search.panel ? undefined : "tests" });
   const canRun = useActionPermissions(ref)?.canRun ?? false;
   useCommands({
     "ctrl s": () => saving.isChanged && saving.save(),
     "ctrl enter": () => canRun && setRunning("quick"),
     "ctrl z": () => view.current && undo(view.current),
     "ctrl y": () => view.current && redo(view.current),
+    "ctrl shift z": () => view.current && redo(view.current),
   });
   const earlier = useQuery({ ...executionQuery(search.run ?? ""), enabled: search.run !== undefined });
   const parameters = earlier.data?.parameters;
@@ -127,84 +149,90 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
   };
   const graph = useRef<HTMLElement>(null);
   useClipboard(graph, {
-    copy: () => (task ? textOfTask() : null),
-    paste: yaml => void edit(source => pasteTasks(source, yaml, selected)),
+    copy: () => textOfTask() || null,
+    paste: yaml => canEdit && edit(source => pasteTasks(source, yaml, selected)),
   });
-  const isMissing =
-    selected !== undefined && !task && analysis?.drawing.edges.some(edge => edge.to === selected);
+
+  const panel = (): ReactNode => {
+    if (!isOrquesta) return null;
+    const list = canEdit && <ActionList spot={spot} pack={pack} editing={editing} onClose={closeList} />;
+    if (list && spot && layout !== "yaml") return list;
+    if (search.panel === "tests") {
+      return (
+        <TestsPanel
+          action={workflow.action}
+          text={text}
+          draft={draft}
+          run={search.run}
+          isReadOnly={isReadOnly}
+          onClose={toggleTests}
+        />
+      );
+    }
+    if (layout === "yaml" || !selected) return layout === "graph" && list;
+    return (
+      <SelectionPanel
+        name={selected}
+        edge={search.edge}
+        run={search.run}
+        analysis={analysis}
+        isStale={view.current?.state.doc !== text}
+        problems={problems}
+        canEdit={canEdit}
+        editing={editing}
+        loadSamples={loadSamples}
+        textOfTask={textOfTask}
+      />
+    );
+  };
 
   return (
-    <div className="designer" data-only={search.only}>
+    <div className="designer" data-view={layout}>
       <Toolbar
         editor={editor}
         saving={saving}
         isReadOnly={isReadOnly}
-        search={search}
-        isOrquesta={canChange}
+        search={{ ...search, view: layout }}
+        isOrquesta={isOrquesta}
         onRun={canRun ? () => setRunning("form") : null}
+        onToggleTests={toggleTests}
         hasKept={kept !== null}
       />
-      <section className="designer-graph" aria-label="Graph" ref={graph}>
-        {!analysis && errors.length === 0 && <Skeleton />}
-        {analysis && (
-          <Graph
-            drawing={analysis.drawing}
-            selected={selected}
-            isOld={errors.length > 0}
-            onSelect={selectInBoth}
-          />
-        )}
-        {analysis && !canChange && (
-          <p className="hint">Action chains and Mistral workflows can only be edited as YAML.</p>
-        )}
-        {canChange && !isReadOnly && (
-          <button type="button" className="button" disabled={errors.length > 0} onClick={() => setSpot({})}>
-            <Icon name="plus" /> Add task
-          </button>
-        )}
-      </section>
-      {canChange && task && (
-        // While the text isn't YAML, only the text can be changed.
-        <div
-          className="designer-task"
-          // Without fields that take the focus, the keyboard couldn't scroll it.
-          tabIndex={isReadOnly || errors.length > 0 ? 0 : undefined}
-        >
-          <fieldset disabled={isReadOnly || errors.length > 0}>
-            <TaskPanel
-              key={task.name}
-              task={task}
-              analysis={analysis}
-              edit={edit}
-              run={search.run}
-              textOfTask={textOfTask}
-              onAdd={setSpot}
-              onRename={select}
-            />
-          </fieldset>
-        </div>
-      )}
-      {isMissing && canChange && (
-        <section className="designer-task">
-          <p>Task “{selected}” doesn't exist yet.</p>
-          <button
-            type="button"
-            className="button"
-            disabled={isReadOnly}
-            onClick={() => edit(source => addTask(source, selected, "core.noop"))}
-          >
-            Create task
-          </button>
-        </section>
-      )}
-      <div className="designer-text" ref={editor.host} />
-      <Faults faults={faults} refusal={editor.refusal} onGoTo={goTo} />
       {saving.error && <Failure error={saving.error} />}
-      {spot && <AddTask spot={spot} edit={edit} onAdded={select} onClose={() => setSpot(null)} />}
+      <DragLayer drawing={analysis?.drawing} editing={editing}>
+        <div className="designer-text" ref={editor.host} />
+        {layout !== "yaml" && (
+          <section className="designer-graph" aria-label="Graph" data-old={!isYaml} ref={graph}>
+            {!analysis && isYaml && <Skeleton />}
+            {analysis && (
+              <Canvas
+                drawing={analysis.drawing}
+                task={selected}
+                edge={search.edge}
+                problems={inspection.problems}
+                canEdit={canEdit}
+                editing={editing}
+              />
+            )}
+            {!isYaml && <p className="canvas-note">Fix the YAML syntax errors to edit the graph.</p>}
+            {isYaml && analysis && !isOrquesta && (
+              <p className="canvas-note">Action chains and Mistral workflows can only be edited as YAML.</p>
+            )}
+          </section>
+        )}
+        {panel()}
+        {editor.refusal && (
+          <p className="designer-refusal" role="alert">
+            {editor.refusal}
+            <IconButton icon="close" label="Dismiss" onClick={editor.dismissRefusal} />
+          </p>
+        )}
+      </DragLayer>
+      {(isInspected || !isYaml) && <Problems {...checked} onOpen={openProblem} />}
       {running && !earlier.isLoading && (
         <RunDialog
           action={ref}
-          draft={saving.isChanged ? (view.current?.state.sliceDoc() ?? null) : null}
+          draft={draft()}
           initial={namedParameters(parameters)}
           isQuick={running === "quick"}
           onClose={() => setRunning(null)}

@@ -1,25 +1,19 @@
 import { redo, undo } from "@codemirror/commands";
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { getRouteApi, Link } from "@tanstack/react-router";
+import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { getDefinition } from "../api/definition.ts";
-import { listExecutions } from "../api/executions.ts";
 import { executionQuery } from "../execution/queries.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
-import { useCan } from "../permissions.ts";
-import { useSession } from "../session.ts";
-import { wordFor } from "../status/status.ts";
-import { clock, date } from "../time/format.ts";
-import { useZone } from "../time/zone.ts";
 import { DiffView } from "../ui/DiffView.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { CloneDialog } from "../workflows/CloneDialog.tsx";
+import { ExecutionSelect } from "./ExecutionSelect.tsx";
+import { IconButton } from "./icons.tsx";
 import { InputDialog } from "./input/InputDialog.tsx";
 import type { DesignerSearch } from "./search.ts";
 import type { Editor } from "./useEditor.ts";
 import type { Saving } from "./useSaving.ts";
-
-const route = getRouteApi("/workflows/$ref");
 
 interface Props {
   editor: Editor;
@@ -32,6 +26,7 @@ interface Props {
   hasKept: boolean;
   /** `null` if the user may not run it. */
   onRun: (() => void) | null;
+  onToggleTests: () => void;
 }
 
 /** Undo, save and run, and what is shown. */
@@ -47,10 +42,12 @@ export function Toolbar(props: Props): ReactNode {
   const original = theirs?.text ?? (isComparing ? saving.saved.text : null);
   return (
     <header className="designer-head">
-      <nav aria-label="Breadcrumb">
-        <Link to="/workflows">Workflows</Link>
-      </nav>
       <div className="designer-title">
+        <nav aria-label="Breadcrumb">
+          <Link to="/workflows" activeOptions={{ exact: true }}>
+            Workflows
+          </Link>
+        </nav>
         <h1>{ref}</h1>
         <span role="status">{isReadOnly ? "Read-only" : saving.isChanged ? "Unsaved changes" : "Saved"}</span>
         {isReadOnly && canClone && (
@@ -60,31 +57,14 @@ export function Toolbar(props: Props): ReactNode {
         )}
         {!isReadOnly && (
           <>
-            <button type="button" className="button quiet" onClick={() => view.current && undo(view.current)}>
-              Undo
-            </button>
-            <button type="button" className="button quiet" onClick={() => view.current && redo(view.current)}>
-              Redo
-            </button>
-            {isOrquesta && (
-              <button type="button" className="button quiet" onClick={() => setDeclaring(true)}>
-                Input
-              </button>
-            )}
-            <button
-              type="button"
-              className="button quiet"
-              aria-pressed={isComparing}
-              onClick={() => setComparing(!isComparing)}
-            >
-              Changes
-            </button>
+            <IconButton icon="undo" label="Undo" onClick={() => view.current && undo(view.current)} />
+            <IconButton icon="redo" label="Redo" onClick={() => view.current && redo(view.current)} />
             <button
               type="button"
               className="button"
               title="Ctrl-S"
-              disabled={!saving.isChanged || saving.isPending}
-              onClick={() => saving.save()}
+              disabled={saving.isPending}
+              onClick={() => saving.isChanged && saving.save()}
             >
               Save
             </button>
@@ -98,21 +78,45 @@ export function Toolbar(props: Props): ReactNode {
       </div>
       <div className="designer-views">
         <nav className="tabs" aria-label="Layout">
-          {SIDES.map(([name, only]) => (
+          {VIEWS.map(([name, shown]) => (
             <Link
               key={name}
               to="."
-              search={old => ({ ...old, only })}
+              search={old => ({ ...old, view: shown })}
               replace
-              activeOptions={{ exact: true }}
-              aria-current={search.only === only ? "true" : undefined}
+              aria-current={search.view === shown ? "true" : undefined}
             >
               {name}
             </Link>
           ))}
         </nav>
+        {isOrquesta && !isReadOnly && (
+          <button type="button" className="button quiet" onClick={() => setDeclaring(true)}>
+            Inputs
+          </button>
+        )}
+        {isOrquesta && (
+          <button
+            type="button"
+            className="button quiet"
+            aria-pressed={search.panel === "tests"}
+            onClick={props.onToggleTests}
+          >
+            Tests
+          </button>
+        )}
+        {!isReadOnly && (
+          <button
+            type="button"
+            className="button quiet"
+            aria-pressed={isComparing}
+            onClick={() => setComparing(!isComparing)}
+          >
+            Changes
+          </button>
+        )}
         {search.run && !isReadOnly && <Draft run={search.run} onTake={replace} />}
-        <Runs action={ref} chosen={search.run} />
+        {isOrquesta && <ExecutionSelect label="Values from" action={ref} />}
       </div>
       {hasKept && saving.isChanged && (
         <p>
@@ -147,10 +151,10 @@ export function Toolbar(props: Props): ReactNode {
   );
 }
 
-const SIDES = [
-  ["Split", undefined],
+const VIEWS = [
   ["Graph", "graph"],
-  ["YAML", "text"],
+  ["Split", "split"],
+  ["YAML", "yaml"],
 ] as const;
 
 /** Offers the text of a run that tried one. */
@@ -165,41 +169,5 @@ function Draft({ run, onTake }: { run: string; onTake: (text: string) => void })
     <button type="button" className="button" disabled={reading.isPending} onClick={() => reading.mutate()}>
       {reading.error ? reading.error.message : "Load draft from this execution"}
     </button>
-  );
-}
-
-const MAX_RUNS = 10;
-
-/** Chooses a run: the selected task then shows the values that its expressions had. */
-function Runs({ action, chosen }: { action: string; chosen: string | undefined }): ReactNode {
-  const navigate = route.useNavigate();
-  const zone = useZone();
-  const { isOlder } = useSession();
-  const { data } = useQuery({
-    queryKey: ["recent", action],
-    queryFn: ({ signal }) => listExecutions({ action, tasks: true }, isOlder, { limit: MAX_RUNS, signal }),
-    enabled: useCan("execution_list") === true,
-  });
-  const rows = data?.rows ?? [];
-  return (
-    <label>
-      Values from{" "}
-      <select
-        className="input"
-        value={chosen ?? ""}
-        onChange={event => {
-          const run = event.target.value || undefined;
-          void navigate({ search: old => ({ ...old, run }), replace: true });
-        }}
-      >
-        <option value="">No execution</option>
-        {chosen && !rows.some(row => row.id === chosen) && <option value={chosen}>{chosen}</option>}
-        {rows.map(row => (
-          <option key={row.id} value={row.id}>
-            {`${date(row.started, zone)} ${clock(row.started, zone)}, ${wordFor(row.status)}`}
-          </option>
-        ))}
-      </select>
-    </label>
   );
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { fieldsOf } from "../form/fields.ts";
-import { expressionsIn, optionOf, parseInput } from "./fields.ts";
+import { expressionsIn, optionOf, parseInput, parseValue, textOfInput, textOfValue } from "./fields.ts";
 
 it("keeps expressions in parameters of any type", () => {
   const [port] = fieldsOf({ port: { type: "integer" } }, ["port"]);
@@ -19,4 +19,17 @@ it("reads the short form of items", () => {
 it("finds each expression once", () => {
   const data = { action: 'core.local cmd="<% ctx(a) %> {{ ctx().b }}"', next: [{ when: "<% ctx(a) %>" }] };
   expect(expressionsIn(data)).toEqual(["<% ctx(a) %>", "{{ ctx().b }}"]);
+});
+
+it("keeps the types of values that contain expressions", () => {
+  for (const [kind, value] of [
+    ["object", { token: "<% ctx(token) %>" }],
+    ["list", ["{{ ctx('a') }}"]],
+    ["list", "<% ctx(all) %>"],
+  ] as const) {
+    const field = { name: "value", schema: {}, kind, isMain: true };
+    expect(parseInput(field, textOfInput(field, value))).toEqual({ value });
+  }
+  for (const value of [1, "1", null, "text", { a: [true] }])
+    expect(parseValue(textOfValue(value))).toEqual(value);
 });

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from "react";
+import { flushSync } from "react-dom";
 
 /** Makes keys with Ctrl, or Cmd, work in the whole page. A text field and the editor have their own undo. */
 export function useCommands(commands: Record<string, () => unknown>): void {
@@ -9,16 +10,21 @@ export function useCommands(commands: Record<string, () => unknown>): void {
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent): void => {
       const key = event.key.toLowerCase();
-      const command = latest.current[`ctrl ${key}`];
+      const name = `ctrl ${event.shiftKey ? "shift " : ""}${key}`;
       const [target] = event.composedPath();
       const isTyping =
         target instanceof HTMLElement &&
         (target.isContentEditable || ["INPUT", "TEXTAREA"].includes(target.tagName));
       const isUndo = key === "z" || key === "y";
-      if (!command || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
+      if (!latest.current[name] || !(event.ctrlKey || event.metaKey) || event.altKey) return;
       if ((isUndo && isTyping) || document.querySelector("dialog[open]")) return;
       event.preventDefault();
-      command();
+      if (target instanceof HTMLTextAreaElement) {
+        // A field applies its text when it is left, and the command has to see that text.
+        flushSync(() => target.blur());
+        target.focus();
+      }
+      latest.current[name]?.();
     };
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);

@@ -2,13 +2,17 @@ import { isolateHistory } from "@codemirror/commands";
 import { EditorView, type ViewUpdate } from "@codemirror/view";
 import { useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useEffect, useRef, useState } from "react";
-import { actionQuery, actionsQuery } from "../actions/queries.ts";
+import { actionQuery, useActions } from "../actions/queries.ts";
 import type { Analysis } from "./analysis/analyze.ts";
 import { changesOf } from "./editor/document.ts";
 import { createEditor } from "./editor/editor.ts";
 import { suggest } from "./editor/suggest.ts";
-import type { Edit } from "./TaskPanel.tsx";
-import { EditRefused } from "./text/changes.ts";
+import type { LoadSamples } from "./expressions/useSamples.ts";
+import { type Change, EditRefused } from "./text/changes.ts";
+import type { Source } from "./text/source.ts";
+
+/** Changes the text by its syntax tree; returns `false` if that isn't possible, which the page explains. */
+export type Edit = (make: (source: Source) => Change | Change[]) => boolean;
 
 interface Options {
   label: string;
@@ -18,6 +22,7 @@ interface Options {
   onUpdate: (update: ViewUpdate) => void;
   /** What is known of the text, for completion. */
   analysis: Analysis | null;
+  loadSamples: LoadSamples;
 }
 
 export interface Editor {
@@ -27,6 +32,7 @@ export interface Editor {
   edit: Edit;
   /** Why the last change wasn't possible. */
   refusal: string | null;
+  dismissRefusal: () => void;
   goTo: (at: number) => void;
   /** Replaces the whole text, which can be undone. */
   replace: (text: string) => void;
@@ -37,10 +43,11 @@ export function useEditor(options: Options): Editor {
   const client = useQueryClient();
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
-  const latest = useRef(options);
+  const actions = useActions().data ?? [];
+  const latest = useRef({ ...options, actions });
   const [refusal, setRefusal] = useState<string | null>(null);
   useEffect(() => {
-    latest.current = options;
+    latest.current = { ...options, actions };
   });
   useEffect(() => {
     if (!host.current) return;
@@ -57,10 +64,7 @@ export function useEditor(options: Options): Editor {
       text,
       isReadOnly,
       onUpdate: update => latest.current.onUpdate(update),
-      suggest: async (text, at) => {
-        const actions = await client.fetchQuery(actionsQuery);
-        return suggest(text, at, { actions, analysis: latest.current.analysis, parametersOf });
-      },
+      suggest: (text, at) => suggest(text, at, { ...latest.current, parametersOf }),
     });
     view.current = editor;
     return () => {
@@ -99,5 +103,5 @@ export function useEditor(options: Options): Editor {
     const changes = { from: 0, to: editor.state.doc.length, insert: editor.state.toText(text) };
     editor.dispatch({ changes, annotations: isolateHistory.of("full") });
   }, []);
-  return { host, view, edit, refusal, goTo, replace };
+  return { host, view, edit, refusal, dismissRefusal: () => setRefusal(null), goTo, replace };
 }

@@ -50,6 +50,7 @@ export function NameDialog(props: Props): ReactNode {
             pattern="[\w\-]+"
             title="Letters, digits, underscores and hyphens"
             value={name}
+            onFocus={event => event.target.select()}
             onChange={event => setName(event.target.value)}
           />
         </label>

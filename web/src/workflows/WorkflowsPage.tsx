@@ -71,12 +71,16 @@ export function WorkflowsPage(): ReactNode {
         ))}
       </ul>
       {more}
-      {isNaming && <NewWorkflow onClose={() => setNaming(false)} />}
+      {isNaming && (
+        <NewWorkflow taken={workflows.map(action => action.name)} onClose={() => setNaming(false)} />
+      )}
     </div>
   );
 }
 
-function NewWorkflow({ onClose }: { onClose: () => void }): ReactNode {
+function NewWorkflow({ taken, onClose }: { taken: string[]; onClose: () => void }): ReactNode {
+  let name = "new_workflow";
+  for (let number = 2; taken.includes(name); number++) name = `new_workflow_${number}`;
   const navigate = route.useNavigate();
   const client = useQueryClient();
   const making = useMutation({
@@ -90,7 +94,7 @@ function NewWorkflow({ onClose }: { onClose: () => void }): ReactNode {
     <NameDialog
       title="New workflow"
       submit="Create"
-      name=""
+      name={name}
       isPending={making.isPending}
       error={making.error}
       onSubmit={making.mutate}

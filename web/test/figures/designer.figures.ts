@@ -4,6 +4,7 @@ import type { Browser, BrowserContextOptions } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, it } from "vitest";
 import { type Api, createWorkflow, login, manyTasks } from "../api.ts";
 import { asAdministrator, launch, visit } from "../browser.ts";
+import { node } from "../designer.ts";
 import { report, untilShown } from "./measure.ts";
 
 const TASKS = 500;
@@ -22,7 +23,7 @@ afterAll(() => browser?.close());
 
 it("types in a workflow of many tasks", async () => {
   await createWorkflow(api, "acme.many", "orquesta", manyTasks(TASKS));
-  const { context, page } = await visit(browser, "/workflows/acme.many", signedIn, page =>
+  const { context, page } = await visit(browser, "/workflows/acme.many?view=split", signedIn, page =>
     page.addInitScript(() => {
       const [answers, keys]: number[][] = [[], []];
       const send = Worker.prototype.postMessage;
@@ -40,7 +41,7 @@ it("types in a workflow of many tasks", async () => {
       Object.assign(globalThis, { delays: { answers, keys } });
     }),
   );
-  await page.getByRole("button", { name: `t${TASKS - 1}`, exact: true }).waitFor();
+  await node(page, `t${TASKS - 1}`).waitFor();
   await page.getByRole("textbox", { name: "Source of acme.many" }).click();
   await page.keyboard.press("Control+End");
   await page.keyboard.type("  # a comment that is as long as this one", { delay: 30 });
@@ -56,7 +57,7 @@ it("types in a workflow of many tasks", async () => {
   const added = await untilShown(page, "added", () =>
     page.keyboard.insertText("  added: {action: core.noop}"),
   );
-  await page.getByRole("button", { name: "added", exact: true }).waitFor();
+  await node(page, "added").waitFor();
   const [slowest, latest] = [answers, keys].map(times => Math.max(...times));
   const name = `a workflow of ${TASKS} tasks`;
   report({ name: `${name}: read and laid out`, result: (slowest ?? 0) / 1000, limit: 0.3, unit: "s" });

@@ -1,12 +1,8 @@
-import {
-  chainTasksOf,
-  type Language,
-  languageOf,
-  MISTRAL_COMMANDS,
-  mistralTasksOf,
-} from "../text/otherLanguages.ts";
+import { isFields } from "../../ui/values.ts";
+import { type Dialect, dialectOf, responseFieldsOf } from "../text/conditions.ts";
+import { chainTasksOf, type Language, languageOf, mistralTasksOf } from "../text/otherLanguages.ts";
 import { Source } from "../text/source.ts";
-import { COMMANDS, type Place, type Task, tasksOf } from "../text/workflow.ts";
+import { namesIn, type Place, placeOf, type Task, tasksOf } from "../text/workflow.ts";
 import { type Drawing, draw } from "./drawing.ts";
 
 /** A task with all of its data. */
@@ -20,16 +16,22 @@ export interface Analysis {
   drawing: Drawing;
   /** Only graphs of Orquesta can be changed. */
   language: Language;
-  /** Names of the variables that expressions can read. */
-  variables: string[];
+  dialect: Dialect;
+  /** Names in the workflow's `input` and `vars`. */
+  inputs: string[];
+  vars: string[];
+  warnings: Problem[];
 }
 
 /** Something that is wrong with the text, and where. */
-export interface Fault extends Place {
+export interface Problem extends Place {
   message: string;
+  /** The workflow can run nevertheless. */
+  isWarning?: boolean;
+  task?: string;
 }
 
-export type Analyzed = { analysis: Analysis; errors: [] } | { analysis: null; errors: Fault[] };
+export type Analyzed = { analysis: Analysis; errors: [] } | { analysis: null; errors: Problem[] };
 
 /** Reads a definition, and draws its tasks unless `before` is the same drawing. */
 export function analyze(text: string, before?: Drawing): Analyzed {
@@ -51,26 +53,31 @@ function describe(source: Source, before: Drawing | undefined): Analysis {
     const data = source.data(entries.get(task.name)?.value);
     return { ...task, data: isFields(data) ? data : {} };
   });
-  const commands = { orquesta: COMMANDS, chain: [], mistral: MISTRAL_COMMANDS }[language];
-  return { tasks, drawing: draw(tasks, commands, before), language, variables: variablesOf(source, tasks) };
+  const declared = (section: string): string[] => namesIn(source.data(source.get([section])));
+  return {
+    tasks,
+    drawing: draw(tasks, language, before),
+    language,
+    dialect: dialectOf(source.text),
+    inputs: declared("input"),
+    vars: declared("vars"),
+    warnings: tasks.flatMap(task => unknownResponseFields(source, task)),
+  };
 }
 
-function isFields(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-/** Returns the names of inputs, variables and what tasks publish. */
-function variablesOf(source: Source, tasks: TaskDetail[]): string[] {
-  const published = tasks
-    .flatMap(task => (Array.isArray(task.data.next) ? task.data.next : []))
-    .filter(isFields);
-  const lists = [source.data(source.get(["input"])), source.data(source.get(["vars"]))];
-  return [...new Set([...lists, ...published.map(transition => transition.publish)].flatMap(namesIn))].sort();
-}
-
-/** Returns the names in a list of names and mappings, or in a text such as `a=1 b=2`. */
-function namesIn(list: unknown): string[] {
-  if (typeof list === "string") return [...list.matchAll(/(\w+)=/g)].map(found => found[1] ?? "");
-  if (!Array.isArray(list)) return [];
-  return list.flatMap(item => (isFields(item) ? Object.keys(item) : typeof item === "string" ? [item] : []));
+/** Finds conditions on fields that a form doesn't have, as happens when the form is changed after connecting its task. */
+function unknownResponseFields(source: Source, task: TaskDetail): Problem[] {
+  const fields = responseFieldsOf(task.data);
+  if (!fields) return [];
+  return task.transitions.flatMap(({ when }, index) =>
+    [...(when ?? "").matchAll(/result\(\)\.response\.(?:get\(["']([^"']+)|(\w+)\b(?!\())/g)]
+      .map(found => found[1] ?? found[2] ?? "")
+      .filter(name => !Object.hasOwn(fields, name))
+      .map(name => ({
+        ...placeOf(source, `tasks.${task.name}.next[${index}].when`),
+        message: `The condition reads “${name}”, but the form has no such field.`,
+        isWarning: true,
+        task: task.name,
+      })),
+  );
 }

@@ -1,6 +1,6 @@
 import type { Text } from "@codemirror/state";
 import { startTransition, useCallback, useEffect, useRef, useState } from "react";
-import type { Analysis, Fault } from "./analyze.ts";
+import type { Analysis, Problem } from "./analyze.ts";
 import type { Answer, Question } from "./worker.ts";
 
 export interface Analyses {
@@ -8,7 +8,7 @@ export interface Analyses {
   analysis: Analysis | null;
   /** The text that the analysis and the errors are about. */
   text: Text | null;
-  errors: Fault[];
+  errors: Problem[];
 }
 
 /**

@@ -1,6 +1,6 @@
 import { Source } from "../text/source.ts";
 import { type Place, placeOf } from "../text/workflow.ts";
-import { type Analysis, analyze, type Fault } from "./analyze.ts";
+import { type Analysis, analyze, type Problem } from "./analyze.ts";
 import type { Drawing } from "./drawing.ts";
 
 /** A text to analyse, or parts of it to find. */
@@ -13,7 +13,7 @@ export interface Question {
 /** What is known of a text. The drawing is `null` while it stays as it was in the answer before. */
 export interface Answer {
   analysis: (Omit<Analysis, "drawing"> & { drawing: Drawing | null }) | null;
-  errors: Fault[];
+  errors: Problem[];
 }
 
 /** The drawing that the page has. */

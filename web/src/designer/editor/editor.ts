@@ -5,9 +5,9 @@ import { lintGutter } from "@codemirror/lint";
 import { EditorState, Prec, type Text } from "@codemirror/state";
 import { EditorView, keymap, type ViewUpdate } from "@codemirror/view";
 import { basicSetup } from "codemirror";
+import type { Suggestions } from "../expressions/complete.ts";
 import { keepLineEnds } from "./document.ts";
 import { look } from "./look.ts";
-import type { Suggestions } from "./suggest.ts";
 
 interface Options {
   /** Name for screen readers. */
@@ -25,6 +25,11 @@ export function createEditor(host: HTMLElement, options: Options): EditorView {
   const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
   const complete = async (context: CompletionContext): Promise<CompletionResult | null> => {
     const found = await options.suggest(context.state.doc, context.pos);
+    if (found?.following !== undefined) {
+      if (!context.explicit && found.typed === 0 && !context.matchBefore(/(\.|<% ?|\{\{ ?)$/)) return null;
+      const [from, to] = [context.pos - found.typed, context.pos + found.following];
+      return { from, to, options: found.options, filter: false };
+    }
     if (!found || (found.typed === 0 && !context.explicit)) return null;
     return { from: context.pos - found.typed, options: found.options, validFor: /^[\w.-]*$/ };
   };

@@ -20,6 +20,7 @@ const known: Known = {
     { ref: "core.local", pack: "core", name: "local", enabled: true, runner_type: "local-shell-cmd" },
   ],
   analysis: analyze(TEXT).analysis,
+  loadSamples: async () => ({}),
   parametersOf: async action => [{ label: `parameter of ${action}` }],
 };
 
@@ -38,9 +39,10 @@ it("suggests what fits at the cursor", async () => {
     "retry",
   ]);
   expect(await labels("        do:\n          - de")).toContain("deploy");
-  expect(await labels("    when: <% ctx(")).toEqual(["hosts", "version"]);
-  expect(await labels("    when: <% succeeded() and ctx().ho")).toEqual(["hosts", "version"]);
-  expect(await labels("    when: <% succ")).toContain("succeeded()");
+  expect(await labels("tasks:\n  build:\n    delay: <% ctx(")).toEqual(["ctx(hosts)", "ctx(st2)"]);
+  expect(await labels("tasks:\n  deploy:\n    delay: <% 1 + ctx().ver")).toEqual(["version"]);
+  expect(await labels("output:\n  - v: <% ver")).toEqual(["ctx(version)"]);
+  expect(await labels("tasks:\n  build:\n    next:\n      - when: <% succ")).toEqual(["succeeded()"]);
   expect(await labels("tasks:\n  build:\n    input:\n      a: 1\n      c")).toEqual([
     "parameter of core.local: ",
   ]);

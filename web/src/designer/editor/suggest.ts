@@ -1,33 +1,18 @@
 import type { Text } from "@codemirror/state";
 import type { ActionSummary } from "../../api/actions.ts";
 import type { Analysis } from "../analysis/analyze.ts";
+import { completeExpression, isInExpression, type Suggestions } from "../expressions/complete.ts";
+import { type Site, scopeOf } from "../expressions/scope.ts";
+import type { LoadSamples } from "../expressions/useSamples.ts";
 import { COMMANDS } from "../text/workflow.ts";
-
-/** What can be typed at a place in the text. */
-export interface Suggestions {
-  /** Number of characters before the cursor that a choice replaces. */
-  typed: number;
-  options: { label: string; detail?: string }[];
-}
 
 export interface Known {
   actions: ActionSummary[];
   analysis: Analysis | null;
+  loadSamples: LoadSamples;
   /** Returns the names of an action's parameters, each with what it is for. */
   parametersOf: (action: string) => Promise<{ label: string; detail?: string }[]>;
 }
-
-/** Functions of YAQL and Jinja in workflows. */
-const FUNCTIONS = [
-  { label: "ctx()", detail: "workflow variables" },
-  { label: "result()", detail: "result of the completed task" },
-  { label: "succeeded()", detail: "true if the task succeeded" },
-  { label: "failed()", detail: "true if the task failed" },
-  { label: "completed()", detail: "true if the task succeeded or failed" },
-  { label: "item()", detail: "current item of “with”" },
-  { label: "task_status()", detail: "status of another task" },
-  { label: "st2kv()", detail: "value of a datastore key" },
-];
 
 const widthOf = (line: string): number => /^ *(?:- +)*/.exec(line)?.[0].length ?? 0;
 
@@ -45,18 +30,26 @@ export function* keysAround(text: Text, at: number): Generator<string> {
   }
 }
 
+function siteAt(text: Text, at: number): Site {
+  const own = /^[ -]*(\w+):/.exec(text.lineAt(at).text)?.[1];
+  const [root, task, field, inner] = [own, ...keysAround(text, at)].reverse();
+  if (root !== "tasks") return { stage: root === "output" ? "output" : "before" };
+  if (field === "next" || (field === "retry" && inner === "when")) return { task, stage: "after" };
+  return { task, stage: field === "action" || field === "input" ? "action" : "before" };
+}
+
 /** Returns what fits at a place in the text. */
 export async function suggest(text: Text, at: number, known: Known): Promise<Suggestions | null> {
   const line = text.sliceString(text.lineAt(at).from, at);
   const match = (pattern: RegExp): string | undefined => pattern.exec(line)?.[1];
   const tasks = known.analysis?.tasks ?? [];
 
-  const variable = match(/(?:<%|\{\{)(?:(?!%>|\}\}).)*\bctx\((?:\)\.)?["']?(\w*)$/);
-  if (variable !== undefined) {
-    return { typed: variable.length, options: (known.analysis?.variables ?? []).map(label => ({ label })) };
+  if (known.analysis && isInExpression(line)) {
+    const site = siteAt(text, at);
+    const samples = await known.loadSamples(tasks.find(task => task.name === site.task));
+    const after = text.sliceString(at, text.lineAt(at).to);
+    return completeExpression(line, after, scopeOf(known.analysis, site, samples));
   }
-  const word = match(/(?:<%|\{\{)(?:(?!%>|\}\}).)*?(\w*)$/);
-  if (word !== undefined) return { typed: word.length, options: FUNCTIONS };
 
   const action = match(/^\s*action:\s*["']?([\w.-]*)$/);
   if (action !== undefined) {

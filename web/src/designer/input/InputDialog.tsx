@@ -7,7 +7,7 @@ import { saveParameters } from "../../api/workflows.ts";
 import { ParameterForm } from "../../form/ParameterForm.tsx";
 import { Dialog } from "../../ui/Dialog.tsx";
 import { Failure, Skeleton } from "../../ui/Notice.tsx";
-import type { Edit } from "../TaskPanel.tsx";
+import type { Edit } from "../useEditor.ts";
 import { declareInput, FIELDS, removeInput, schemaOf, valuesOf, withSchema } from "./parameters.ts";
 
 interface Props {
@@ -56,7 +56,7 @@ export function InputDialog({ action, edit, onClose }: Props): ReactNode {
     }
   };
   return (
-    <Dialog title={`Input of ${action}`} onClose={onClose}>
+    <Dialog title={`Inputs of ${action}`} onClose={onClose}>
       {known.error && <Failure error={known.error} retry={known.refetch} />}
       {known.isPending && <Skeleton />}
       {own.length > 0 && (

@@ -14,7 +14,7 @@ import {
   renameTask,
 } from "./operations.ts";
 import { Source } from "./source.ts";
-import { graphOf, tasksOf } from "./workflow.ts";
+import { edgesOf, tasksOf } from "./workflow.ts";
 
 const FOLDER = new URL("../../../../packs/examples/actions/workflows", import.meta.url).pathname;
 const files = readdirSync(FOLDER, { recursive: true, encoding: "utf8" }).filter(name =>
@@ -106,9 +106,6 @@ describe("every workflow", { timeout: 600_000 }, () => {
           expect(text.slice(target.from, target.to)).toBe(target.name);
         }
       }
-      const graph = graphOf(found);
-      const names = new Set(graph.nodes.map(node => node.name));
-      expect(graph.edges.every(edge => names.has(edge.from) && names.has(edge.to))).toBe(true);
     }
   });
 
@@ -142,9 +139,10 @@ describe("every workflow", { timeout: 600_000 }, () => {
 
   it("gets a task between two others", () => {
     for (const source of nextShare()) {
-      const edge = graphOf(tasksOf(source)).edges[0];
+      const edge = edgesOf(tasksOf(source))[0];
       if (!edge) continue;
-      const made = change(source, source => insertTask(source, edge, "between", "core.noop"));
+      const made = changeIfAllowed(source, source => insertTask(source, edge, "between", "core.noop"));
+      if (!made) continue;
       expect(made.after.tasks.between?.next).toEqual([{ when: "<% succeeded() %>", do: edge.to }]);
       expect(made.after.tasks[edge.from]?.next?.flatMap(targetsIn)).toContain("between");
       expect(commentsIn(made.changed)).toEqual(commentsIn(source.text));
@@ -185,11 +183,14 @@ describe("every workflow", { timeout: 600_000 }, () => {
 
   it("loses a way", () => {
     for (const source of nextShare()) {
-      const edge = graphOf(tasksOf(source)).edges.at(-1);
+      const edge = edgesOf(tasksOf(source)).at(-1);
       if (!edge) continue;
-      const made = changeIfAllowed(source, source => disconnect(source, edge.from, edge.to));
+      const made = changeIfAllowed(source, source => disconnect(source, edge));
       if (!made) continue;
-      expect((made.after.tasks[edge.from]?.next ?? []).flatMap(targetsIn)).not.toContain(edge.to);
+      const kept = (made.before.tasks[edge.from]?.next ?? []).flatMap((way, index) =>
+        targetsIn(way).filter(name => index !== edge.transition || name !== edge.to),
+      );
+      expect((made.after.tasks[edge.from]?.next ?? []).flatMap(targetsIn)).toEqual(kept);
     }
   });
 

@@ -1,16 +1,20 @@
 import { isScalar, visit } from "yaml";
+import { isFields } from "../../ui/values.ts";
 import { applyChanges, type Change, EditRefused, inOrder } from "./changes.ts";
+import {
+  ANSWERED_NO,
+  APPROVE,
+  defaultWhen,
+  delimit,
+  dialectOf,
+  isSameWhen,
+  type Outcome,
+  summarize,
+} from "./conditions.ts";
 import { type Path, rangeOf, Source } from "./source.ts";
-import { COMMANDS, type Target, type Task, type Transition, tasksOf } from "./workflow.ts";
+import { COMMANDS, type Edge, type Target, type Task, type Transition, tasksOf } from "./workflow.ts";
 
 /** Changes of a workflow's text, each computed from its syntax tree. */
-
-const SUCCEEDED = /^\s*(?:<%|\{\{)\s*succeeded\(\)\s*(?:%>|\}\})\s*$/;
-
-/** Returns the condition of new transitions, in the language that the workflow uses. */
-function whenSucceeded({ text }: Source): string {
-  return text.includes("{{") && !text.includes("<%") ? "{{ succeeded() }}" : "<% succeeded() %>";
-}
 
 /** Returns why a task can't have this name; `null` if it can. */
 export function nameFault(source: Source, name: string): string | null {
@@ -32,26 +36,87 @@ function check(source: Source, name: string): void {
   if (fault) throw new EditRefused(fault);
 }
 
-/** Adds a task, at the end or after another one that leads to it. */
-export function addTask(source: Source, name: string, action: string, from?: string): Change[] {
-  check(source, name);
-  const task = source.set(["tasks", name], { action }, from);
-  return inOrder(from ? [connect(source, from, name), task] : [task]);
+/** Returns a new task. An approval gets a title, without which it can't run. */
+function newTask(source: Source, action: string): Record<string, unknown> {
+  if (action !== APPROVE) return { action };
+  const workflow = delimit("ctx().st2.action", dialectOf(source.text));
+  return { action, input: { title: `Continue with ${workflow}?` } };
 }
 
-/** Leads from a task that has succeeded to another one. */
-export function connect(source: Source, from: string, to: string): Change {
-  const transitions = tasksOf(source).find(task => task.name === from)?.transitions ?? [];
-  const index = transitions.findIndex(({ when }) => when !== null && SUCCEEDED.test(when));
+function transitionsOf(source: Source, name: string): Transition[] {
+  const task = tasksOf(source).find(task => task.name === name);
+  if (!task) throw new EditRefused(`Task “${name}” doesn't exist.`);
+  return task.transitions;
+}
+
+/** Adds a task, at the end or after another one that leads to it. */
+export function addTask(
+  source: Source,
+  name: string,
+  action: string,
+  from?: string,
+  outcome?: Outcome,
+): Change[] {
+  check(source, name);
+  const task = source.set(["tasks", name], newTask(source, action), from);
+  return inOrder(from ? [connect(source, from, name, outcome), task] : [task]);
+}
+
+/** Leads from a task to another one, on the default condition for an outcome. */
+export function connect(source: Source, from: string, to: string, outcome: Outcome = "success"): Change {
+  const transitions = transitionsOf(source, from);
+  const when = defaultWhen(source.data(source.get(["tasks", from])), outcome, dialectOf(source.text));
+  const alike = transitions.filter(transition => isSameWhen(transition.when, when));
   const next: Path = ["tasks", from, "next"];
-  if (index < 0) return source.push(next, { when: whenSucceeded(source), do: to });
-  const targets = transitions[index]?.targets ?? [];
+  const [first] = alike;
+  if (!first) return source.push(next, when === null ? { do: to } : { when, do: to });
+  for (const { targets } of alike) requireNew(targets, from, to);
+  return addTarget(source, [...next, transitions.indexOf(first), "do"], first.targets, to);
+}
+
+/** Adds a target to an existing transition. */
+export function extendTransition(source: Source, { from, transition, to }: Edge): Change {
+  const targets = transitionsOf(source, from)[transition]?.targets ?? [];
+  requireNew(targets, from, to);
+  return addTarget(source, ["tasks", from, "next", transition, "do"], targets, to);
+}
+
+function requireNew(targets: Target[], from: string, to: string): void {
   if (targets.some(target => target.name === to))
     throw new EditRefused(`“${from}” already has a transition to “${to}”.`);
-  return addTarget(source, [...next, index, "do"], targets, to);
+}
+
+/** Leads an edge to another task. Its condition and what it publishes stay. */
+export function reconnect(source: Source, edge: Edge, to: string): Change {
+  const targets = transitionsOf(source, edge.from)[edge.transition]?.targets ?? [];
+  const target = targets.find(target => target.name === edge.to);
+  if (!target) throw new EditRefused(`“${edge.from}” has no transition to “${edge.to}”.`);
+  requireNew(targets, edge.from, to);
+  source.requireUnshared(["tasks", edge.from, "next", edge.transition, "do"]);
+  return { from: target.from, to: target.to, insert: to };
+}
+
+/** Gives a task another action. Its input stays, and transitions that meant "go on" or "refused" still do. */
+export function replaceAction(source: Source, name: string, action: string): Change[] {
+  const path: Path = ["tasks", name];
+  const dialect = dialectOf(source.text);
+  const old = source.data(source.get(path));
+  const fresh = newTask(source, action);
+  if (!isFields(old) || Object.keys(old).length === 0) return [source.set(path, fresh)];
+  const [before, after] = [old, { ...old, action }].map(task => defaultWhen(task, "success", dialect));
+  const conditions = transitionsOf(source, name).flatMap(({ when }, index) => {
+    const at = [...path, "next", index, "when"];
+    if (before === after) return [];
+    if (isSameWhen(when, before ?? null)) return [source.set(at, after)];
+    const isRefusal = action === APPROVE && summarize(old, when).label === ANSWERED_NO;
+    return isRefusal ? [source.set(at, defaultWhen(fresh, "failure", dialect))] : [];
+  });
+  const input = fresh.input && !old.input ? [source.set([...path, "input"], fresh.input, "action")] : [];
+  return inOrder([source.set([...path, "action"], action), ...input, ...conditions]);
 }
 
 function addTarget(source: Source, path: Path, targets: Target[], name: string): Change {
+  source.requireUnshared(path);
   const last = targets.at(-1);
   if (!last) return source.set(path, name);
   if (!isScalar(source.get(path))) return source.push(path, name);
@@ -61,19 +126,11 @@ function addTarget(source: Source, path: Path, targets: Target[], name: string):
 }
 
 /** Puts a new task between a task and one that it leads to. */
-export function insertTask(
-  source: Source,
-  edge: { from: string; to: string },
-  name: string,
-  action: string,
-): Change[] {
+export function insertTask(source: Source, edge: Edge, name: string, action: string): Change[] {
   check(source, name);
-  const transitions = tasksOf(source).find(task => task.name === edge.from)?.transitions ?? [];
-  const target = transitions.flatMap(({ targets }) => targets).find(target => target.name === edge.to);
-  if (!target) throw new EditRefused(`“${edge.from}” has no transition to “${edge.to}”.`);
-  const next = [{ when: whenSucceeded(source), do: edge.to }];
-  const task = source.set(["tasks", name], { action, next }, edge.from);
-  return inOrder([{ from: target.from, to: target.to, insert: name }, task]);
+  const task = newTask(source, action);
+  const next = [{ when: defaultWhen(task, "success", dialectOf(source.text)), do: edge.to }];
+  return inOrder([reconnect(source, edge, name), source.set(["tasks", name], { ...task, next }, edge.from)]);
 }
 
 /** Renames a task wherever the workflow names it: in transitions, and in expressions such as `task_status(name)`. */
@@ -119,10 +176,11 @@ export function removeTask(source: Source, name: string): Change[] {
   ]);
 }
 
-/** Removes the way from a task to another one. */
-export function disconnect(source: Source, from: string, to: string): Change[] {
+/** Removes an edge. Other transitions between the same tasks stay. */
+export function disconnect(source: Source, { from, transition, to }: Edge): Change[] {
   const task = tasksOf(source).find(task => task.name === from);
-  return task ? inOrder(disconnectAll(source, task, target => target.name === to)) : [];
+  const removed = task?.transitions[transition]?.targets.filter(target => target.name === to) ?? [];
+  return task ? inOrder(disconnectAll(source, task, target => removed.includes(target))) : [];
 }
 
 function disconnectAll(source: Source, task: Task, isRemoved: (target: Target) => boolean): Change[] {

@@ -189,6 +189,11 @@ export class Source {
     return { from, to: to + blanksAt(this.text, to), insert: "" };
   }
 
+  /** Throws if a change at this path would also change other parts, through an anchor. */
+  requireUnshared(path: Path): void {
+    this.own(path);
+  }
+
   /** Returns the value at a path if it is written there, and nowhere else; `null` if there is none. */
   private own(path: Path): Node | null {
     let node = this.document.contents as Node | null;

@@ -1,5 +1,5 @@
 import { isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
-import type { Graph } from "../../api/workflow.ts";
+import { isFields } from "../../ui/values.ts";
 import { nameOf, rangeOf, type Source } from "./source.ts";
 
 /** A place in the text. */
@@ -77,28 +77,35 @@ export function targetsOf(source: Source, node: Node | null): Target[] {
   }));
 }
 
-/** Returns the graph of tasks, with the commands and the missing tasks that they lead to. */
-export function graphOf(tasks: Task[], commands = COMMANDS): Graph {
-  const edges = tasks.flatMap(task =>
-    task.transitions.flatMap((transition, index) =>
-      transition.targets.map(({ name }) => ({ from: task.name, to: name, transition: index })),
+/** Returns the names in a list of names and mappings, or in a text such as `a=1 b=2`. */
+export function namesIn(list: unknown): string[] {
+  if (typeof list === "string")
+    return list.replace(/<%.*?%>|\{\{.*?\}\}|".*?"|'.*?'/gs, " ").match(/\w+(?==)/g) ?? [];
+  if (!Array.isArray(list)) return [];
+  return list.flatMap(item => (isFields(item) ? Object.keys(item) : typeof item === "string" ? [item] : []));
+}
+
+/** One target of a transition. */
+export interface Edge {
+  from: string;
+  /** Index in the task's `next`. */
+  transition: number;
+  to: string;
+}
+
+/** Returns the edges from tasks to tasks and commands, each once. A retry leads nowhere else, so it has none. */
+export function edgesOf(tasks: Task[]): Edge[] {
+  return tasks.flatMap(task =>
+    task.transitions.flatMap(({ targets }, transition) =>
+      [...new Set(targets.map(target => target.name))]
+        .filter(to => to !== "retry")
+        .map(to => ({ from: task.name, transition, to })),
     ),
   );
-  // A retry leads to the task itself.
-  const shown = edges.filter(edge => edge.to !== "retry");
-  const known = new Set(tasks.map(task => task.name));
-  const others = [...new Set(shown.map(edge => edge.to))].filter(name => !known.has(name));
-  return {
-    starts: [],
-    nodes: [
-      ...tasks.map(({ name, action }) => ({ name, kind: "task" as const, action })),
-      ...others.map(name => {
-        const kind = commands.includes(name) ? ("command" as const) : ("task" as const);
-        return { name, kind, action: null };
-      }),
-    ],
-    edges: shown,
-  };
+}
+
+export function edgeId({ from, transition, to }: Edge): string {
+  return `${from} ${transition} ${to}`;
 }
 
 /** Returns the place that an inspection names, such as `tasks.a.next[0].do`, or that of the nearest part around it. */

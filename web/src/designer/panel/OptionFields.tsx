@@ -1,0 +1,35 @@
+import type { ReactNode } from "react";
+import type { TaskDetail } from "../analysis/analyze.ts";
+import { OPTIONS, type Option, optionOf, parseOption, textOfValue } from "../fields.ts";
+import type { Change } from "../text/changes.ts";
+import type { Path, Source } from "../text/source.ts";
+import type { FormProps } from "./form.ts";
+import { ValueField } from "./ValueField.tsx";
+
+/** A task's join, items, delay and retries. */
+export function OptionFields({ task, editing, scopeAt }: FormProps): ReactNode {
+  return OPTIONS.map(option => (
+    <ValueField
+      key={option.name}
+      label={option.name}
+      about={option.about}
+      value={textOfValue(optionOf(task.data, option.path))}
+      choices={option.choices}
+      scope={option.path[0] === "join" ? undefined : scopeAt(option.path[1] === "when" ? "after" : "before")}
+      onCommit={text => editing.edit(source => setOption(source, task, option, text))}
+    />
+  ));
+}
+
+function setOption(source: Source, task: TaskDetail, option: Option, text: string): Change {
+  const path: Path = ["tasks", task.name, ...option.path];
+  // Items alone may be written without a mapping around them.
+  const short = option.path.length > 1 ? task.data[String(option.path[0])] : undefined;
+  if (typeof short === "string") {
+    const isItems = option.path[1] === "items";
+    const above = path.slice(0, -1);
+    if (isItems) return text ? source.set(above, text) : source.remove(above, 2);
+    return source.set(above, { items: short, [String(option.path[1])]: parseOption(text) });
+  }
+  return text ? source.set(path, parseOption(text)) : source.remove(path, 2);
+}
