@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 use http::Method;
 
 use crate::api::{
-    actions, aliases, apikeys, audit, chat, cluster, configs, executions, inquiries, keys, packs, policies, purge,
-    rbac, root, rule_enforcements, rule_trials, rules, runner_types, sensor_types, service_registry, traces,
-    trigger_instances, triggers, users, webhooks, workflows,
+    actions, aliases, apikeys, apply, audit, chat, cluster, configs, executions, file_schemas, inquiries, keys, pack_setup, packs, policies,
+    purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types, sensor_types, service_registry, traces,
+    trigger_instances, triggers, users, webhooks, workflow_tests, workflows,
 };
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
 use crate::http::Route;
@@ -28,6 +28,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         stream::routes,
         root::routes,
         openapi::routes,
+        file_schemas::routes,
         users::routes,
         user_sessions::routes,
         rbac::routes,
@@ -37,10 +38,12 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         purge::routes,
         actions::routes,
         packs::routes,
+        pack_setup::routes,
         runner_types::routes,
         aliases::routes,
         sensor_types::routes,
         configs::routes,
+        apply::routes,
         policies::routes,
         rules::routes,
         rule_trials::routes,
@@ -52,6 +55,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         traces::routes,
         chat::routes,
         workflows::routes,
+        workflow_tests::routes,
         inquiries::routes,
         keys::routes,
         apikeys::routes,
@@ -77,7 +81,7 @@ mod tests {
                             rule_enforcement runner_type sensor_type timer trace trigger webhook stream";
 
     /// Routes that need no login.
-    const OPEN: [&str; 8] = [
+    const OPEN: [&str; 10] = [
         "GET /session",
         "POST /session",
         "POST /tokens",
@@ -85,6 +89,8 @@ mod tests {
         "GET /sso/request",
         "GET /sso/callback",
         "GET /openapi.json",
+        "GET /schemas",
+        "GET /schemas/{kind}",
         "POST /chat",
     ];
 
@@ -135,12 +141,12 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 13);
+        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 14);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);
         let reads =
             ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::Read && route.method != Method::GET);
-        assert_eq!(reads.count(), 11);
+        assert_eq!(reads.count(), 13);
     }
 }

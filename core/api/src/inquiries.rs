@@ -83,6 +83,9 @@ pub struct InquiryRow {
     pub expires_at: Option<Timestamp>,
     pub asked_by: Option<String>,
     pub workflow: Option<InquiringWorkflow>,
+    /// Ids of all workflow executions above a pending inquiry, from its parent to the root.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ancestors: Vec<Id>,
     /// `true` if the caller may respond.
     pub may_answer: bool,
 }

@@ -11,7 +11,7 @@ use domain::DomainError;
 use domain::executions::approval::{self, Decision};
 use domain::executions::inquiry::{self, Inquiry};
 use model::schema::validate;
-use model::{Action, Execution, Key, Resource, Status, Versioned};
+use model::{Action, Execution, Id, Key, Resource, Status, Versioned};
 use serde_json::Value;
 use store::{Condition, Order, Query, StoreExt};
 
@@ -143,9 +143,24 @@ async fn workflow_of(ctx: &RequestContext, execution: &Execution) -> Result<(Opt
     Ok((parent, target))
 }
 
+/// Returns the ids of a workflow and of the workflows above it.
+async fn path_to_root(ctx: &RequestContext, workflow: &Execution) -> Result<Vec<Id>> {
+    let (mut path, mut next) = (vec![workflow.id], workflow.parent);
+    for _ in 0..ctx.services().settings.max_workflow_depth {
+        let Some(id) = next else { break };
+        path.push(id);
+        next = ctx.services().store.read::<Execution>(id).await?.and_then(|above| above.parent);
+    }
+    Ok(path)
+}
+
 /// Adds who asks, since when and until when, for which workflow, and whether the caller may respond.
 async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry) -> Result<InquiryRow> {
     let (parent, target) = workflow_of(ctx, execution).await?;
+    let ancestors = match &parent {
+        Some(parent) if execution.status == Status::Pending => path_to_root(ctx, parent).await?,
+        _ => Vec::new(),
+    };
     let has_permission = ctx.identity.grants.can_on(Permission::InquiryRespond, &target);
     let task = row::task(execution).and_then(|task| task.name);
     let title = asked.approval.as_ref().map(|approval| approval.title.clone());
@@ -159,6 +174,7 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
         expires_at: execution.expires_at.or_else(|| asked.expires_at(execution.start_timestamp)),
         asked_by: execution.user().map(str::to_owned),
         workflow: parent.map(|parent| InquiringWorkflow { id: parent.id, action: parent.doc.action, task }),
+        ancestors,
         may_answer: has_permission
             && is_open(ctx, execution)
             && require_responder(ctx, execution, &asked, &target).is_ok(),

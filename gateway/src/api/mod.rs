@@ -3,13 +3,16 @@
 pub mod actions;
 pub mod aliases;
 pub mod apikeys;
+pub mod apply;
 pub mod audit;
 pub mod chat;
 pub mod cluster;
 pub mod configs;
 pub mod executions;
+pub mod file_schemas;
 pub mod inquiries;
 pub mod keys;
+pub mod pack_setup;
 pub mod packs;
 pub mod policies;
 pub mod purge;
@@ -27,6 +30,7 @@ pub mod triggers;
 mod unreadable;
 pub mod users;
 pub mod webhooks;
+pub mod workflow_tests;
 pub mod workflows;
 
 use model::{Id, Key, Resource};

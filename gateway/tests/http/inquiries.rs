@@ -35,6 +35,7 @@ async fn rows_of_inquiries_say_who_asks_and_until_when() {
     let row = server.get("/v1/inquiries?view=row").await.json()[0].clone();
     assert_eq!(row["workflow"], json!({"id": workflow["id"], "action": "acme.release", "task": "approve"}));
     assert_eq!((&row["asked_by"], &row["may_answer"]), (&json!("st2admin"), &json!(false)));
+    assert_eq!(row["ancestors"], json!([workflow["id"]]));
     assert_eq!(row["asked_at"], asked.start_timestamp.to_string());
     let end = asked.start_timestamp.saturating_add(Duration::from_secs(10 * 60));
     assert_eq!(row["expires_at"], end.to_string());

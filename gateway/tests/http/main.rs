@@ -29,6 +29,7 @@ mod long_lists;
 mod other_sites;
 mod output;
 mod pack_files;
+mod pack_setup;
 mod packs;
 mod permission_checks;
 mod rbac;
