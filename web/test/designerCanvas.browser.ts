@@ -257,6 +257,16 @@ it("shows settings on the nodes, and completes expressions with the values of a 
   await button(page, "Dismiss").click();
   await untilSaved(page);
 
+  await button(page, "Success: find_release to migrate_database").click();
+  await button(page, "Use a separate condition").click();
+  await button(page, "Use a separate condition").waitFor({ state: "detached" });
+  await page
+    .getByRole("region", { name: "Transition from find_release" })
+    .getByLabel("When")
+    .selectOption("Always");
+  await button(page, "Always: find_release to migrate_database").waitFor();
+  await button(page, "Success: find_release to upgrade_hosts").waitFor();
+
   await node(page, "upgrade_hosts").click();
   const message = panel(page, "upgrade_hosts").getByRole("textbox", { name: "message" });
   const options = () => page.getByRole("listbox").getByRole("option").allTextContents();

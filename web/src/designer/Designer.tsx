@@ -169,7 +169,9 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
         />
       );
     }
-    if (layout === "yaml" || !selected) return layout === "graph" && list;
+    // Beside the text, a form would repeat it and leave no room for the graph.
+    if (layout !== "graph") return null;
+    if (!selected) return list;
     return (
       <SelectionPanel
         name={selected}

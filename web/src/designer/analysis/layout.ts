@@ -1,5 +1,5 @@
 /** Places a workflow's nodes from top to bottom, routes its edges, and finds room for their labels. */
-import { placeInLayers } from "../../execution/graph/layers.ts";
+import { type Layers, placeInLayers } from "../../execution/graph/layers.ts";
 import type { Outcome } from "../text/conditions.ts";
 import type { GraphEdge, GraphNode } from "./drawing.ts";
 
@@ -38,6 +38,8 @@ const COMMAND = { width: 88, height: 30 };
 const BADGES_HEIGHT = 22;
 const MARGIN = 48;
 const LAYER_GAP = 68;
+/** How often a gap between layers grows to make room for labels. */
+const MAX_WIDENINGS = 4;
 const NODE_GAP = 36;
 /** Distance between the ends of edges at one node. */
 const END_GAP = 20;
@@ -47,7 +49,7 @@ const LOOP_TURN = 20;
 /** Labels are placed before they are drawn, so their width is an estimate. */
 const LABEL = { character: 7, padding: 20, maxWidth: 136, height: 22 };
 /** Places along a curve that a label tries, from 0 at its start to 1 at its end. */
-const LABEL_STOPS = [0.5, 0.62, 0.38, 0.74, 0.26];
+const LABEL_STOPS = [0.5, 0.62, 0.38, 0.74, 0.26, 0.8];
 
 interface Route {
   edge: GraphEdge;
@@ -60,37 +62,59 @@ interface Route {
   isLoop: boolean;
 }
 
-export function layOut(given: GraphNode[], edges: GraphEdge[]): Layout {
+/** Nodes in their layers, before the distances between the layers are known. */
+interface Ranking {
+  sized: (GraphNode & { width: number; height: number })[];
+  forward: GraphEdge[];
+  placed: Layers;
+  loops: GraphEdge[];
+}
+
+export function layOut(nodes: GraphNode[], edges: GraphEdge[]): Layout {
   // Among neighbours, each node is on the side of the port that leads to it.
   const sides = new Map(edges.toReversed().map(edge => [edge.target, PORTS[edge.outcome]]));
-  const sideOf = (node: GraphNode): number => (node === given[0] ? 0 : (sides.get(node.id) ?? PORTS.success));
-  const sized = given.toSorted((a, b) => sideOf(a) - sideOf(b)).map(node => ({ ...node, ...sizeOf(node) }));
+  let ranking = rank(nodes, edges, sides);
+  if (ranking.loops.length > 0) {
+    // Loops pass to the right of the graph, so they need no room in it.
+    for (const { from } of ranking.loops) sides.set(from, 1);
+    ranking = rank(nodes, ranking.forward, sides);
+  }
+  const gaps: number[] = [];
+  for (let round = 0; ; round++) {
+    const { crowded, ...layout } = arrange(ranking, edges, gaps);
+    if (crowded.length === 0 || round === MAX_WIDENINGS) return layout;
+    for (const layer of crowded) gaps[layer] = (gaps[layer] ?? LAYER_GAP) + 2 * LABEL.height;
+  }
+}
+
+function rank(nodes: GraphNode[], edges: GraphEdge[], sides: Map<string, number>): Ranking {
+  const sideOf = (node: GraphNode): number => (node === nodes[0] ? 0 : (sides.get(node.id) ?? PORTS.success));
+  const sized = nodes.toSorted((a, b) => sideOf(a) - sideOf(b)).map(node => ({ ...node, ...sizeOf(node) }));
   const indexes = new Map(sized.map((node, index) => [node.id, index]));
-  const pairOf = (edge: GraphEdge): [number, number] => [
-    indexes.get(edge.from) ?? 0,
-    indexes.get(edge.target) ?? 0,
-  ];
-  const place = (some: GraphEdge[]) =>
-    placeInLayers(
-      sized.map(node => node.width),
-      some.map(pairOf),
-      NODE_GAP,
-    );
+  const indexOf = (id: string): number => indexes.get(id) ?? 0;
+  const placed = placeInLayers(
+    sized.map(node => node.width),
+    edges.map(edge => [indexOf(edge.from), indexOf(edge.target)]),
+    NODE_GAP,
+  );
+  const layerOf = (id: string): number => placed.layer[indexOf(id)] ?? 0;
+  const isLoop = (edge: GraphEdge): boolean => layerOf(edge.from) >= layerOf(edge.target);
+  return { sized, placed, forward: edges.filter(edge => !isLoop(edge)), loops: edges.filter(isLoop) };
+}
 
-  // Loops pass beside the graph, so they need no room in it.
-  const trial = place(edges);
-  const forward = edges.filter(edge => {
-    const [from, to] = pairOf(edge);
-    return (trial.layer[from] ?? 0) < (trial.layer[to] ?? 0);
-  });
-  const placed = forward.length === edges.length ? trial : place(forward);
-
+/** Returns the layout with these gaps below the layers, and the layers below which labels overlap. */
+function arrange(
+  { sized, placed, forward }: Ranking,
+  edges: GraphEdge[],
+  gaps: number[],
+): Layout & { crowded: number[] } {
   const heights: number[] = [];
   placed.layer.forEach((layer, index) => {
     heights[layer] = Math.max(heights[layer] ?? 0, sized[index]?.height ?? 0);
   });
   const tops = [MARGIN];
-  for (const height of heights) tops.push((tops.at(-1) ?? 0) + (height ?? 0) + LAYER_GAP);
+  for (const [layer, height] of heights.entries())
+    tops.push((tops.at(-1) ?? 0) + (height ?? 0) + (gaps[layer] ?? LAYER_GAP));
   const bottomOf = (layer: number): number => (tops[layer] ?? 0) + (heights[layer] ?? 0);
   const nodes = sized.map((node, index): PlacedNode => {
     const layer = placed.layer[index] ?? 0;
@@ -102,9 +126,10 @@ export function layOut(given: GraphNode[], edges: GraphEdge[]): Layout {
     };
   });
 
+  const byId = new Map(nodes.map(node => [node.id, node]));
   const bends = new Map(forward.map((edge, index) => [edge, placed.bends[index] ?? []]));
   const routes = edges.flatMap((edge): Route[] => {
-    const [source, target] = pairOf(edge).map(index => nodes[index]);
+    const [source, target] = [byId.get(edge.from), byId.get(edge.target)];
     if (!source || !target) return [];
     const start = { x: source.x + source.width * PORTS[edge.outcome], y: bottomOf(source.layer) };
     const via = (bends.get(edge) ?? []).flatMap(({ x, layer }) => [
@@ -124,6 +149,7 @@ export function layOut(given: GraphNode[], edges: GraphEdge[]): Layout {
   return {
     nodes: nodes.sort((a, b) => a.y - b.y || a.x - b.x),
     edges: drawn,
+    crowded: labels.flatMap((row, layer) => (row.some(label => label.overlaps) ? [layer] : [])),
     width: rights.reduce((most, right) => Math.max(most, right ?? 0), placed.width + MARGIN) + MARGIN,
     height: bottomOf(heights.length - 1) + MARGIN,
   };
@@ -150,6 +176,7 @@ function spreadEnds(routes: Route[]): void {
 }
 
 interface Label extends Point {
+  overlaps: boolean;
   width: number;
 }
 
@@ -168,11 +195,9 @@ function drawCurve({ edge, source, start, via, end }: Route, labels: Label[][]):
       other => Math.abs(other.x - x) < (other.width + width) / 2 && Math.abs(other.y - y) < LABEL.height,
     );
   const stops = LABEL_STOPS.map(stop => pointOn(start, via[0] ?? end, stop));
-  const labelAt = stops.find(stop => !obstacle(stop)) ?? stops[0] ?? start;
-  for (let other = obstacle(labelAt); other; other = obstacle(labelAt)) {
-    labelAt.x = other.x + (other.width + width) / 2 + 1;
-  }
-  taken.push({ ...labelAt, width });
+  const free = stops.find(stop => !obstacle(stop));
+  const labelAt = free ?? stops[0] ?? start;
+  taken.push({ ...labelAt, width, overlaps: !free });
   return {
     ...edge,
     path: `M${at(start.x, source.y + source.height)}V${start.y}${curves.join("")}`,

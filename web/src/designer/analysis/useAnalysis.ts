@@ -1,4 +1,5 @@
 import type { Text } from "@codemirror/state";
+import { replaceEqualDeep } from "@tanstack/react-query";
 import { startTransition, useCallback, useEffect, useRef, useState } from "react";
 import type { Analysis, Problem } from "./analyze.ts";
 import type { Answer, Question } from "./worker.ts";
@@ -19,8 +20,17 @@ const TYPING_PAUSE = 60;
 
 /** Returns what an answer says, with the drawing from before if that is still the same. */
 function latestOf({ analysis }: Answer, before: Analysis | null): Analysis | null {
-  const drawing = analysis?.drawing ?? before?.drawing;
-  return analysis && drawing ? { ...analysis, drawing } : before;
+  if (!analysis) return before;
+  if (!analysis.drawing) return before && { ...analysis, drawing: before.drawing };
+  const nodes = reuse(before?.drawing.nodes ?? [], analysis.drawing.nodes);
+  const edges = reuse(before?.drawing.edges ?? [], analysis.drawing.edges);
+  return { ...analysis, drawing: { ...analysis.drawing, nodes, edges } };
+}
+
+/** Keeps the objects of unchanged nodes or edges, so that they aren't rendered again. */
+function reuse<T extends { id: string }>(old: T[], latest: T[]): T[] {
+  const known = new Map(old.map(part => [part.id, part]));
+  return latest.map(part => replaceEqualDeep(known.get(part.id), part));
 }
 
 /**

@@ -59,7 +59,7 @@ export const Canvas = memo(function Canvas({
 
   const isOpened = useRef(false);
   useEffect(() => {
-    const card = cardOf(tabStop?.id);
+    const card = cardOf((selected ?? nodes[0])?.id);
     const frame = requestAnimationFrame(() => {
       if (!isOpened.current) card?.scrollIntoView({ block: "center", inline: "center" });
       else {
@@ -71,7 +71,7 @@ export const Canvas = memo(function Canvas({
       isOpened.current = true;
     });
     return () => cancelAnimationFrame(frame);
-  }, [cardOf, tabStop, task, selected, selectedEdge]);
+  }, [cardOf, nodes, task, selected, selectedEdge]);
 
   const selectNode = useStable((node: PlacedNode): void => {
     const arriving = node.kind === "command" ? edges.find(edge => edge.target === node.id) : undefined;

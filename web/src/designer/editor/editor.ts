@@ -3,7 +3,7 @@ import { indentWithTab } from "@codemirror/commands";
 import { yaml } from "@codemirror/lang-yaml";
 import { lintGutter } from "@codemirror/lint";
 import { EditorState, Prec, type Text } from "@codemirror/state";
-import { EditorView, keymap, type ViewUpdate } from "@codemirror/view";
+import { EditorView, keymap, tooltips, type ViewUpdate } from "@codemirror/view";
 import { basicSetup } from "codemirror";
 import type { Suggestions } from "../expressions/complete.ts";
 import { keepLineEnds } from "./document.ts";
@@ -41,7 +41,9 @@ export function createEditor(host: HTMLElement, options: Options): EditorView {
       extensions: [
         keepLineEnds(options.text),
         EditorState.readOnly.of(options.isReadOnly),
-        EditorView.contentAttributes.of({ "aria-label": options.label }),
+        EditorView.contentAttributes.of({ "aria-label": options.label, tabindex: "0" }),
+        // The page clips what is outside of the editor.
+        tooltips({ position: "absolute", tooltipSpace: () => host.getBoundingClientRect() }),
         EditorView.updateListener.of(options.onUpdate),
         // The page runs the workflow.
         Prec.highest(keymap.of([{ key: "Mod-Enter", run: () => true }])),

@@ -26,6 +26,7 @@ const theme = EditorView.theme({
     border: "1px solid var(--line)",
     boxShadow: "var(--shadow)",
   },
+  ".cm-tooltip.cm-tooltip-autocomplete > ul, .cm-tooltip-lint": { maxWidth: "min(28rem, 90vw)" },
   ".cm-tooltip-autocomplete ul li[aria-selected]": {
     color: "var(--text)",
     backgroundColor: "var(--accent-soft)",

@@ -13,7 +13,10 @@ import type { FormProps } from "./form.ts";
 import { Panel } from "./Panel.tsx";
 import { PastValues } from "./PastValues.tsx";
 import { TaskForm } from "./TaskForm.tsx";
-import { TransitionFields } from "./Transitions.tsx";
+import { EdgeForm } from "./Transitions.tsx";
+
+/** More would cover the form. The bottom of the page lists all. */
+const MAX_PROBLEMS = 3;
 
 interface Props {
   /** The selected task and edge, and the execution whose values are shown. */
@@ -74,7 +77,7 @@ export function SelectionPanel(props: Props): ReactNode {
     }),
   };
   const edge = analysis.drawing.edges.find(edge => edge.id === props.edge && edge.from === task.name);
-  const problems = props.problems.filter(problem => problem.task === task.name);
+  const problems = props.problems.filter(problem => problem.task === task.name).slice(0, MAX_PROBLEMS);
   const onRenamed = (to: string): void => {
     setRenamed({ names: [task.name, to], key });
     editing.select(to);
@@ -97,13 +100,7 @@ export function SelectionPanel(props: Props): ReactNode {
   return (
     <Panel key={edge?.id ?? key} {...heading} onClose={close}>
       <fieldset className="parameters" disabled={!canEdit}>
-        {edge ? (
-          <div className="panel-section">
-            <TransitionFields index={edge.transition} {...form} />
-          </div>
-        ) : (
-          <TaskForm {...form} onRenamed={onRenamed} />
-        )}
+        {edge ? <EdgeForm edge={edge} {...form} /> : <TaskForm {...form} onRenamed={onRenamed} />}
       </fieldset>
       {run && <PastValues run={run} task={task} />}
       {problems.length > 0 && (

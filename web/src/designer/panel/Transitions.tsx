@@ -2,9 +2,9 @@ import { memo, type ReactNode, useId, useState } from "react";
 import { Icon } from "../../ui/Icon.tsx";
 import { IconButton } from "../icons.tsx";
 import { conditionsOf, delimit, summarize } from "../text/conditions.ts";
-import { extendTransition, reconnect } from "../text/operations.ts";
+import { extendTransition, reconnect, separate } from "../text/operations.ts";
 import type { Path } from "../text/source.ts";
-import { COMMANDS } from "../text/workflow.ts";
+import { COMMANDS, type Edge, edgeId } from "../text/workflow.ts";
 import type { FormProps } from "./form.ts";
 import { PublishFields } from "./PublishFields.tsx";
 import { ValueField } from "./ValueField.tsx";
@@ -40,10 +40,35 @@ export function Transitions(props: FormProps): ReactNode {
   );
 }
 
+/** The transition that an edge belongs to. */
+export function EdgeForm({ edge, ...props }: FormProps & { edge: Edge }): ReactNode {
+  const { task, editing } = props;
+  const isShared = task.transitions[edge.transition]?.targets.some(target => target.name !== edge.to);
+  const moveOut = (): void => {
+    const moved = { ...edge, transition: task.transitions.length };
+    if (editing.edit(source => separate(source, edge))) editing.select(task.name, edgeId(moved));
+  };
+  return (
+    <div className="panel-section">
+      {isShared && (
+        <>
+          <p className="hint">
+            The condition applies to all targets of this transition, not only to {edge.to}.
+          </p>
+          <button type="button" className="button" onClick={moveOut}>
+            Use a separate condition
+          </button>
+        </>
+      )}
+      <TransitionFields index={edge.transition} {...props} />
+    </div>
+  );
+}
+
 const CUSTOM = "Custom expression";
 
 /** One transition: its condition, where it leads, and the variables that it publishes. */
-export function TransitionFields({ index, ...props }: FormProps & { index: number }): ReactNode {
+function TransitionFields({ index, ...props }: FormProps & { index: number }): ReactNode {
   const { task, analysis, editing, scopeAt } = props;
   const { edit } = editing;
   const id = useId();

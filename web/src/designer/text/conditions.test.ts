@@ -2,7 +2,15 @@ import { expect, it } from "vitest";
 import { analyze } from "../analysis/analyze.ts";
 import { applyChanges, type Change } from "./changes.ts";
 import { defaultWhen, summarize } from "./conditions.ts";
-import { addTask, connect, disconnect, insertTask, reconnect, replaceAction } from "./operations.ts";
+import {
+  addTask,
+  connect,
+  disconnect,
+  insertTask,
+  reconnect,
+  replaceAction,
+  separate,
+} from "./operations.ts";
 import { Source } from "./source.ts";
 
 const TEXT = `tasks:
@@ -90,4 +98,15 @@ it("changes one of several edges between two tasks", () => {
   ]);
   expect(edgesIn(edited(source => connect(source, "a", "b", "always")))).toEqual([...BOTH, "a Always b"]);
   expect(() => edited(source => connect(source, "a", "b", "failure"))).toThrow("already has");
+});
+
+it("moves a target to a transition of its own, however the targets are written", () => {
+  for (const targets of [" b, c", " [b, c]", "\n          - b\n          - c"]) {
+    for (const end of ["", "\n"]) {
+      const text = `tasks:\n  a:\n    next:\n      - publish: x=1\n        do:${targets}${end}`;
+      const changed = edited(source => separate(source, { ...SUCCESS, to: "c" }), text);
+      expect(analyze(changed).analysis?.drawing.edges.map(edge => edge.id)).toEqual(["a 0 b", "a 1 c"]);
+      expect(changed.match(/publish: x=1/g)).toHaveLength(2);
+    }
+  }
 });

@@ -183,6 +183,15 @@ export function disconnect(source: Source, { from, transition, to }: Edge): Chan
   return task ? inOrder(disconnectAll(source, task, target => removed.includes(target))) : [];
 }
 
+/** Moves one of a transition's targets to a copy of the transition, which becomes the task's last. */
+export function separate(source: Source, edge: Edge): Change[] {
+  const next: Path = ["tasks", edge.from, "next"];
+  const transition = source.data(source.get([...next, edge.transition]));
+  if (!isFields(transition)) throw new EditRefused(`“${edge.from}” has no transition to “${edge.to}”.`);
+  source.requireUnshared([...next, edge.transition, "do"]);
+  return inOrder([...disconnect(source, edge), source.push(next, { ...transition, do: edge.to })]);
+}
+
 function disconnectAll(source: Source, task: Task, isRemoved: (target: Target) => boolean): Change[] {
   const next: Path = ["tasks", task.name, "next"];
   const isEnding = ({ targets, isPlain }: Transition): boolean =>

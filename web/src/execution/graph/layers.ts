@@ -57,11 +57,8 @@ export function placeInLayers(widths: number[], edges: [from: number, to: number
 
   const rows = orderRows(layerOf, above, below);
   const x = findPositions(rows, sizes, above, below, gap);
-  const left = Math.min(...rows.map(row => (x[row[0] ?? 0] ?? 0) - (sizes[row[0] ?? 0] ?? 0) / 2), 0);
-  const right = Math.max(
-    ...rows.map(row => (x[row.at(-1) ?? 0] ?? 0) + (sizes[row.at(-1) ?? 0] ?? 0) / 2),
-    0,
-  );
+  const left = x.reduce((least, at, node) => Math.min(least, at - (sizes[node] ?? 0) / 2), x[0] ?? 0);
+  const right = x.reduce((most, at, node) => Math.max(most, at + (sizes[node] ?? 0) / 2), left);
   const bends = chains.map((chain, index) => {
     const places = chain.map(bend => ({ x: (x[bend] ?? 0) - left, layer: layerOf[bend] ?? 0 }));
     return isBack[index] ? places.reverse() : places;
