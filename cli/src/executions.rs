@@ -15,7 +15,7 @@ use crate::resource_commands::named;
 use crate::resources::EXECUTION;
 use crate::show_execution::{self, show};
 use crate::terminal::print_line;
-use crate::{run_action, tail};
+use crate::{export_test, run_action, tail};
 
 pub fn commands() -> Vec<Command> {
     let ids = |name, help| argument(name, help).value_parser(resource_name).num_args(1..);
@@ -39,6 +39,7 @@ pub fn commands() -> Vec<Command> {
             put_status(context, Status::Resuming).await
         }),
         Command::new("tail", "Print the output of an execution while it is written", tail_args, tail::run),
+        export_test::command(),
     ]
 }
 

@@ -12,6 +12,8 @@ use model::ConfigDuration;
 use crate::api_client::ApiClient;
 use crate::config::{LogFormat, parse_address};
 use crate::host::{HostCommand, LocalNode};
+use crate::pack_validate::ValidateArguments;
+use crate::schema_export::SchemaArguments;
 
 /// Event-driven automation in one binary, compatible with StackStorm.
 #[derive(Debug, Parser)]
@@ -49,6 +51,8 @@ pub enum Command {
     /// Translate workflows.
     #[command(subcommand)]
     Workflow(WorkflowCommand),
+    /// Print the JSON Schema of a kind of file, for editors and linters.
+    Schema(SchemaArguments),
     #[command(flatten)]
     Host(HostCommand),
     /// Print the configuration that a node would start with, as TOML.
@@ -108,16 +112,17 @@ pub struct RuleTestArguments {
 
 #[derive(Debug, Subcommand)]
 pub enum PackCommand {
-    /// Run the tests in a pack's directory tests/ with pytest, and return pytest's exit code.
+    /// Create a pack with an action, a workflow, a rule and their tests.
+    New(PackNewArguments),
+    /// Run the tests of a pack's workflows, rules and Python code. No node is needed.
     ///
-    /// No node is needed. The tests run in a virtualenv of their own, with the pack's requirements.txt and
-    /// requirements-tests.txt, and the SDK with the base classes of st2tests.base.
+    /// The YAML tests in tests/workflows and tests/rules run no action. Python tests run with pytest, in a virtualenv with
+    /// the pack's requirements.txt and requirements-tests.txt, and the base classes of st2tests.base.
     Test(PackTestArguments),
-    /// Check the files of a pack as registration does. No node is needed.
-    Validate {
-        /// The pack's directory.
-        directory: PathBuf,
-    },
+    /// Find mistakes in a pack: invalid files, references that lead nowhere, and Python syntax errors.
+    ///
+    /// No node is needed, and nothing in the pack runs. The exit code is 1 if there are errors.
+    Validate(ValidateArguments),
     /// Check a pack's configuration against its schema. No node is needed.
     ValidateConfig {
         /// The pack's config.schema.yaml.
@@ -125,6 +130,15 @@ pub enum PackCommand {
         /// The configuration: configs/PACK.yaml.
         config: PathBuf,
     },
+}
+
+#[derive(Debug, Args)]
+pub struct PackNewArguments {
+    /// Name of the pack and of its new directory, or a path that ends with that name.
+    pub name: PathBuf,
+    /// Author in pack.yaml [default: $USER].
+    #[arg(long)]
+    pub author: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -138,10 +152,13 @@ pub struct PackTestArguments {
     /// Data directory of the node that has the pack.
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
-    /// Run only this file, class or test: test_x.py::Class::test_y.
+    /// Run only this file, folder, class or test: workflows/x.yaml, test_x.py::Class::test_y.
     #[arg(short, long, value_name = "FILE")]
     pub file: Option<String>,
-    /// Measure the tests' coverage.
+    /// Write a report in JUnit's XML format to this file.
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// List the tasks, transitions and lines of Python that no test reaches.
     #[arg(short, long)]
     pub coverage: bool,
     /// Reuse the virtualenv of the last run unchanged.
@@ -331,6 +348,9 @@ pub struct DevArguments {
     /// Register the pack `demo`, which responds to sample alerts, and print executions when they complete.
     #[arg(long)]
     pub demo: bool,
+    /// Check and register the pack in this directory, and again whenever a file is saved; may be repeated.
+    #[arg(long, value_name = "DIR")]
+    pub watch: Vec<PathBuf>,
     #[command(flatten)]
     pub overrides: Overrides,
 }

@@ -16,13 +16,16 @@ mod logging;
 mod membership;
 mod node_report;
 mod node_state;
+mod pack_new;
 mod pack_test;
 mod pack_validate;
+mod pack_watch;
 mod public_names;
 mod rbac;
 mod roles;
 mod rule_test;
 mod run;
+mod schema_export;
 mod secrets;
 mod servers;
 mod services;
@@ -45,6 +48,7 @@ use tokio::runtime::Builder;
 use crate::args::{Arguments, Command, DevArguments, Overrides, PackCommand, RuleCommand, WorkflowCommand};
 use crate::command::ExitError;
 use crate::config::{Config, Listen};
+use crate::pack_watch::WatchedPack;
 use crate::run::RunOptions;
 
 /// Number of tasks that a busy thread runs before it looks for those that other threads woke. By default it looks about
@@ -76,13 +80,18 @@ fn start(arguments: Arguments) -> Result<()> {
         }
         Command::Cluster(command) => block_on(cluster::run(command)),
         Command::Rbac(command) => block_on(rbac::run(command)),
+        Command::Pack(PackCommand::New(new)) => pack_new::run(&new),
         Command::Pack(PackCommand::Test(test)) => pack_test::run(&test),
-        Command::Pack(PackCommand::Validate { directory }) => block_on(pack_validate::run(&directory)),
+        Command::Pack(PackCommand::Validate(validate)) => block_on(pack_validate::run(validate)),
         Command::Pack(PackCommand::ValidateConfig { schema, config }) => pack_validate::check_config(&schema, &config),
         Command::Host(command) => block_on(host::run(command)),
         Command::Rule(RuleCommand::Test(test)) => block_on(rule_test::run(&test)),
         Command::Workflow(WorkflowCommand::Convert { file }) => workflow_convert::run(&file),
-        Command::Dev(dev) => run_node(dev_config(&dev)?, dev.overrides, RunOptions { greet: true, demo: dev.demo }),
+        Command::Schema(schema) => schema_export::run(&schema),
+        Command::Dev(dev) => {
+            let watch = dev.watch.iter().map(|directory| WatchedPack::open(directory)).collect::<Result<_>>()?;
+            run_node(dev_config(&dev)?, dev.overrides, RunOptions { greet: true, demo: dev.demo, watch })
+        }
         Command::Server(server) => {
             run_node(config::load(Some(&server.config))?, server.overrides, RunOptions::default())
         }

@@ -29,6 +29,19 @@ pub fn unpack(data_dir: &Path) -> std::io::Result<PathBuf> {
     embedded::unpack(&data_dir.join("system-packs"), FILES, place)
 }
 
+/// Returns `true` for the packs that users can't replace.
+pub fn is_reserved(pack: &str) -> bool {
+    CORE.contains(&pack)
+}
+
+/// Returns the pack and the text of each action's metadata.
+pub fn action_metadata() -> impl Iterator<Item = (&'static str, &'static str)> {
+    FILES.iter().filter_map(|file| {
+        let (pack, name) = file.path.strip_suffix(".yaml")?.split_once("/actions/")?;
+        (!name.contains('/')).then_some((pack, str::from_utf8(file.content).ok()?))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,6 +4,7 @@
 
 mod action_permissions;
 mod action_users;
+mod apply;
 mod chatops;
 mod cli;
 mod cli_surface;
@@ -23,8 +24,10 @@ mod node;
 mod oversized;
 mod pack_environment;
 mod pack_install;
+mod pack_revisions;
 mod pack_sources;
 mod pack_tests;
+mod pack_validation;
 mod packages;
 mod packs;
 mod people;
@@ -43,3 +46,4 @@ mod telemetry;
 mod web_ui;
 mod webhooks;
 mod workflows;
+mod yaml_tests;

@@ -153,7 +153,7 @@ fn property_schema(schema: &Value, name: &str) -> Value {
 
 /// Fills in the defaults of missing keys. An explicit null stays, unless it is in place of an object or array that has
 /// a schema.
-fn fill_defaults(values: &mut Object, schemas: &Object) {
+pub fn fill_defaults(values: &mut Object, schemas: &Object) {
     for (name, schema) in schemas {
         if !values.contains_key(name)
             && let Some(default) = schema.get("default")

@@ -108,7 +108,7 @@ pub fn body(pattern: &str) -> Value {
         "/actionalias" => json!({"pack": "acme", "name": "y", "action_ref": "acme.noop", "formats": ["x"]}),
         "/webhooksettings" => json!({"name": "x", "url": "x", "sender": "github", "secret_keys": ["k"]}),
         "/keys/{name}" => json!({"name": "k", "value": "v"}),
-        "/workflows/try" => json!({"action": "acme.noop", "definition": "x"}),
+        "/workflows/try" | "/workflows/test" => json!({"action": "acme.noop", "definition": "x"}),
         "/expressions/evaluate" => json!({"execution": "last", "expressions": []}),
         _ => json!({}),
     }

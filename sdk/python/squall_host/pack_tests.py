@@ -8,6 +8,7 @@ a node. All packs' tests share one folder of them.
 
 import argparse
 import hashlib
+import importlib.util
 import json
 import os
 import shutil
@@ -59,6 +60,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("-t", "--timing", action="store_true", help="show how long the tests take")
     parser.add_argument("-v", "--verbose", action="store_true", help="show what pip does")
     parser.add_argument("-x", "--no-virtualenv", action="store_true", help="use the interpreter and what it has")
+    parser.add_argument("--junit", help="file for pytest's JUnit report")
     parser.add_argument("--virtualenvs", help="where virtualenvs are kept")
     parser.add_argument("--granted", metavar="PACKAGE", action="append", default=[], help="one that is available to every pack")
     return parser
@@ -68,6 +70,8 @@ def _pytest_arguments(options: argparse.Namespace) -> List[str]:
     arguments = ["-s", "-v", "-p", "no:cacheprovider"]
     if options.coverage:
         arguments += ["--cov=actions", "--cov=sensors", "--cov=lib", "--cov-report=term-missing"]
+    if options.junit:
+        arguments.append("--junitxml=" + os.path.abspath(options.junit))
     if options.timing:
         arguments.append("--durations=0")
     return arguments + [os.path.join("tests", options.file) if options.file else "tests"]
@@ -154,7 +158,12 @@ def _inside(given: Dict[str, Any]) -> int:
         import pytest
     except ImportError:
         return _with_unittest(pack, given["only"])
-    code = int(pytest.main(given["arguments"]))
+    arguments = given["arguments"]
+    without_coverage = [argument for argument in arguments if not argument.startswith("--cov")]
+    if arguments != without_coverage and importlib.util.find_spec("pytest_cov") is None:
+        print("pytest-cov isn't installed here: the coverage of Python code isn't measured", flush=True)
+        arguments = without_coverage
+    code = int(pytest.main(arguments))
     return 0 if code == NOTHING_COLLECTED and not given["only"] else code
 
 

@@ -12,6 +12,8 @@ use crate::{DomainError, Result, Services, execution_view};
 
 /// Runner type of approvals.
 pub const RUNNER: &str = "approval";
+/// The `error` in the result of an approval that has expired.
+pub const EXPIRED: &str = "Expired without a decision";
 
 const MAX_COMMENT_CHARS: usize = 2_000;
 
@@ -31,7 +33,7 @@ pub(super) fn from_result(execution: &Execution, result: &Value) -> Approval {
 }
 
 /// Returns the schema of a [`Decision`], with which clients that only know inquiries can decide.
-pub(super) fn response_schema(approval: &Approval) -> Object {
+pub fn response_schema(approval: &Approval) -> Object {
     to_object(&json!({
         "type": "object",
         "description": approval.details,
@@ -69,14 +71,20 @@ pub async fn decide(services: &Services, execution: &Execution, decision: Decisi
         comment,
         ..from_result(execution, &result)
     };
-    let mut result = to_object(&result);
-    result.extend(to_object(&approval));
+    let (status, result) = outcome(to_object(&result), &approval);
+    inquiry::store_response(services, execution, status, result, user).await?;
+    Ok(approval)
+}
+
+/// Returns the status and result of an approval that was decided. `result` is the one that it had while it waited.
+pub fn outcome(mut result: Object, approval: &Approval) -> (Status, Value) {
+    result.extend(to_object(approval));
     if !approval.approved {
+        let user = approval.decided_by.as_deref().unwrap_or_default();
         // Lists show only the last line of an error.
         let reason = approval.comment.as_ref().map(|comment| format!(": {}", comment.replace(['\r', '\n'], " ")));
         result.insert("error".to_owned(), format!("Rejected by {user}{}", reason.unwrap_or_default()).into());
     }
     let status = if approval.approved { Status::Succeeded } else { Status::Failed };
-    inquiry::store_response(services, execution, status, result.into(), user).await?;
-    Ok(approval)
+    (status, result.into())
 }

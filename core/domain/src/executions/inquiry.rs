@@ -257,7 +257,7 @@ pub async fn complete(
             && execution.runner_type == approval::RUNNER
             && let Some(ResultValue::Inline(Value::Object(mut result))) = execution.result.clone()
         {
-            result.insert("error".to_owned(), "Expired without a decision".into());
+            result.insert("error".to_owned(), approval::EXPIRED.into());
             set_result(execution, result.into());
         }
         execution.postrun_pending = needs_post_run;

@@ -10,3 +10,4 @@ pub mod keys;
 pub mod lineage;
 pub mod replay;
 pub mod settings;
+pub mod simulation;

@@ -7,10 +7,13 @@ mod criteria;
 mod executions;
 pub mod history;
 mod idle;
+mod pack_edits;
 mod packs;
 mod rules;
 mod storms;
 mod timers;
+mod validation;
+mod workflow_tests;
 pub mod workflows;
 
 use std::path::{Path, PathBuf};
@@ -26,7 +29,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms criteria chat timers cli workflows python sensors api history";
+const ALL: &str = "idle latency throughput rules storms criteria chat timers cli workflows workflow-tests validation python sensors pack-edits api history";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -44,9 +47,12 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
             "chat" => chat::run(&bench).await?,
             "timers" => timers::run(&bench).await?,
             "cli" => cli::run(&bench).await?,
+            "validation" => validation::run(&bench).await?,
             "api" => api::run(&bench).await?,
             "history" => history::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
+            "workflow-tests" => workflow_tests::run(&bench)?,
+            "pack-edits" => pack_edits::run(&bench).await?,
             "python" => packs::python(&bench).await?,
             "sensors" => packs::sensors(&bench).await?,
             // Each run has printed them at its start.

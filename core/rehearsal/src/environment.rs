@@ -1,0 +1,83 @@
+//! The stand-ins for a node's time, datastore and configuration.
+
+use std::collections::BTreeSet;
+
+use api::test_files::TestDatastore;
+use expr::{KeyLookup, KeyRequest, KeySource};
+use model::{Object, Scope, Timestamp};
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use crate::{Result, TestedPack};
+
+/// The user for whom workflows and rules run: the default system user.
+pub(crate) const USER: &str = "stanley";
+
+const DEFAULT_START: &str = "2030-01-01T00:00:00Z";
+/// Maximum number of missing keys that are recorded.
+const MAX_MISSING_KEYS: usize = 1000;
+
+pub(crate) fn start_time(now: Option<&str>) -> Result<Timestamp> {
+    now.unwrap_or(DEFAULT_START).parse().map_err(|error| format!("now: {error}, such as {DEFAULT_START}"))
+}
+
+/// Returns the variables that the templates in an action's parameters can read.
+pub(crate) fn template_variables(pack: &TestedPack, config: Option<&Object>, action_context: Value) -> Object {
+    let mut config = config.cloned().unwrap_or_default();
+    domain::pack_config::fill_defaults(&mut config, &pack.config_schema);
+    Object::from_iter([("action_context".to_owned(), action_context), ("config_context".to_owned(), config.into())])
+}
+
+/// The datastore of a test.
+#[derive(Debug)]
+pub(crate) struct TestKeys<'a> {
+    values: Option<&'a TestDatastore>,
+    missing: Mutex<BTreeSet<(Scope, String)>>,
+}
+
+impl<'a> TestKeys<'a> {
+    pub fn new(values: Option<&'a TestDatastore>) -> Self {
+        Self { values, missing: Mutex::default() }
+    }
+
+    /// Returns the keys that were read, but that the test doesn't define.
+    pub fn missing(&self) -> Vec<KeyRequest> {
+        self.missing.lock().iter().cloned().map(|(scope, name)| KeyRequest { scope, name }).collect()
+    }
+
+    /// Returns a sentence about the missing keys, which may explain a failure.
+    pub fn hint(&self) -> Option<String> {
+        let names: Vec<String> = self.missing().iter().map(key_name).collect();
+        (!names.is_empty()).then(|| format!("These keys were read, but aren't in \"datastore\": {}", names.join(", ")))
+    }
+}
+
+pub(crate) fn key_name(key: &KeyRequest) -> String {
+    format!("{}.{}", key.scope.as_str().trim_start_matches("st2kv."), key.name)
+}
+
+impl KeySource for TestKeys<'_> {
+    fn get(&self, request: &KeyRequest) -> KeyLookup {
+        let scope = self.values.and_then(|values| match request.scope {
+            Scope::System => values.system.as_ref(),
+            Scope::User => values.user.as_ref(),
+        });
+        match scope.and_then(|scope| scope.get(&request.name)) {
+            Some(Value::String(text)) => KeyLookup::Value { value: text.clone(), secret: false },
+            Some(Value::Null) => KeyLookup::Absent,
+            Some(other) => KeyLookup::Value { value: other.to_string(), secret: false },
+            None => {
+                let mut missing = self.missing.lock();
+                if missing.len() < MAX_MISSING_KEYS && budget::charge(request.name.len()).is_ok() {
+                    missing.insert((request.scope, request.name.clone()));
+                }
+                KeyLookup::Absent
+            }
+        }
+    }
+
+    /// The secrets of a test are plaintext.
+    fn decrypt(&self, ciphertext: &str) -> Result<String> {
+        Ok(ciphertext.to_owned())
+    }
+}

@@ -1,0 +1,72 @@
+//! The parameters of the executions that a rule requests.
+
+use api::test_files::RuleTest;
+use domain::executions::request::check_parameters;
+use expr::params::{GivenParameters, render_request};
+use expr::{Context, KeySource};
+use model::Object;
+use model::rule_key::{EventRef, Firing};
+use serde_json::{Value, json};
+
+use super::events::Event;
+use super::matcher::Matcher;
+use crate::environment::{USER, template_variables};
+use crate::{Result, TestedPack};
+
+pub(super) struct Renderer<'a> {
+    pub pack: &'a TestedPack,
+    pub matcher: &'a Matcher,
+    pub test: &'a RuleTest,
+    pub events: &'a [Event],
+    pub keys: &'a dyn KeySource,
+}
+
+impl Renderer<'_> {
+    /// Renders the rule's parameters. If its action is known, they are also cast and validated.
+    pub fn render(&self, key: &str, firing: &Firing) -> Result<Object> {
+        let (action, none) = (&self.matcher.rule.action, Object::new());
+        let plan = self.pack.actions.get(&action.reference);
+        if plan.is_none() && action.reference.split('.').next() == Some(self.pack.name()) {
+            return Err(format!("Action \"{}\" doesn't exist", action.reference));
+        }
+        let schemas = plan.map_or([&none, &none], |plan| [&plan.action.parameters, &plan.runner.runner_parameters]);
+        let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];
+        let given = GivenParameters { untrusted_variables, ..GivenParameters::new(&action.parameters, false) };
+        let context = Context { vars: &self.variables(key, firing), keys: self.keys };
+        let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
+        if let Some(plan) = plan {
+            check_parameters(plan, &rendered, &action.parameters).map_err(|error| error.to_string())?;
+        }
+        Ok(rendered)
+    }
+
+    fn variables(&self, key: &str, firing: &Firing) -> Object {
+        let (rule, last) = (&self.matcher.rule, firing.last);
+        let context = json!({
+            "user": USER,
+            "pack": rule.action.reference.split('.').next(),
+            "rule": {"id": rule.id, "name": rule.name},
+            "trigger_instance": {"id": last.instance},
+        });
+        let mut vars = template_variables(self.pack, self.test.config.as_ref(), context);
+        vars.insert("trigger".to_owned(), self.value(EventRef { item: None, ..last }).unwrap_or_else(|| json!({})));
+        if last.item.is_some() {
+            vars.insert("item".to_owned(), self.value(last).into());
+        }
+        if rule.flow.key.is_some() {
+            vars.insert("rule_key".to_owned(), key.into());
+        }
+        if !rule.flow.is_empty() {
+            let events = firing.earlier.iter().chain([&last]).filter_map(|event| self.value(*event));
+            vars.insert("events".to_owned(), events.collect());
+        }
+        vars
+    }
+
+    /// Returns the element that an event refers to, or else its payload; `None` if the rule fires without an event.
+    fn value(&self, event: EventRef) -> Option<Value> {
+        let index = self.events.binary_search_by_key(&event.instance, |known| known.reference.instance).ok()?;
+        let payload = &self.events[index].payload;
+        event.item.map_or(Some(payload), |item| self.matcher.selector.item(payload, item)).cloned()
+    }
+}

@@ -1,0 +1,91 @@
+//! Tests of Orquesta workflows.
+
+mod coverage;
+mod driver;
+mod expectations;
+mod inquiries;
+mod mocks;
+mod parameters;
+
+use std::sync::Arc;
+
+use api::test_files::WorkflowTest;
+use api::workflow_tests::{TestFailure, WorkflowCoverage};
+use workflow::orquesta::{Document, InspectionFault, Program, Task, inspect};
+
+use self::coverage::Coverage;
+pub(crate) use self::driver::Rehearsal;
+use crate::compare::failure;
+use crate::environment::TestKeys;
+use crate::test_file::suggestion;
+use crate::{Result, TestedPack};
+
+/// Variables that every workflow gets.
+const GIVEN_VARIABLES: [&str; 2] = ["st2", "parent"];
+
+#[derive(Debug)]
+pub(crate) struct TestedWorkflow {
+    /// Path in the pack.
+    file: String,
+    program: Arc<Program>,
+    faults: Vec<InspectionFault>,
+    coverage: Coverage,
+}
+
+impl TestedWorkflow {
+    pub fn new(file: &str, definition: &str) -> Result<Self> {
+        let value = pycompat::yaml::load(definition).map_err(|error| format!("{file}: {error}"))?;
+        if let Some(entry_point) = value["entry_point"].as_str() {
+            return Err(format!("{file} is the metadata of an action. Did you mean \"actions/{entry_point}\"?"));
+        }
+        if value.get("chain").is_some() || workflow::mistral::is_mistral(&value) {
+            return Err(format!("{file} is not an Orquesta workflow"));
+        }
+        let document = Document::load(definition).map_err(|error| format!("{file}: {error}"))?;
+        let (program, faults) = (Program::from_document(&document), inspect(&document, &GIVEN_VARIABLES));
+        Ok(Self { file: file.to_owned(), program, faults, coverage: Coverage::default() })
+    }
+
+    /// Runs a test, and returns the expectations that it doesn't meet.
+    pub fn check(&mut self, pack: &TestedPack, test: &WorkflowTest) -> Result<Vec<TestFailure>> {
+        if let Some(expected) = &test.expected_inspection_errors
+            && expected.values().any(|errors| !errors.is_empty())
+        {
+            return Ok(expectations::check_inspection(expected, &self.faults));
+        }
+        let keys = TestKeys::new(test.datastore.as_ref());
+        let rehearsal = self.rehearse(pack, test, &keys)?;
+        self.coverage.add(&rehearsal.conductor);
+        for name in test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys()) {
+            self.task(name).map_err(|error| format!("expected_task_inputs: {error}"))?;
+        }
+        let mut failures = expectations::check(test, &rehearsal);
+        if !failures.is_empty() {
+            failures.extend(keys.hint().map(failure));
+        }
+        Ok(failures)
+    }
+
+    /// Runs the workflow with a test's inputs and mocks until nothing can proceed.
+    pub fn rehearse(&self, pack: &TestedPack, test: &WorkflowTest, keys: &TestKeys<'_>) -> Result<Rehearsal> {
+        if self.faults.is_empty() {
+            return driver::run(pack, self, test, keys);
+        }
+        let line = |fault: &InspectionFault| match &fault.spec_path {
+            Some(place) => format!("\n  {place}: {}", fault.message),
+            None => format!("\n  {}", fault.message),
+        };
+        Err(format!("{} is invalid:{}", self.file, self.faults.iter().map(line).collect::<String>()))
+    }
+
+    pub fn task(&self, name: &str) -> Result<&Task> {
+        let tasks = &self.program.definition.tasks;
+        let advice = || suggestion(name, tasks.keys().map(String::as_str));
+        tasks.get(name).ok_or_else(|| format!("the workflow has no task \"{name}\".{}", advice()))
+    }
+
+    /// Returns `None` if the definition is invalid.
+    pub fn coverage(&self) -> Option<WorkflowCoverage> {
+        self.faults.is_empty().then(|| self.coverage.report(&self.program.definition))
+    }
+}

@@ -1,0 +1,6 @@
+# yaml-language-server: $schema=./.schemas/pack.json
+ref: "PACK_REF"
+name: "PACK_REF"
+description: Welcomes new users.
+version: 0.1.0
+author: PACK_AUTHOR

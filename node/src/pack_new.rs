@@ -1,0 +1,71 @@
+//! `squall pack new`: creates a pack from `node/pack-template`.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use api::file_schemas::FileKind;
+use content::pack_dir::is_pack_ref;
+
+use crate::args::PackNewArguments;
+use crate::command::print;
+use crate::system_packs;
+
+macro_rules! templates {
+    ($($path:literal),* $(,)?) => { &[$(($path, include_str!(concat!("../pack-template/", $path)))),*] };
+}
+
+/// Paths and texts. `PACK_REF` stands for the pack's ref, and `PACK_AUTHOR` for its author as a YAML string.
+const TEMPLATES: &[(&str, &str)] = templates![
+    ".gitignore",
+    "README.md",
+    "pack.yaml",
+    "actions/greet.py",
+    "actions/greet.yaml",
+    "actions/welcome.yaml",
+    "actions/workflows/welcome.yaml",
+    "rules/user_joined.yaml",
+    "tests/test_greet.py",
+    "tests/rules/user_joined.yaml",
+    "tests/workflows/welcome.yaml",
+    "tests/workflows/welcome_fails.yaml",
+];
+
+pub fn run(arguments: &PackNewArguments) -> Result<()> {
+    let directory = &arguments.name;
+    let path = directory.canonicalize().unwrap_or_else(|_| directory.clone());
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    ensure!(is_pack_ref(&name), "\"{name}\" is not a valid pack name: use lowercase letters, digits and underscores");
+    ensure!(!system_packs::is_reserved(&name), "Squall includes a pack named \"{name}\": choose another name");
+    let shown = directory.display().to_string();
+    let is_empty = is_empty(directory).with_context(|| format!("can't create a pack in {shown}"))?;
+    ensure!(is_empty, "{shown} already exists and is not empty");
+    let user = || std::env::var("USER").ok().filter(|user| !user.is_empty());
+    let author = serde_json::to_string(arguments.author.clone().or_else(user).as_deref().unwrap_or("unknown"))?;
+    for (file, text) in TEMPLATES {
+        write(&directory.join(file), &text.replace("PACK_REF", &name).replace("PACK_AUTHOR", &author))?;
+    }
+    for kind in FileKind::ALL {
+        let schema = content::file_schemas::schema(kind);
+        write(&directory.join(format!(".schemas/{}.json", kind.as_str())), &format!("{schema:#}\n"))?;
+    }
+    print(&format!(
+        "Created the pack {name} in {shown}. Next steps:\n\n  cd {}\n  squall pack validate .\n  squall pack test -x .\n  \
+         st2 pack install .\n  st2 run {name}.welcome name=Ana",
+        pycompat::shell::quote(&shown)
+    ))
+}
+
+/// Returns `true` if a directory is missing, or contains nothing but a git repository.
+fn is_empty(directory: &Path) -> std::io::Result<bool> {
+    match fs::read_dir(directory) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
+        entries => Ok(entries?.all(|entry| entry.is_ok_and(|entry| entry.file_name() == ".git"))),
+    }
+}
+
+fn write(path: &Path, text: &str) -> Result<()> {
+    let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, text));
+    written.with_context(|| format!("can't write {}", path.display()))
+}

@@ -1,0 +1,20 @@
+---
+description: A resolved alert cancels the cleanup of its own host only.
+rule: rules/disk_full.yaml
+execution_duration: 1h
+events:
+  - at: 0s
+    payload:
+      body:
+        alerts:
+          - {status: firing, labels: {alertname: DiskFull, instance: web1}}
+          - {status: firing, labels: {alertname: DiskFull, instance: web2}}
+  - at: 20m
+    payload:
+      body:
+        alerts:
+          - {status: resolved, labels: {alertname: DiskFull, instance: web1}}
+          - {status: firing, labels: {alertname: DiskFull, instance: web2}}
+expected_executions:
+  - {key: web1, canceled: true}
+  - {key: web2, canceled: false}

@@ -1,0 +1,4 @@
+version: 1.0
+tasks:
+  start: {next: [{do: again}]}
+  again: {next: [{do: again}]}

@@ -1,0 +1,1 @@
+region: {type: string, default: eu}

@@ -1,0 +1,5 @@
+ref: shop
+name: Shop
+description: Workflows and rules for the cases beside this folder.
+version: 1.0.0
+author: Squall
