@@ -4,20 +4,21 @@ use crate::args::{self, flag, option};
 use crate::command::Command;
 use crate::resources::{Resource, WEBHOOK_SETTINGS, find};
 use crate::{
-    actions, aliases, api_keys, executions, inquiries, keys, packs, resource_commands, rules, run_action, sensors,
+    actions, aliases, api_keys, apply, executions, inquiries, keys, packs, resource_commands, rules, run_action, sensors,
     service_registry, session, trace, triggers, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
                      policy-type rule webhook timer runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry role role-assignment";
+                     workflow service-registry role role-assignment apply";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
 pub fn command(name: &str) -> Option<Command> {
     Some(match name {
         "run" => run_action::run_command(),
+        "apply" => apply::command(),
         "auth" => session::auth_command(),
         "login" => session::login_command(),
         "logout" => session::logout_command(),

@@ -179,6 +179,8 @@ impl Roles {
             let (builder, base) = (workshop.clone(), base_packages.clone());
             roles.after.run("base packages", |cancel| async move { base.run_builder(builder, cancel).await });
             let _ = readiness.base_packages.set(base_packages.clone());
+            let applier = workshop.clone();
+            roles.runners.run("apply", |cancel| async move { content::apply::run_worker(&applier, cancel).await });
             roles.after.run("content", |cancel| async move {
                 content::install::sync::run_sync(&workshop, cancel).await;
             });

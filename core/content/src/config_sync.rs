@@ -2,38 +2,29 @@
 //! pack's stored configuration changes. Otherwise a node with an older file would bring back old values when it
 //! registers the pack.
 //!
-//! A file that was edited and not yet registered is left alone. To recognize this, `configs/.synced/<pack>` records
-//! which stored values and which file matched last.
+//! A file that was edited and not yet registered is left alone.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use domain::{DomainError, Result, Services};
-use model::{Config, Id, Object, Versioned};
+use model::{Config, Id, Object, PackOverrides, Versioned};
 use pycompat::yaml;
 use serde_json::Value;
 use store::{Query, StoreExt};
+use tokio::sync::Mutex;
 
 use crate::install::error::{InstallError, blocking};
 use crate::pack_dir::{config_file, is_pack_ref};
+use crate::synced_file::{Mark, SyncedFile};
 use crate::upsert::upsert;
+use crate::{apply, overrides};
 
 fn hash(values: &Object) -> Id {
     Id::of_content(Value::Object(values.clone()).to_string().as_bytes())
 }
 
-fn mark_file(base_path: &Path, pack: &str) -> PathBuf {
-    base_path.join("configs/.synced").join(pack)
-}
-
-/// Returns the hashes of the stored values and of the file that matched last.
-fn read_mark(base_path: &Path, pack: &str) -> Option<(Id, Id)> {
-    let text = std::fs::read_to_string(mark_file(base_path, pack)).ok()?;
-    let (values, file) = text.trim().split_once(' ')?;
-    Some((values.parse().ok()?, file.parse().ok()?))
-}
-
-fn file_hash(base_path: &Path, pack: &str) -> Option<Id> {
-    std::fs::read(config_file(base_path, pack)).ok().map(|bytes| Id::of_content(&bytes))
+fn synced_file(base_path: &Path, pack: &str) -> SyncedFile {
+    SyncedFile::new(&base_path.join("configs"), pack)
 }
 
 /// Records that the stored values and this node's file match. Without this record, the store no longer updates it.
@@ -47,29 +38,42 @@ pub(crate) async fn mark_synced(services: &Services, config: &Config) {
 }
 
 fn write_mark(base_path: &Path, config: &Config) -> std::io::Result<()> {
-    let Some(file) = file_hash(base_path, &config.pack) else { return Ok(()) };
-    let text = format!("{} {file}\n", hash(&config.values));
-    files::replace(&mark_file(base_path, &config.pack), text.as_bytes(), 0o600)
+    let synced = synced_file(base_path, &config.pack);
+    let Some(file) = synced.hash()? else { return Ok(()) };
+    synced.set_mark(Some(Mark { values: hash(&config.values), file }))
 }
 
 /// Records that this node's file was edited: it isn't updated from the store until it is registered again.
 pub(crate) async fn mark_locally_edited(services: &Services, pack: &str) {
-    let mark = mark_file(&services.settings.base_path, pack);
-    if let Err(error) = tokio::fs::remove_file(mark).await
-        && error.kind() != std::io::ErrorKind::NotFound
-    {
+    let synced = synced_file(&services.settings.base_path, pack);
+    if let Err(error) = blocking(move || synced.set_mark(None).map_err(InstallError::disk("configs/.synced"))).await {
         tracing::warn!(pack, %error, "can't remove the pack's configuration marker");
     }
 }
 
-/// Updates this node's configuration files from the store, except for those that were edited.
+/// Updates this node's configuration and override files from the store, except for those that were edited.
 pub(crate) async fn write_changed_files(services: &Services) -> Result<(), InstallError> {
-    let rows = services.store.find_all::<Config>(&Query::all()).await?;
+    static WRITE_LOCK: Mutex<()> = Mutex::const_new(());
+    let _alone = WRITE_LOCK.lock().await;
+    // A file would outlast the rollback of values that aren't committed. A run may start or end during the reads.
+    if apply::has_uncommitted_changes(services).await? {
+        return Ok(());
+    }
+    let configs = services.store.find_all::<Config>(&Query::all()).await?;
+    let all_overrides = services.store.find_all::<PackOverrides>(&Query::all()).await?;
+    if apply::has_uncommitted_changes(services).await? {
+        return Ok(());
+    }
     let base_path = services.settings.base_path.clone();
     blocking(move || {
-        for row in rows.iter().filter(|row| is_pack_ref(&row.doc.pack)) {
+        for row in configs.iter().filter(|row| is_pack_ref(&row.doc.pack)) {
             if let Err(error) = one(&base_path, &row.doc) {
                 tracing::warn!(pack = row.doc.pack, %error, "can't write the pack's configuration file");
+            }
+        }
+        for row in all_overrides.iter().filter(|row| is_pack_ref(&row.doc.pack)) {
+            if let Err(error) = overrides::write_file(&base_path, &row.doc) {
+                tracing::warn!(pack = row.doc.pack, %error, "can't write the pack's override file");
             }
         }
         Ok(())
@@ -78,18 +82,16 @@ pub(crate) async fn write_changed_files(services: &Services) -> Result<(), Insta
 }
 
 fn one(base_path: &Path, config: &Config) -> std::io::Result<()> {
-    let pack = config.pack.as_str();
-    let known = read_mark(base_path, pack);
-    if known.is_some_and(|(values, _)| values == hash(&config.values)) {
+    let synced = synced_file(base_path, &config.pack);
+    let (values, known) = (hash(&config.values), synced.mark());
+    if known.is_some_and(|known| known.values == values) {
         return Ok(());
     }
-    if file_hash(base_path, pack).is_some_and(|file| known.is_none_or(|(_, known)| known != file)) {
+    if synced.hash()?.is_some_and(|file| known.is_none_or(|known| known.file != file)) {
         // Edited, and not registered since.
         return Ok(());
     }
-    let text = yaml::dump_unicode(&Value::Object(config.values.clone()));
-    files::replace(&config_file(base_path, pack), text.as_bytes(), 0o600)?;
-    write_mark(base_path, config)
+    synced.write(&yaml::dump_unicode(&Value::Object(config.values.clone())), values, 0o600)
 }
 
 /// Replaces the values of a pack's configuration. The caller has checked them with [`crate::checks::config_values`].

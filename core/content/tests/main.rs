@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod apply;
 mod install;
 #[path = "../../../ports/store/tests/intercept/mod.rs"]
 mod intercept;

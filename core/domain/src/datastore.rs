@@ -126,7 +126,7 @@ pub async fn set(
             let rev = old.as_ref().map_or(1, |old| old.rev + 1);
             // An expired pair counts as deleted, so the new one is reported as created.
             let old = old.filter(|old| !old.is_expired(now)).map(|old| old.doc);
-            written(services, old.as_ref(), &pair).await;
+            on_written(services, old.as_ref(), &pair).await;
             return Ok(Versioned { rev, doc: pair });
         }
     }
@@ -159,8 +159,7 @@ pub async fn delete(services: &Services, scope: Scope, user: &str, name: &str, e
     if services.store.commit(batch).await?.first() != Some(&WriteOutcome::Deleted) {
         return Ok(false);
     }
-    services.publish_change::<KeyValue>(pair.id);
-    dispatch(services, "core.st2.key_value_pair.delete", &[("object", &pair)]).await;
+    on_deleted(services, &pair).await;
     Ok(true)
 }
 
@@ -213,7 +212,14 @@ fn crypto<'a>(services: &'a Services, name: &str) -> Result<&'a Crypto> {
     })
 }
 
-async fn written(services: &Services, old: Option<&KeyValue>, pair: &KeyValue) {
+/// Publishes the committed deletion of a pair, and dispatches its trigger.
+pub async fn on_deleted(services: &Services, pair: &KeyValue) {
+    services.publish_change::<KeyValue>(pair.id);
+    dispatch(services, "core.st2.key_value_pair.delete", &[("object", pair)]).await;
+}
+
+/// Publishes the committed write of a pair, and dispatches its triggers.
+pub async fn on_written(services: &Services, old: Option<&KeyValue>, pair: &KeyValue) {
     services.publish_change::<KeyValue>(pair.id);
     let Some(old) = old else {
         return dispatch(services, "core.st2.key_value_pair.create", &[("object", pair)]).await;

@@ -9,6 +9,7 @@
 //! * durations and secrets in configuration files ([`ConfigDuration`], [`Secret`]).
 
 pub mod action;
+pub mod apply;
 pub mod audit;
 mod authorship;
 pub mod backoff;
@@ -30,7 +31,9 @@ pub mod keyvalue;
 mod names;
 pub mod node_report;
 pub mod node_state;
+pub mod overrides;
 pub mod pack;
+mod pack_origin;
 pub mod permit;
 pub mod rbac;
 mod recovery_attempt;
@@ -57,6 +60,7 @@ pub mod webhook;
 mod workflow_language;
 
 pub use action::{Action, ActionAlias, RunnerType, Tag};
+pub use apply::{AppliedManifest, ApplyRun};
 pub use audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
 pub use authorship::Authorship;
 pub use backoff::{Backoff, jittered};
@@ -77,8 +81,12 @@ pub use id::{Id, InvalidId};
 pub use keyvalue::{KeyValue, Scope};
 pub use node_report::{NodeReport, ServiceAddress};
 pub use node_state::{Dependency, NodeState};
+pub use overrides::PackOverrides;
 pub use pack::{
     Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRevision, Policy, RegistrationLease, SensorType,
+};
+pub use pack_origin::{
+    DroppedAction, PackResourceKind, PackUpload, PinnedRevisions, ResourceOrigin, RevisionCause, RevisionOrigin,
 };
 pub use permit::{GrantedPermit, Permit};
 pub use rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
@@ -118,7 +126,8 @@ macro_rules! collections {
 
 collections! {
     RunnerType, Action, ActionAlias, TriggerType, Trigger, TriggerInstance, Rule, RuleEnforcement,
-    RuleKey, RuleMute, RuleBreaker,
+    RuleKey, RuleMute, RuleBreaker, PackOverrides, ApplyRun, AppliedManifest,
+    PackUpload, ResourceOrigin, DroppedAction,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue, WebhookSettings, WebhookDelivery,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,

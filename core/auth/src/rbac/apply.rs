@@ -25,7 +25,11 @@ pub enum ApplyError {
     Store(#[from] StoreError),
 }
 
-fn role_id(name: &str) -> Id {
+pub fn mapping_id(group: &str) -> Id {
+    Id::of_content(format!("group_mapping:{group}").as_bytes())
+}
+
+pub fn role_id(name: &str) -> Id {
     Id::of_content(format!("role:{name}").as_bytes())
 }
 
@@ -107,7 +111,7 @@ async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Ap
 
     let old = store.find_all::<GroupMapping>(&Query::all()).await?.into_iter();
     let mappings = definitions.mappings.iter().map(|file| GroupMapping {
-        id: Id::of_content(format!("group_mapping:{}", file.group).as_bytes()),
+        id: mapping_id(&file.group),
         group: file.group.clone(),
         roles: file.roles.clone(),
         source: file.file_path.clone(),

@@ -61,6 +61,11 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::WebhookSettings::COLLECTION.name => {
             json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
         }
+        name if name == model::PackOverrides::COLLECTION.name => json!({"values": {"rules": {}}}),
+        name if name == model::AppliedManifest::COLLECTION.name => json!({"resources": []}),
+        name if name == model::ApplyRun::COLLECTION.name => {
+            json!({"status": "queued", "dry_run": false, "node": null, "request": {"a": value}})
+        }
         name if name == model::Permit::COLLECTION.name => json!({"token": u64::MAX}),
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),

@@ -1,0 +1,79 @@
+//! Compares a manifest with the installation. Planning changes nothing.
+
+mod access;
+mod configs;
+mod differences;
+mod inventory;
+mod keys;
+mod ledger;
+mod overrides;
+mod packs;
+
+use std::collections::BTreeMap;
+
+use api::apply::ApplyInput;
+use domain::{Result, Services};
+use model::apply::{ApplyPlan, Journal, SettingChange};
+use model::{AppliedManifest, Id, Resource};
+use serde_json::json;
+use store::{Query, StoreExt};
+
+use self::inventory::Inventory;
+use self::ledger::{Ledger, digest};
+use super::settings::is_access_control;
+use crate::install::staging::StagedPack;
+use crate::install::{InstallContext, InstallRequest};
+
+/// Maximum number of a change's details, of lines of drift, and of warnings.
+const MAX_LINES: usize = 200;
+
+pub struct Prepared {
+    pub plan: ApplyPlan,
+    pub journal: Journal,
+    /// The packs that have to be activated.
+    pub staged: Vec<StagedPack>,
+    pub request: InstallRequest,
+}
+
+pub async fn prepare(context: &InstallContext, input: &ApplyInput, user: &str) -> Result<Prepared> {
+    let (services, manifest, name) = (&*context.services, &input.manifest, input.manifest.name());
+    let mut request = packs::request(manifest, user);
+    let staged = packs::stage(context, &request).await?;
+
+    let applied = all_by(services, |applied: &AppliedManifest| applied.id).await?;
+    let mut ledger = Ledger::new(name, input.prune, applied.into_values());
+    let mut inventory = Inventory::plan(services, staged, &mut ledger).await?;
+    configs::plan(services, manifest, &inventory, &mut ledger).await?;
+    let overrides = overrides::plan(services, manifest, &inventory, &mut ledger).await?;
+    keys::plan(services, manifest, &mut ledger).await?;
+    access::plan(services, manifest, user, &mut ledger).await?;
+    let switches = packs::plan_unlisted(services, &inventory, &overrides, &mut ledger).await?;
+    let packs = Box::pin(packs::plan_staged(services, &mut inventory, &overrides, &mut request, &mut ledger)).await?;
+
+    let Ledger { resources, writes, mut changes, mut drift, mut warnings, fingerprints, .. } = ledger;
+    changes.sort_by(|a, b| (a.kind, &a.name).cmp(&(b.kind, &b.name)));
+    let digest = digest(json!([changes, fingerprints]));
+    changes.iter_mut().map(|change| &mut change.details).chain([&mut drift, &mut warnings]).for_each(shorten);
+    let is_late = |change: &SettingChange| change.after.as_ref().is_none_or(is_access_control);
+    let (late, early) = writes.into_iter().partition(is_late);
+    let record = AppliedManifest { id: Id::of_content(name.as_bytes()), name: name.to_owned(), resources };
+    Ok(Prepared {
+        plan: ApplyPlan { digest, changes, drift, warnings },
+        journal: Journal { early, packs, late, record, switches, removed_packs: Vec::from_iter(inventory.removed) },
+        staged: inventory.staged,
+        request,
+    })
+}
+
+fn shorten(lines: &mut Vec<String>) {
+    if let more @ 1.. = lines.len().saturating_sub(MAX_LINES) {
+        lines.truncate(MAX_LINES);
+        lines.push(format!("and {more} more"));
+    }
+}
+
+/// Returns all documents of a collection by a key.
+async fn all_by<T: Resource, K: Ord>(services: &Services, key: fn(&T) -> K) -> Result<BTreeMap<K, T>> {
+    let all = services.store.find_all::<T>(&Query::all()).await?;
+    Ok(all.into_iter().map(|found| (key(&found.doc), found.doc)).collect())
+}

@@ -1,0 +1,125 @@
+//! The documents that a manifest defines: their names, and the batches that write and restore them.
+
+use domain::{DomainError, Result, Services, datastore};
+use model::apply::{ManagedKind, Setting, SettingChange};
+use model::{Id, KeyValue, Resource};
+use store::{Batch, StoreExt};
+
+/// Evaluates the expression with the document of a setting, whatever its type.
+macro_rules! with_document {
+    ($setting:expr, |$document:ident| $body:expr) => {
+        match $setting {
+            Setting::Config($document) => $body,
+            Setting::Overrides($document) => $body,
+            Setting::Key($document) => $body,
+            Setting::Role($document) => $body,
+            Setting::Assignment($document) => $body,
+            Setting::Mapping($document) => $body,
+        }
+    };
+}
+
+pub fn id(setting: &Setting) -> Id {
+    with_document!(setting, |document| document.id)
+}
+
+pub fn identity(setting: &Setting) -> (ManagedKind, String) {
+    match setting {
+        Setting::Config(config) => (ManagedKind::Config, config.pack.clone()),
+        Setting::Overrides(overrides) => (ManagedKind::Overrides, overrides.pack.clone()),
+        Setting::Key(pair) => (ManagedKind::Key, pair.name.clone()),
+        Setting::Role(role) => (ManagedKind::Role, role.name.clone()),
+        Setting::Assignment(row) => (ManagedKind::Assignment, format!("{}: {}", row.user, row.role)),
+        Setting::Mapping(mapping) => (ManagedKind::Mapping, mapping.group.clone()),
+    }
+}
+
+pub fn is_access_control(setting: &Setting) -> bool {
+    matches!(setting, Setting::Role(_) | Setting::Assignment(_) | Setting::Mapping(_))
+}
+
+fn subject(change: &SettingChange) -> Option<&Setting> {
+    change.after.as_ref().or(change.before.as_ref())
+}
+
+/// Returns the batch that makes the changes. Fails if a document is no longer as the plan found it.
+pub async fn forward(services: &Services, changes: &[SettingChange]) -> Result<Batch> {
+    let mut batch = Batch::new();
+    for change in changes {
+        if !replace(services, &mut batch, change.before.as_ref(), change.after.as_ref()).await?
+            && let Some((kind, name)) = subject(change).map(identity)
+        {
+            let text = format!("Another request has changed {} \"{name}\" in the meantime.", kind.as_str());
+            return Err(DomainError::Superseded(text));
+        }
+    }
+    if changes.iter().filter_map(subject).any(is_access_control) {
+        auth::rbac::ensure_system_roles(&*services.store).await?;
+        if let Some(version) = auth::rbac::apply::version(&*services.store).await? {
+            batch.update(&version);
+        }
+    }
+    Ok(batch)
+}
+
+/// Returns the batch that undoes the changes. Documents that others have changed since stay as they are.
+pub async fn backward(services: &Services, changes: &[SettingChange]) -> Result<Batch> {
+    let mut batch = Batch::new();
+    for change in changes {
+        replace(services, &mut batch, change.after.as_ref(), change.before.as_ref()).await?;
+    }
+    Ok(batch)
+}
+
+/// Adds the write that replaces one document by the other. Returns `false` if the store doesn't have `from`.
+async fn replace(services: &Services, batch: &mut Batch, from: Option<&Setting>, to: Option<&Setting>) -> Result<bool> {
+    let rev = match from {
+        Some(from) => with_document!(from, |document| revision_if_stored(services, document).await?),
+        None => None,
+    };
+    match (from, rev, to) {
+        (Some(_), None, _) => return Ok(false),
+        (_, _, Some(to)) => with_document!(to, |document| put(batch, document, rev)),
+        (Some(from), _, None) => with_document!(from, |document| delete(batch, document, rev)),
+        (None, _, None) => {}
+    }
+    Ok(true)
+}
+
+async fn revision_if_stored<T: Resource + PartialEq>(services: &Services, document: &T) -> Result<Option<u64>> {
+    let stored = services.store.read::<T>(document.id()).await?;
+    Ok(stored.filter(|stored| stored.doc == *document).map(|stored| stored.rev))
+}
+
+fn put<T: Resource>(batch: &mut Batch, document: &T, rev: Option<u64>) {
+    match rev {
+        Some(rev) => batch.update(&model::Versioned { rev, doc: document.clone() }),
+        None => batch.insert(document),
+    };
+}
+
+fn delete<T: Resource>(batch: &mut Batch, document: &T, rev: Option<u64>) {
+    batch.delete::<T>(document.id(), rev);
+}
+
+/// Tells all nodes that the documents have changed.
+pub fn publish(services: &Services, changes: &[SettingChange]) {
+    fn one<T: Resource>(services: &Services, document: &T) {
+        services.publish_change::<T>(document.id());
+    }
+    changes.iter().filter_map(subject).for_each(|setting| with_document!(setting, |document| one(services, document)));
+}
+
+/// Dispatches the triggers for committed changes of keys.
+pub async fn dispatch_key_triggers(services: &Services, changes: &[SettingChange]) {
+    fn key(setting: Option<&Setting>) -> Option<&KeyValue> {
+        if let Setting::Key(pair) = setting? { Some(pair) } else { None }
+    }
+    for change in changes {
+        match (key(change.before.as_ref()), key(change.after.as_ref())) {
+            (old, Some(pair)) => datastore::on_written(services, old, pair).await,
+            (Some(old), None) => datastore::on_deleted(services, old).await,
+            (None, None) => {}
+        }
+    }
+}

@@ -1,0 +1,260 @@
+//! Runs of manifests: whatever fails, and wherever the node stops, all of a manifest is applied or none of it.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use content::apply::{NewRun, enqueue, run_worker};
+use content::install::{InstallContext, Progress, sync};
+use content::{RegisterRequest, register};
+use domain::{Parts, Rbac, Services, Settings};
+use model::apply::ApplyStatus;
+use model::{Action, ApplyRun, Config, Id, KeyValue, Pack, PackOverrides, Resource, Role, Rule};
+use serde_json::{Value, json};
+use store::sqlite::{SqliteOptions, SqliteStore};
+use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use crate::intercept::{Intercept, Intercepted};
+
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// A store at one of whose commits the node stops, or gets an error.
+#[derive(Debug)]
+struct Faulty {
+    inner: SqliteStore,
+    /// Number of commits before the fault; negative for none.
+    remaining: AtomicI64,
+    stops_node: AtomicBool,
+    stopped: Notify,
+}
+
+#[async_trait]
+impl Intercept for Faulty {
+    fn inner(&self) -> &dyn Store {
+        &self.inner
+    }
+
+    async fn commit(&self, batch: Batch) -> store::Result<Vec<WriteOutcome>> {
+        if self.remaining.fetch_sub(1, Ordering::SeqCst) != 0 {
+            return self.inner.commit(batch).await;
+        }
+        if !self.stops_node.load(Ordering::SeqCst) {
+            return Err(StoreError::Unavailable("injected fault".to_owned()));
+        }
+        self.stopped.notify_one();
+        std::future::pending().await
+    }
+}
+
+struct Node {
+    context: InstallContext,
+    store: Arc<Intercepted<Faulty>>,
+    dir: tempfile::TempDir,
+}
+
+impl Node {
+    async fn new() -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let inner = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
+        let faulty = Faulty { inner, remaining: (-1).into(), stops_node: false.into(), stopped: Notify::new() };
+        let node = Self::with_store(dir, Arc::new(Intercepted(faulty)));
+        content::register::register_trigger_types(&node.context.services).await.unwrap();
+        node.register("core").await;
+        node
+    }
+
+    fn with_store(dir: tempfile::TempDir, store: Arc<Intercepted<Faulty>>) -> Self {
+        std::fs::create_dir(dir.path().join("packs")).unwrap();
+        let settings = Settings {
+            pack_dirs: vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../packs"), dir.path().join("packs")],
+            base_path: dir.path().to_owned(),
+            runner_types: runners::registry::declarations().into_iter().collect(),
+            ..Settings::default()
+        };
+        let services = Services::new(Parts::single_node(store.clone(), settings, Rbac::Off));
+        let context = InstallContext {
+            services,
+            python: None,
+            environment: Vec::new(),
+            user: None,
+            progress: Progress::default(),
+        };
+        Self { context, store, dir }
+    }
+
+    async fn register(&self, pack: &str) {
+        let request = RegisterRequest { packs: Some(vec![pack.to_owned()]), kinds: None, fail_on_failure: true };
+        register(&self.context.services, &request).await.unwrap();
+    }
+
+    /// Returns a manifest in which everything depends on `number`, except for the rule `shop.steady`.
+    fn manifest(&self, number: u32) -> Value {
+        let pack = |name: &str, rules: &[&str]| {
+            let dir = self.dir.path().join(format!("{name}-{number}"));
+            write(
+                &dir.join("pack.yaml"),
+                &format!("{{name: {name}, description: d, version: {number}.0.0, author: a}}"),
+            );
+            for rule in rules {
+                let rest = "enabled: true, trigger: {type: core.st2.key_value_pair.update}, action: {ref: core.noop}";
+                write(&dir.join(format!("rules/{rule}.yaml")), &format!("{{name: {rule}, {rest}}}"));
+            }
+            json!({"source": dir})
+        };
+        let name = format!("only{number}");
+        json!({
+            "packs": [pack("shop", &["steady", &name]), pack(&name, &["own"])],
+            "configs": {"shop": {"number": number}},
+            "overrides": {"core": {"actions": {"exceptions": {"echo": {"enabled": number == 1}}}}},
+            "keys": {&name: "x"},
+            "roles": [{"name": name}],
+        })
+    }
+
+    async fn enqueue(&self, number: u32, expected_plan: Option<Id>) -> Id {
+        let input = json!({"manifest": self.manifest(number), "prune": true, "expected_plan": expected_plan});
+        let (id, input) = (Id::fresh(self.context.services.now()), serde_json::from_value(input).unwrap());
+        enqueue(&self.context.services, NewRun { id, user: "ana".to_owned(), input, dry_run: false }).await.unwrap().id
+    }
+
+    /// Runs the worker until the run has completed, and starts it again if the node stops.
+    async fn complete(&self, id: Id) -> ApplyRun {
+        let completed = async {
+            loop {
+                let run = self.store.read::<ApplyRun>(id).await.unwrap().unwrap().doc;
+                if run.status.is_completed() {
+                    return run;
+                }
+                // Spares the worker its pause after an error.
+                self.context.services.publish_change::<ApplyRun>(id);
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        let mut completed = std::pin::pin!(tokio::time::timeout(TIMEOUT, completed));
+        loop {
+            tokio::select! {
+                run = &mut completed => return run.unwrap(),
+                () = run_worker(&self.context, CancellationToken::new()) => unreachable!(),
+                () = self.store.0.stopped.notified() => {}
+            }
+            // Writes that were under way end before the node starts again.
+            self.store.health_check().await.unwrap();
+        }
+    }
+
+    async fn apply(&self, number: u32) -> Value {
+        assert_eq!(self.complete(self.enqueue(number, None).await).await.error, None);
+        self.state().await
+    }
+
+    async fn state(&self) -> Value {
+        let file = |path: &str| std::fs::read_to_string(self.dir.path().join(path)).ok();
+        json!([
+            self.rows(|pack: &Pack| json!([pack.reference, pack.version])).await,
+            self.rows(|rule: &Rule| json!([rule.reference, rule.enabled])).await,
+            self.rows(|config: &Config| json!(config.values)).await,
+            self.rows(|overrides: &PackOverrides| json!(overrides.values)).await,
+            self.rows(|pair: &KeyValue| json!(pair.name)).await,
+            self.rows(|role: &Role| json!(role.name)).await,
+            self.is_echo_enabled().await,
+            (["packs/shop/pack.yaml", "packs/only1/pack.yaml", "packs/only2/pack.yaml", "configs/shop.yaml"].map(file)),
+        ])
+    }
+
+    async fn rows<T: Resource>(&self, show: fn(&T) -> Value) -> Vec<Value> {
+        let mut rows: Vec<_> =
+            self.store.find_all(&Query::all()).await.unwrap().iter().map(|row| show(&row.doc)).collect();
+        rows.sort_by_key(Value::to_string);
+        rows
+    }
+
+    async fn is_echo_enabled(&self) -> bool {
+        self.store.find_first::<Action>(&Query::eq("ref", "core.echo")).await.unwrap().unwrap().enabled
+    }
+}
+
+fn write(path: &Path, text: &str) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, text).unwrap();
+}
+
+/// Puts the fault at each commit of a run in turn.
+async fn check_all_or_nothing(stops_node: bool) {
+    let node = Node::new().await;
+    node.store.0.stops_node.store(stops_node, Ordering::SeqCst);
+    node.apply(2).await;
+    let mut rule = node.store.find_first::<Rule>(&Query::eq("ref", "shop.steady")).await.unwrap().unwrap();
+    rule.doc.enabled = false;
+    node.store.update(rule).await.unwrap();
+    let states = [node.state().await, node.apply(1).await];
+    assert!(states[0] != states[1] && states[1][1].as_array().unwrap().contains(&json!(["shop.steady", false])));
+    let (mut current, mut failures) = (1, 0);
+    for commits in 0..200 {
+        let id = node.enqueue(3 - current, None).await;
+        node.store.0.remaining.store(commits, Ordering::SeqCst);
+        let run = node.complete(id).await;
+        let has_passed_all = node.store.0.remaining.swap(-1, Ordering::SeqCst) >= 0;
+        match run.status {
+            ApplyStatus::Succeeded => current = 3 - current,
+            _ => failures += 1,
+        }
+        assert_eq!(node.state().await, states[current as usize % 2], "after {commits} commits: {:?}", run.error);
+        if has_passed_all {
+            return assert!(failures > 3 && run.error.is_none(), "{failures} failures, then {:?}", run.error);
+        }
+    }
+    panic!("no run got past its last commit");
+}
+
+#[tokio::test]
+async fn node_that_stops_at_any_commit_applies_all_or_nothing() {
+    Box::pin(check_all_or_nothing(true)).await;
+}
+
+#[tokio::test]
+async fn failure_of_any_commit_applies_all_or_nothing() {
+    Box::pin(check_all_or_nothing(false)).await;
+}
+
+#[tokio::test]
+async fn runs_follow_each_other_and_an_outdated_plan_is_rejected() {
+    let node = Node::new().await;
+    let expected = node.apply(2).await;
+    let (first, second) = (node.enqueue(1, None).await, node.enqueue(2, None).await);
+    assert_eq!(node.complete(second).await.error, None);
+    assert_eq!(node.state().await, expected);
+    let approved = node.complete(first).await.plan.map(|plan| plan.digest);
+    assert_eq!(node.complete(node.enqueue(1, approved).await).await.error, None);
+    let outdated = node.complete(node.enqueue(1, approved).await).await;
+    assert!(outdated.error.unwrap().contains("since the plan was shown"));
+}
+
+#[tokio::test]
+async fn overrides_hold_whichever_node_registers() {
+    let first = Node::new().await;
+    let second = Node::with_store(tempfile::tempdir().unwrap(), first.store.clone());
+    let [original, copy] = [&first, &second].map(|node| node.dir.path().join("overrides/core.yaml"));
+    write(&original, "actions: {exceptions: {echo: {enabled: false}}}");
+    first.register("core").await;
+    second.register("core").await;
+    assert!(!second.is_echo_enabled().await);
+
+    let copied = async {
+        while !second.dir.path().join("overrides/.synced/core").exists() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::select! {
+        copied = tokio::time::timeout(TIMEOUT, copied) => copied.unwrap(),
+        () = sync::run_sync(&second.context, CancellationToken::new()) => unreachable!(),
+    }
+    // Deleting the copy removes the override, and the outdated original doesn't bring it back.
+    std::fs::remove_file(copy).unwrap();
+    second.register("core").await;
+    first.register("core").await;
+    assert!(first.is_echo_enabled().await && original.exists());
+}
