@@ -2,21 +2,22 @@
 
 use api::actions::GetAction;
 use api::packs::GetPackFile;
-use api::workflows::InspectWorkflow;
+use api::workflows::{InspectWorkflow, InspectionQuery};
 use api_client::IntoRequest;
 use serde_json::Value;
 
-use crate::args::option;
+use crate::args::{flag, option};
 use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::output::{layout, value};
-use crate::terminal::print_line;
+use crate::terminal::{print_line, print_line_to_stderr};
 
 pub fn commands() -> Vec<Command> {
     let args = [
         option("--file", "File with the workflow definition"),
         option("--action", "Reference of the action that runs the workflow"),
+        flag("--strict", "Exit with 1 if there are errors or warnings"),
     ];
     let about = "Find errors in a workflow definition";
     vec![Command::new("inspect", about, args, inspect)]
@@ -38,14 +39,28 @@ async fn inspect(context: &Context) -> Result<()> {
         }
         _ => return Err(Error::failed("specify either --file or --action")),
     };
-    let errors = context.client.send(InspectWorkflow.text(definition)).await?.documents();
+    let request = InspectWorkflow.query(&InspectionQuery { warnings: Some(true) }).text(definition);
+    let faults = context.client.send(request).await?.documents();
+    let (is_strict, is_clean) = (context.matches.has("strict"), faults.is_empty());
+    // Scripts read standard output, so it has the additional warnings only if they count as failures.
+    let is_advice = |fault: &Value| !is_strict && fault["severity"] == "warning" && fault["type"] == "semantic";
+    let (warnings, errors): (Vec<Value>, Vec<Value>) = faults.into_iter().partition(is_advice);
+    for warning in &warnings {
+        let (place, message) = (value::text(warning, "spec_path"), value::text(warning, "message"));
+        print_line_to_stderr(&format!("Warning: {place}: {message}"));
+    }
     match errors.is_empty() {
         true => print_line("No errors found in workflow definition."),
         false => print_line(&pycompat::yaml::Style { indent: 2, ..layout::DOCUMENT }.write(&Value::Array(errors))),
     }
-    Ok(())
+    if is_strict && !is_clean { Err(Error::Exit(1)) } else { Ok(()) }
 }
 
 fn read(path: &str) -> Result<String> {
-    std::fs::read_to_string(path).map_err(|_| Error::failed(format!("File \"{path}\" does not exist on local system.")))
+    let unreadable = |reason: String| Error::failed(format!("File \"{path}\" can't be read: {reason}"));
+    let bytes = std::fs::read(path).map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => Error::failed(format!("File \"{path}\" does not exist on local system.")),
+        _ => unreadable(error.to_string()),
+    })?;
+    model::text::decode(bytes).map_err(unreadable)
 }

@@ -20,7 +20,7 @@ use crate::listen::{Addresses, reachable};
 const SLOW_STOP_DELAY: Duration = Duration::from_secs(1);
 
 /// Prints a line. Errors are ignored, because standard output may be closed.
-fn say(text: &str) {
+pub fn say(text: &str) {
     let _ = writeln!(std::io::stdout(), "{text}");
 }
 

@@ -1,104 +1,137 @@
-//! `squall pack validate` and `validate-config`: check the files of a pack as registration does, without a node.
+//! `squall pack validate` and `validate-config`: check a pack or its configuration without a node.
 
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use content::{BootstrapOptions, PackDir, bootstrap, checks, pack_dir, register};
-use domain::{Parts, Rbac, Services, Settings};
-use model::WorkflowLanguage;
-use serde_json::Value;
-use store::{SqliteOptions, SqliteStore};
-use workflow::orquesta::InspectionFault;
-use workflow::{chain, orquesta};
+use clap::{Args, ValueEnum};
+use content::lint::{self, Environment, Finding, Report, Severity};
+use content::{PackDir, checks, pack_dir};
+use serde::Serialize;
+use tempfile::TempDir;
 
-use crate::command::print;
+use crate::command::{ExitError, print};
 use crate::system_packs;
 
-/// Prints the invalid files of the pack in `directory`, and fails if there are any. Also warns about actions that can
-/// be registered, but will fail, and about timers that will fire at another time than they say. The system packs are
-/// registered in a new store first, because a pack may use their trigger types.
-pub async fn run(directory: &Path) -> Result<()> {
-    let path = directory.canonicalize().with_context(|| format!("can't read {}", directory.display()))?;
-    let scratch = tempfile::Builder::new().prefix("squall-validate-").tempdir()?;
-    let data_dir = scratch.path().to_owned();
-    let system_packs_dir = system_packs::unpack(&data_dir).context("can't unpack the system packs")?;
-    let settings = Settings {
-        pack_dirs: system_packs::directories(&system_packs_dir, []),
-        base_path: data_dir.clone(),
-        runner_types: crate::run::runner_types(),
-        ..Settings::default()
-    };
-    let services = Services::new(Parts::single_node(
-        Arc::new(SqliteStore::open(SqliteOptions::new(data_dir.join("store.db"))).await?),
-        settings,
-        Rbac::Off,
-    ));
-    bootstrap(&services, &BootstrapOptions { system_packs_dir, data_dir }).await?;
-    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let dir = PackDir { name, path };
-    let (pack, errors) = register::check_with_rules(&services, dir.clone()).await?;
-    for error in &errors {
-        print(error)?;
-    }
-    for fault in tokio::task::spawn_blocking(move || [action_faults(&dir), rule_faults(&dir)].concat()).await? {
-        print(&format!("Warning: {fault}"))?;
-    }
-    ensure!(errors.is_empty(), "{} invalid files in the pack {}", errors.len(), pack.name);
-    print(&format!("The pack {} is valid", pack.name))
+#[derive(Debug, Args)]
+pub struct ValidateArguments {
+    /// The pack's directory.
+    #[arg(default_value = ".")]
+    directory: PathBuf,
+    /// Fail on warnings too.
+    #[arg(long)]
+    strict: bool,
+    /// Output format. With github, the findings become annotations in GitHub Actions.
+    #[arg(long, value_enum, default_value = "text")]
+    format: Format,
+    /// Another pack, or a directory of packs, that this one refers to; may be repeated.
+    #[arg(long, value_name = "DIR")]
+    packs_dir: Vec<PathBuf>,
+    /// Python interpreter that checks the syntax of Python files.
+    #[arg(long, value_name = "PYTHON", default_value = "python3")]
+    python: PathBuf,
 }
 
-/// Returns the faults in the files that actions run: those that are missing, and invalid workflows.
-fn action_faults(pack: &PackDir) -> Vec<String> {
-    let mut faults = Vec::new();
-    for metadata in pack.metadata_files("actions") {
-        let Ok(action) = pack_dir::read_object(&metadata) else { continue };
-        let field = |name: &str| action.get(name).and_then(Value::as_str).unwrap_or_default();
-        let (runner, entry_point) = (field("runner_type"), field("entry_point"));
-        let language = WorkflowLanguage::from_current_runner_type(runner);
-        let is_workflow = matches!(language, Some(WorkflowLanguage::Orquesta | WorkflowLanguage::ActionChain));
-        if entry_point.is_empty() || !(is_workflow || runner.ends_with("-script")) {
-            continue;
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+    Github,
+}
+
+#[derive(Serialize)]
+struct JsonReport<'a> {
+    valid: bool,
+    errors: usize,
+    warnings: usize,
+    #[serde(flatten)]
+    report: &'a Report,
+}
+
+/// Prints the findings of a pack. Fails if there are errors, or with `--strict` if there are warnings.
+pub async fn run(arguments: ValidateArguments) -> Result<()> {
+    let ValidateArguments { directory, strict, format, packs_dir, python } = arguments;
+    let given = directory.clone();
+    let open = move || anyhow::Ok((open_pack(&given)?, other_packs(&packs_dir)?));
+    let (dir, (packs, _unpacked)) = tokio::task::spawn_blocking(open).await??;
+    // GitHub expects paths from the root of the repository.
+    let root = std::env::var_os("GITHUB_WORKSPACE").map_or_else(std::env::current_dir, |root| Ok(root.into()))?;
+    let in_repository = dir.path.strip_prefix(root).unwrap_or(&directory).to_owned();
+    let runner_types = crate::run::runner_types();
+    let environment = Environment { runner_types: &runner_types, packs: &packs, installation: None, python: &python };
+    let report = lint::check(dir, environment).await?;
+    let (errors, warnings) = (report.count(Severity::Error), report.count(Severity::Warning));
+    let valid = errors == 0 && (warnings == 0 || !strict);
+    if format == Format::Json {
+        print(&serde_json::to_string_pretty(&JsonReport { valid, errors, warnings, report: &report })?)?;
+    } else {
+        for finding in &report.findings {
+            print(&match format {
+                Format::Github => annotation(&below(&in_repository, finding)),
+                _ => below(&directory, finding).to_string(),
+            })?;
         }
-        let path = pack.path.join("actions").join(entry_point);
-        let found = match std::fs::read(&path) {
-            Ok(bytes) if is_workflow => workflow_faults(runner, bytes),
-            Ok(_) => Vec::new(),
-            Err(error) => vec![error.to_string()],
-        };
-        let shown = pack.relative(&path);
-        faults.extend(found.into_iter().map(|fault| format!("{shown}: {fault}")));
+        if !report.unchecked_packs.is_empty() {
+            let packs = report.unchecked_packs.join(", ");
+            print(&format!("References to these packs weren't checked; add them with --packs-dir: {packs}"))?;
+        }
+        print(&match (valid, report.findings.is_empty()) {
+            (true, true) => format!("The pack {} is valid", report.pack),
+            (true, false) => format!("The pack {} is valid, with {}", report.pack, totals(&report)),
+            (false, _) => format!("The pack {} has {}", report.pack, totals(&report)),
+        })?;
     }
-    faults
+    if valid { Ok(()) } else { Err(ExitError(1).into()) }
 }
 
-/// Returns the warnings about the timers of valid rules.
-fn rule_faults(pack: &PackDir) -> Vec<String> {
-    let warning = |file: &Path| {
-        let rule = checks::rule(&pack_dir::read_object(file).ok()?, &pack.name).ok()?;
-        let warning = model::timer::warning(&rule.trigger_type, &rule.trigger_parameters)?;
-        Some(format!("{}: {warning}", pack.relative(file)))
-    };
-    pack.metadata_files("rules").into_iter().filter_map(|file| warning(&file)).collect()
+/// Returns the pack in a directory that a user has named. Blocks.
+pub fn open_pack(directory: &Path) -> Result<PackDir> {
+    let path = directory.canonicalize().with_context(|| format!("can't read {}", directory.display()))?;
+    ensure!(path.is_dir(), "{} is a file: name the pack's directory", directory.display());
+    let has_manifest =
+        path.join("pack.yaml").try_exists().with_context(|| format!("can't read {}", directory.display()))?;
+    ensure!(has_manifest, "{} is not a pack: it has no pack.yaml", directory.display());
+    Ok(lint::pack_at(path))
 }
 
-fn workflow_faults(runner: &str, bytes: Vec<u8>) -> Vec<String> {
-    let text = match model::text::decode(bytes) {
-        Ok(text) => text,
-        Err(error) => return vec![error],
-    };
-    if runner == WorkflowLanguage::ActionChain.runner_type() {
-        let document = pycompat::yaml::load(&text).map_err(|error| error.to_string());
-        return document.and_then(chain::Definition::read).err().into_iter().collect();
+/// Returns the packs in these directories and the system packs, which exist as long as the temporary directory. Blocks.
+fn other_packs(directories: &[PathBuf]) -> Result<(Vec<PackDir>, TempDir)> {
+    let mut packs = Vec::new();
+    for directory in directories {
+        let inside = pack_dir::all(std::slice::from_ref(directory)).into_iter().map(|pack| pack.path);
+        let before = packs.len();
+        packs.extend(std::iter::once(directory.clone()).chain(inside).filter_map(|path| open_pack(&path).ok()));
+        ensure!(packs.len() > before, "--packs-dir: there is no pack in {}", directory.display());
     }
-    let with_place = |fault: InspectionFault| match fault.spec_path {
-        Some(place) => format!("{place}: {}", fault.message),
-        None => fault.message,
+    let scratch = tempfile::Builder::new().prefix("squall-validate-").tempdir()?;
+    let unpacked = system_packs::unpack(scratch.path()).context("can't unpack the system packs")?;
+    let system = pack_dir::all(&system_packs::directories(&unpacked, []));
+    // The content of `default` differs in each installation.
+    packs.extend(system.into_iter().filter(|pack| pack.name != "default"));
+    Ok((packs, scratch))
+}
+
+/// Returns a finding with the pack's directory before its file, so that terminals and editors can open it.
+pub fn below(directory: &Path, finding: &Finding) -> Finding {
+    let file = directory.strip_prefix(".").unwrap_or(directory).join(&finding.file).display().to_string();
+    Finding { file, ..finding.clone() }
+}
+
+/// Returns a text such as `1 error and 2 warnings`.
+pub fn totals(report: &Report) -> String {
+    let total = |severity: Severity| match report.count(severity) {
+        0 => None,
+        1 => Some(format!("1 {severity}")),
+        count => Some(format!("{count} {severity}s")),
     };
-    match orquesta::Document::load(&text) {
-        Ok(document) => orquesta::inspect(&document, &["st2", "parent"]).into_iter().map(with_place).collect(),
-        Err(error) => vec![error.to_string()],
-    }
+    [Severity::Error, Severity::Warning].into_iter().filter_map(total).collect::<Vec<_>>().join(" and ")
+}
+
+/// Returns a workflow command of GitHub Actions.
+fn annotation(finding: &Finding) -> String {
+    let Finding { file, line, column, severity, code, message } = finding;
+    let escape = |text: &str| text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
+    let file = escape(file).replace(':', "%3A").replace(',', "%2C");
+    format!("::{severity} file={file},line={line},col={column},title={code}::{}", escape(message))
 }
 
 /// Checks the values of a pack's configuration, and fails if one is invalid. The file has the pack's name.

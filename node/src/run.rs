@@ -27,6 +27,7 @@ use crate::health::NodeReadiness;
 use crate::listen::{self, Ports};
 use crate::membership::Membership;
 use crate::node_report::publish_node_report;
+use crate::pack_watch::{self, WatchedPack};
 use crate::public_names::PublicNames;
 use crate::roles::{RoleContext, Roles};
 use crate::secrets::{self, Secrets};
@@ -38,12 +39,14 @@ use crate::web_url::web_url;
 use crate::{console, signals, start_guards, system_packs};
 
 /// Options of a command that aren't part of the configuration.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct RunOptions {
     /// Print the node's addresses and first steps to standard output.
     pub greet: bool,
     /// Register the pack `demo` and print executions as they end.
     pub demo: bool,
+    /// Packs to register whenever their files change.
+    pub watch: Vec<WatchedPack>,
 }
 
 /// Runs a node until it is told to stop. Everything that it started has ended when this returns.
@@ -113,8 +116,22 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
         console::introduce_demo();
     }
 
+    let installer = content::InstallContext {
+        services: services.clone(),
+        python: config.runners.python.clone(),
+        environment: Vec::new(),
+        user: users.python_user.clone(),
+        progress: content::install::Progress::default(),
+    };
+    let stop_watching = stop.child_token();
+    let watching = tokio::spawn(pack_watch::run(extras.watch, installer, data.root.clone(), stop_watching.clone()));
+
     let outcome = roles.until(stop).await;
     tracing::info!("stopping");
+    stop_watching.cancel();
+    if let Err(error) = watching.await {
+        tracing::error!(%error, "the task that watches packs failed");
+    }
     let explained = extras.greet.then(|| console::explain_slow_stop(config.node.stop_timeout));
     readiness.stop();
     // Other nodes take the duties over while this node still answers clients that don't know yet that it is stopping.

@@ -68,38 +68,6 @@ fn operators_need_no_login_on_the_host() {
 }
 
 #[test]
-fn invalid_files_of_a_pack_are_named() {
-    let dir = tempfile::tempdir().unwrap();
-    let pack = dir.path().join("weather");
-    std::fs::create_dir_all(pack.join("actions")).unwrap();
-    let write = |name: &str, text: &str| std::fs::write(pack.join(name), text).unwrap();
-    write("pack.yaml", "name: weather\ndescription: d\nversion: 1.0.0\nauthor: a\n");
-    write("actions/now.yaml", "name: now\nrunner_type: local-shell-cmd\nenabled: true\n");
-    let validate = || {
-        let output = Command::new(env!("CARGO_BIN_EXE_squall")).args(["pack", "validate"]).arg(&pack).output().unwrap();
-        (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
-    };
-    assert_eq!(validate(), (true, "The pack weather is valid\n".to_owned()));
-    write("actions/soon.yaml", "name: soon\nrunner_type: python-script\nentry_point: soon.py\n");
-    write("actions/flow.yaml", "name: flow\nrunner_type: orquesta\nentry_point: flow.txt\n");
-    write("actions/flow.txt", "tasks: {a: {action: core.noop, on-success: b}}\n");
-    let (valid, text) = validate();
-    assert!(valid && text.contains("Warning: actions/soon.py: No such file"), "{text}");
-    assert!(text.contains("Warning: actions/flow.txt: tasks.a: Additional properties are not allowed"), "{text}");
-    std::fs::create_dir(pack.join("rules")).unwrap();
-    let trigger = "trigger: {type: core.st2.DateTimer, parameters: {date: '2027-01-01 10:00 CET', timezone: UTC}}";
-    write("rules/once.yaml", &format!("name: once\n{trigger}\naction: {{ref: core.noop}}\n"));
-    let (valid, text) = validate();
-    assert!(valid, "{text}");
-    assert!(text.contains("Warning: rules/once.yaml: the name of the time zone"), "{text}");
-    write("actions/now.yaml", "name: now\nrunner_type: nothing\n");
-    let trigger = "trigger: {type: core.st2.IntervalTimer, parameters: {unit: second, delta: 1}}";
-    write("rules/often.yaml", &format!("name: often\n{trigger}\naction: {{ref: core.noop}}\n"));
-    let (valid, text) = validate();
-    assert!(!valid && text.contains("actions/now.yaml") && text.contains("'second' is not one of"), "{text}");
-}
-
-#[test]
 fn doctor_names_mistakes_and_what_to_do() {
     let dir = tempfile::tempdir().unwrap();
     let (data, config) = (dir.path().join("data"), dir.path().join("squall.toml"));

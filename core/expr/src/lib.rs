@@ -21,6 +21,6 @@ pub mod workflow;
 mod yaql;
 
 pub use error::RenderError;
-pub use jinja::{Context, is_template, render, render_lenient, render_text};
+pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_text, template_names};
 pub use keys::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
 pub use pycompat::TextCache;

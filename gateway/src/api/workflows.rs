@@ -36,7 +36,15 @@ impl Handler for InspectWorkflow {
         let as_json = ctx.header("content-type").is_some_and(|kind| kind.starts_with("application/json"));
         // Clients also send the text as a JSON string.
         let quoted = if as_json { serde_json::from_str::<String>(text).ok() } else { None };
-        Response::json(&engine(&ctx)?.inspect(quoted.as_deref().unwrap_or(text)).await?)
+        let definition = quoted.as_deref().unwrap_or(text);
+        let wants_warnings = Self::query(&ctx)?.warnings == Some(true);
+        let mut faults = engine(&ctx)?.inspect(definition).await?;
+        if wants_warnings {
+            let definition = definition.to_owned();
+            let warnings = tokio::task::spawn_blocking(move || content::lint::workflow_warnings(&definition));
+            faults.extend(warnings.await.map_err(ApiError::internal)?);
+        }
+        Response::json(&faults)
     }
 }
 

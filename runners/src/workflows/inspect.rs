@@ -8,7 +8,7 @@ use domain::{DomainError, Services};
 use expr::TextCache;
 use model::Object;
 use serde_json::Value;
-use workflow::mistral::{self, Call, Workbook, is_standard_action};
+use workflow::mistral::{self, PackCall, Workbook};
 use workflow::orquesta::{Definition, Document, InspectionFault, LoadError, inspect};
 
 /// Variables that every workflow gets.
@@ -60,6 +60,15 @@ pub async fn examine(
     services: &Services,
     text: String,
 ) -> Result<Result<(Document, Vec<WorkflowFault>), LoadError>, DomainError> {
+    examine_for(services, None, text).await
+}
+
+/// Like [`examine`], with the actions as the execution of a subworkflow sees them.
+pub async fn examine_for(
+    services: &Services,
+    subworkflow: Option<&model::Execution>,
+    text: String,
+) -> Result<Result<(Document, Vec<WorkflowFault>), LoadError>, DomainError> {
     let read = match INSPECTED.get(&text) {
         Some(known) => known,
         None => {
@@ -76,9 +85,9 @@ pub async fn examine(
     };
     let calls = inspected.definition.tasks.iter().filter_map(|(name, task)| {
         let (place, keys) = (format!("tasks.{name}"), ["action", "input"]);
-        Some(ActionCall { place, keys, action: task.action.as_deref()?, input: &task.input })
+        Some(PackCall { place, keys, action: task.action.as_deref()?, input: &task.input })
     });
-    let ContentFaults { actions, inputs } = content(services, calls.collect()).await?;
+    let ContentFaults { actions, inputs } = content(services, subworkflow, calls.collect()).await?;
     let mut faults = [actions, inputs].concat();
     faults.sort_by(|a, b| (&a.schema_path, &a.spec_path).cmp(&(&b.schema_path, &b.spec_path)));
     faults.extend(inspected.faults.iter().cloned());
@@ -98,6 +107,15 @@ pub struct MistralFile {
 
 /// Reads a Mistral workflow or workbook and looks for faults. Returns the reason if it is neither.
 pub async fn examine_mistral(services: &Services, text: String) -> Result<Result<MistralFile, String>, DomainError> {
+    examine_mistral_for(services, None, text).await
+}
+
+/// Like [`examine_mistral`], with the actions as the execution of a subworkflow sees them.
+pub async fn examine_mistral_for(
+    services: &Services,
+    subworkflow: Option<&model::Execution>,
+    text: String,
+) -> Result<Result<MistralFile, String>, DomainError> {
     let work = move || {
         let (document, duplicate) = pycompat::yaml::load_with_duplicate(&text).map_err(|error| error.to_string())?;
         if !mistral::is_mistral(&document) {
@@ -113,28 +131,8 @@ pub async fn examine_mistral(services: &Services, text: String) -> Result<Result
         Ok(read) => read,
         Err(error) => return Ok(Err(error)),
     };
-    let prefix = if workbook.name.is_empty() { "" } else { "workflows." };
-    let mut calls = Vec::new();
-    // Other names are resolved by the workbook or by Mistral's own actions.
-    let is_of_pack = |action: &String| !workbook.actions.contains_key(action) && !is_standard_action(action);
-    for (workflow, definition) in &workbook.workflows {
-        for (name, task) in &definition.tasks {
-            let (key, action) = match &task.call {
-                Call::Action(action) if is_of_pack(action) => ("action", action),
-                Call::Workflow(action) if action.contains('.') && workbook.find(action).is_none() => {
-                    ("workflow", action)
-                }
-                _ => continue,
-            };
-            let place = format!("{prefix}{workflow}.tasks.{name}");
-            calls.push(ActionCall { place, keys: [key, "input"], action, input: &task.input });
-        }
-    }
-    for (name, action) in workbook.actions.iter().filter(|(_, action)| is_of_pack(&action.base)) {
-        let (place, keys) = (format!("actions.{name}"), ["base", "base-input"]);
-        calls.push(ActionCall { place, keys, action: &action.base, input: &action.base_input });
-    }
-    let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, calls).await?;
+    let calls = workbook.pack_calls();
+    let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, subworkflow, calls).await?;
     warnings.extend(duplicate.map(|duplicate| {
         WorkflowFault::new(WorkflowFaultKind::Syntax, format!("{duplicate}; its last value is used."))
     }));
@@ -149,15 +147,6 @@ pub async fn examine_mistral(services: &Services, text: String) -> Result<Result
     Ok(Ok(MistralFile { document, errors, warnings }))
 }
 
-struct ActionCall<'a> {
-    /// Path of the task or ad-hoc action.
-    place: String,
-    /// Its keys with the name and the input of the action that it runs.
-    keys: [&'static str; 2],
-    action: &'a str,
-    input: &'a Value,
-}
-
 /// Faults in the use of actions from packs.
 #[derive(Default)]
 struct ContentFaults {
@@ -168,14 +157,18 @@ struct ContentFaults {
 }
 
 /// Reports tasks whose actions don't exist or don't accept the given parameters.
-async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<ContentFaults, DomainError> {
+async fn content(
+    services: &Services,
+    subworkflow: Option<&model::Execution>,
+    calls: Vec<PackCall<'_>>,
+) -> Result<ContentFaults, DomainError> {
     let mut found = ContentFaults::default();
     let fault = |message: String, spec_path: String, below: &str| WorkflowFault {
         spec_path: Some(spec_path),
         schema_path: Some(format!("{TASK}.properties.{below}")),
         ..WorkflowFault::new(WorkflowFaultKind::Content, message)
     };
-    for ActionCall { place, keys: [key, input_key], action: reference, input } in calls {
+    for PackCall { place, keys: [key, input_key], action: reference, input } in calls {
         if is_expression(reference) {
             continue;
         }
@@ -184,7 +177,11 @@ async fn content(services: &Services, calls: Vec<ActionCall<'_>>) -> Result<Cont
             found.actions.push(fault(message, format!("{place}.{key}"), "action"));
             continue;
         }
-        let Some(action) = services.catalog.action(reference).await? else {
+        let former = match subworkflow {
+            Some(execution) => content::former_actions::resolve(services, execution, reference).await?.former,
+            None => None,
+        };
+        let Some(action) = former.or(services.catalog.action(reference).await?) else {
             // The scanner leaves parameters in the name if it recognises none of them.
             let advice = if reference.contains('=') { " Write inline parameters as name=\"value\"." } else { "" };
             let message = format!("The action \"{reference}\" is not registered in the database.{advice}");

@@ -20,11 +20,17 @@ use crate::list::SecretsQuery;
 
 endpoints! {
     /// The body is the text of the definition.
-    InspectWorkflow: Api POST "/workflows/inspect", body: Text => Vec<WorkflowFault>;
+    InspectWorkflow: Api POST "/workflows/inspect", query: InspectionQuery, body: Text => Vec<WorkflowFault>;
     TryWorkflow: Api POST "/workflows/try", query: SecretsQuery, body: WorkflowDraft => Execution, status: CREATED;
     GetWorkflowView { id }: Api GET "/executions/{id}/workflow", query: WorkflowViewQuery => WorkflowView;
     EvaluateExpressions: Api POST "/expressions/evaluate", query: SecretsQuery, body: EvaluationInput
         => Vec<Evaluation>;
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct InspectionQuery {
+    /// Also returns likely mistakes in an Orquesta workflow, with the severity `warning`.
+    pub warnings: Option<bool>,
 }
 
 /// A fault of a workflow's definition.

@@ -20,6 +20,7 @@ use serde_json::Value;
 
 use crate::jsonpath::JsonPath;
 pub use input::MatchInput;
+pub use operators::names as operator_names;
 use operators::Operator;
 use pattern::Pattern;
 use search::Search;

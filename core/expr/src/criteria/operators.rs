@@ -53,7 +53,8 @@ const OPERATORS: &[(&str, Operator)] = &[
     ("search", Search),
 ];
 
-pub(super) fn names() -> impl Iterator<Item = &'static str> {
+/// Returns the names of all operators.
+pub fn names() -> impl Iterator<Item = &'static str> {
     OPERATORS.iter().flat_map(|(names, _)| names.split(' '))
 }
 

@@ -12,6 +12,7 @@ mod dialect;
 pub(crate) mod engine;
 pub(crate) mod errors;
 pub(crate) mod guards;
+mod inspection;
 pub(crate) mod limits;
 pub(crate) mod lookups;
 pub(crate) mod mutable;
@@ -32,6 +33,7 @@ use engine::{Compiled, LENIENT, Variables};
 use syntax_errors::Source;
 
 pub use engine::is_template;
+pub use inspection::{TemplateNames, template_names};
 
 /// Variables and datastore that templates can read.
 #[derive(Debug, Clone)]

@@ -42,6 +42,11 @@ pub fn variables(value: &Value) -> Vec<Variable> {
     found
 }
 
+/// Returns the names of the functions that either language has.
+pub fn function_names() -> impl Iterator<Item = &'static str> {
+    yaql::function_names().chain(template::global_names())
+}
+
 /// Calls `visit` for all texts inside a value, names of fields too.
 pub fn each_text(value: &Value, visit: &mut impl FnMut(&str)) {
     match value {

@@ -16,7 +16,7 @@ use model::Object;
 use serde_json::Value;
 
 pub use crate::error::EvalError;
-pub use inspection::{InvalidExpression, Variable, each_text, validate, variables};
+pub use inspection::{InvalidExpression, Variable, each_text, function_names, validate, variables};
 pub use model::execution::UntrustedData;
 pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks};
 pub use text::{Language, is_expression};

@@ -25,6 +25,11 @@ static ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
     env
 });
 
+/// Returns the names of the global functions.
+pub(super) fn global_names() -> impl Iterator<Item = &'static str> {
+    ENV.globals().map(|(name, _)| name)
+}
+
 /// Value of an inline expression. `is_list` is set if an array is a list for Orquesta.
 pub(super) struct Evaluated {
     pub(super) value: Value,

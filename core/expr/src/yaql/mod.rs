@@ -35,6 +35,7 @@ use serde_json::Value;
 use crate::error::RawEvalError;
 use crate::workflow::scope::Scope;
 use expression::Expr;
+pub(crate) use registry::function_names;
 
 pub(crate) struct Evaluated {
     pub(crate) value: Value,

@@ -47,3 +47,8 @@ pub(super) fn find(is_method: bool, name: &str) -> Option<&'static [Definition]>
     let definitions = &DEFINITIONS[usize::from(is_method)];
     definitions.get(name).or_else(|| definitions.get(name.trim_end_matches('_'))).map(Vec::as_slice)
 }
+
+/// Returns the names that can be called without a receiver.
+pub(crate) fn function_names() -> impl Iterator<Item = &'static str> {
+    DEFINITIONS[0].keys().copied()
+}

@@ -132,7 +132,7 @@ pub fn effective_parameters(runner: &Object, action: &Object) -> Object {
 
 /// Schema of a parameter definition: draft 4's meta-schema with StackStorm's additions, without unknown attributes, and
 /// with a single type at the top level.
-static DEFINITION: LazyLock<Value> = LazyLock::new(|| {
+pub static DEFINITION: LazyLock<Value> = LazyLock::new(|| {
     #[allow(clippy::expect_used, reason = "the file is part of the program")]
     let mut top: Value = serde_json::from_str(include_str!("definition.json")).expect("valid JSON");
     // Nested schemas may also have several types, draft 4's list form of `required`, and unknown attributes.

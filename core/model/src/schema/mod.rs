@@ -22,7 +22,7 @@ use crate::resource::Object;
 use error::best_match;
 use validator::check_root;
 
-pub use definitions::{check_overrides, check_parameter_schemas, effective_parameters};
+pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters};
 pub use error::SchemaError;
 pub use mask::{MASK, item_schema, mask, property_schemas, restore, unmask};
 

@@ -23,17 +23,22 @@ const MAX_REPARSED_BYTES: usize = 64 << 20;
 /// Memory of the tokens that come with one indicator in a flow collection.
 const BYTES_PER_INDICATOR: usize = 320;
 
-fn error(mark: &Marker, message: impl Into<String>) -> YamlError {
+pub(super) fn error(mark: &Marker, message: impl Into<String>) -> YamlError {
     YamlError { line: mark.line().max(1), column: mark.col() + 1, message: message.into() }
 }
 
 /// Like [`load`](super::load), but also returns the error that
 /// [`load_rejecting_duplicates`](super::load_rejecting_duplicates) would report.
 pub fn load_with_duplicate(text: &str) -> Result<(Value, Option<YamlError>), YamlError> {
+    with_repairs(text, compose)
+}
+
+/// Calls `parse` with the text, and again with a repaired one for as long as it rejects what PyYAML reads.
+pub(super) fn with_repairs<T>(text: &str, parse: impl Fn(&str) -> Result<T, YamlError>) -> Result<T, YamlError> {
     let mut text = Cow::Borrowed(text.strip_prefix('\u{feff}').unwrap_or(text));
     let mut work = 0;
     loop {
-        let failed = match compose(&text) {
+        let failed = match parse(&text) {
             Ok(document) => return Ok(document),
             Err(failed) => failed,
         };

@@ -7,6 +7,7 @@
 mod compose;
 mod emit;
 mod hint;
+mod outline;
 mod repair;
 mod resolve;
 
@@ -14,6 +15,7 @@ use serde_json::Value;
 
 pub use compose::load_with_duplicate;
 pub use emit::Style;
+pub use outline::{Outline, Position};
 
 /// A syntax error, or a document that exceeds a limit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

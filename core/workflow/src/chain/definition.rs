@@ -37,7 +37,8 @@ pub struct Node {
     pub notify: Option<Value>,
 }
 
-const KEYS: [&str; 8] = ["name", "ref", "parameters", "params", "on-success", "on-failure", "publish", "notify"];
+pub const NODE_KEYS: [&str; 8] =
+    ["name", "ref", "parameters", "params", "on-success", "on-failure", "publish", "notify"];
 
 impl Node {
     /// Returns the parameters of the action, before rendering.
@@ -75,7 +76,7 @@ impl Definition {
         for (at, node) in nodes.enumerate() {
             if let Some(node) = node.as_object_mut() {
                 // Like StackStorm, rejects unknown keys only in the first node and ignores them in others.
-                node.retain(|key, value| !value.is_null() && (at == 0 || KEYS.contains(&key.as_str())));
+                node.retain(|key, value| !value.is_null() && (at == 0 || NODE_KEYS.contains(&key.as_str())));
             }
         }
         let definition: Self = serde_path_to_error::deserialize(document).map_err(|error| error.to_string())?;

@@ -16,6 +16,7 @@ mod instance;
 mod invocations;
 mod joins;
 mod outcomes;
+mod pack_calls;
 mod plan;
 mod records;
 mod requests;
@@ -34,6 +35,7 @@ pub use definition::{
 pub use inline::inline_warnings;
 pub use inspect::inspect;
 pub use instance::{Instance, Unstored};
+pub use pack_calls::PackCall;
 pub use plan::Plan;
 pub use records::failure_result;
 pub use standard_actions::is_standard_action;

@@ -10,6 +10,7 @@ mod semantics;
 mod tests;
 
 pub use fault::InspectionFault;
+pub use schema::SCHEMA;
 
 use crate::orquesta::{Definition, Document, Graph};
 

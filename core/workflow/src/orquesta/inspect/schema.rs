@@ -13,7 +13,7 @@ use super::fault::InspectionFault;
 
 /// The pattern of `with.items` permits names and `in` before the expression.
 #[expect(clippy::expect_used, reason = "a constant text, parsed by the tests")]
-static SCHEMA: LazyLock<Value> =
+pub static SCHEMA: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_str(include_str!("schema.json")).expect("the schema of definitions"));
 
 pub fn faults(document: &Document) -> Vec<InspectionFault> {

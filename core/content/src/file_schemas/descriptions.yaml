@@ -1,0 +1,60 @@
+# Help texts by kind of file and path. TASK and NAME stand for any key of a mapping, ITEM for any entry of a list.
+pack:
+  ref: First part of the references to the pack's resources. Lower-case letters, digits and underscores.
+  version: Semantic version, such as 1.2.0.
+  dependencies: Packs to install with this one, by name or URL, optionally followed by =VERSION.
+action:
+  name: Second part of the action's reference, PACK.NAME.
+  runner_type: How the action runs, such as python-script, local-shell-cmd, http-request or orquesta.
+  entry_point: Script or workflow definition, relative to actions/.
+  parameters: Parameters by name. An entry can also set the default of one of the runner's parameters.
+  parameters.NAME.default: Value to use if none is given. It can be a Jinja template.
+  parameters.NAME.secret: Mask the value in the API and in logs.
+  parameters.NAME.immutable: Always use the default, and reject other values.
+  parameters.NAME.position: Pass the value to a script as the argument at this position.
+  output_schema: JSON Schema of the action's output.
+workflow:
+  input: Parameters of the action that become variables, each optionally with a default.
+  vars: Variables to assign before the first task.
+  output: Values to return when the workflow completes.
+  tasks: Tasks by name. The workflow starts with those that no transition leads to.
+  tasks.TASK.action: Reference of the action to run, optionally followed by name="value" pairs.
+  tasks.TASK.input: Parameters of the action.
+  tasks.TASK.with: Run the action once for each item of a list, which item() returns.
+  tasks.TASK.join: Wait for all incoming transitions, or for this many.
+  tasks.TASK.delay: Seconds to wait before the action runs.
+  tasks.TASK.retry: Run the action again, by default after a failure.
+  tasks.TASK.next: Transitions. Every one whose condition holds is taken.
+  tasks.TASK.next.ITEM.when: Condition, such as <% succeeded() %>. Without one, the transition is always taken.
+  tasks.TASK.next.ITEM.publish: Variables to assign for the following tasks.
+  tasks.TASK.next.ITEM.do: Tasks to run next, or one of continue, fail, noop and retry.
+rule:
+  enabled: A rule fires only if this is true.
+  trigger.type: Reference of the trigger type, such as core.st2.webhook or core.st2.CronTimer.
+  criteria: Conditions that an event must all meet, by a path such as trigger.body.status.
+  for_each: Path of a list in the event. The rule applies to each element, as item.
+  key: Template by which events are grouped for while_running, cancel_when and throttle.
+  while_running: What to do with an event whose key has an execution that hasn't completed.
+  cancel_when: Criteria of events that cancel the key's executions.
+  throttle: One of once_within, once_after, threshold with within, and missing_for. Write durations like 15m.
+  max_rate: Rate of executions above which the rule is suspended.
+  action.ref: Reference of the action to run.
+  action.parameters: Parameters of the action. Templates read the event as trigger.
+policy:
+  resource_ref: Reference of the action that the policy applies to.
+sensor:
+  class_name: Python class of the sensor.
+  entry_point: Python file with the class, relative to sensors/.
+  poll_interval: Seconds between polls, at least 4.
+  trigger_types: Kinds of events that the sensor dispatches.
+trigger:
+  payload_schema: JSON Schema of an event.
+  parameters_schema: JSON Schema of the parameters that rules give to the trigger.
+alias:
+  action_ref: Reference of the action to run.
+  formats: Chat commands, in which {{ name }} and {{ name=default }} stand for parameters.
+  immutable_parameters: Parameters that a command can't change.
+webhook:
+  url: Path after /webhooks/, as in the rules that listen to it.
+  sender: Service that signs the requests.
+  secret_keys: Datastore keys that hold the signing secret. List two while you rotate it.

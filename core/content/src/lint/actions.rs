@@ -1,0 +1,33 @@
+//! Checks of the defaults of actions.
+
+use super::calls::Signature;
+use super::findings::Findings;
+use super::known::Known;
+use super::report::Code;
+use super::source::Metadata;
+use super::templates::{self, EVENT_VARIABLES, PARAMETER_VARIABLES, Scope};
+
+/// Returns the ref of the action that a file defines.
+pub fn reference(file: &Metadata) -> String {
+    format!("{}.{}", file.text("/pack"), file.text("/name"))
+}
+
+pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
+    let Some(action) = known.action(&reference(file)) else { return };
+    // Another file may define the same action.
+    if file.content["parameters"].as_object() != Some(&action.parameters) {
+        return;
+    }
+    let signature = Signature { action: &action.reference, parameters: known.parameters(action) };
+    // Defaults can read the event if a rule runs the action.
+    let variables = signature.parameters.keys().map(String::as_str).chain(PARAMETER_VARIABLES).chain(EVENT_VARIABLES);
+    let scope = Scope { variables: Some(variables.collect()), keeps_invalid_text: true };
+    for (name, schema) in action.parameters.iter().filter(|(_, schema)| !schema["default"].is_null()) {
+        let (default, place) = (&schema["default"], file.place.at(format_args!("parameters.{name}.default")));
+        scope.check(default, &place, findings);
+        templates::check_config(default, &place, &action.pack, known, findings);
+        if let Some(problem) = signature.problem(name, default) {
+            findings.error(Code::InvalidParameter, place, format!("Invalid default of \"{name}\": {problem}"));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Finds the mistakes in a pack without registering or running anything.
+//!
+//! First each file is read and checked by itself (`source`, `layout`, `workflows`, `python`). That tells which other packs
+//! it refers to, and only those are loaded (`known`). Then the references are resolved, by one module for each kind of
+//! resource. What can't work is an error; what may be wrong is a warning.
+
+mod actions;
+mod aliases;
+mod calls;
+mod code;
+mod criteria;
+mod fields;
+mod files;
+mod findings;
+mod known;
+mod layout;
+mod policies;
+mod python;
+mod report;
+mod rules;
+mod shell;
+mod source;
+mod suggest;
+mod templates;
+mod workflows;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use api::file_schemas::FileKind;
+use domain::{Result, Services};
+use futures::future::BoxFuture;
+use model::Timestamp;
+
+pub(crate) use self::criteria::SEARCH_CONDITIONS;
+use self::findings::Findings;
+use self::known::{Known, PackInterface};
+use self::python::PythonFile;
+pub use self::report::{Code, Finding, Report, Severity};
+use self::source::PackSource;
+use self::workflows::Workflow;
+pub use self::workflows::workflow_warnings;
+use crate::builtin;
+use crate::install::error::blocking;
+use crate::pack_dir::{self, PackDir};
+
+const MAX_INSTALL_WARNINGS: usize = 100;
+
+/// The surroundings in which a pack is checked.
+#[derive(Debug, Clone, Copy)]
+pub struct Environment<'a> {
+    /// Declarations of the runner types.
+    pub runner_types: &'a [&'static str],
+    /// Packs that references can lead to. Of several with one name, the first counts.
+    pub packs: &'a [PackDir],
+    /// The installation that has all further packs. Without one, references to further packs can't be checked.
+    pub installation: Option<&'a Services>,
+    /// Interpreter that compiles Python files.
+    pub python: &'a Path,
+}
+
+/// Returns a pack's directory with the ref under which it would be installed, or else with its own name. Blocks.
+pub fn pack_at(path: PathBuf) -> PackDir {
+    let manifest = pack_dir::read_yaml(&path.join("pack.yaml")).unwrap_or_default();
+    let mut stated = ["ref", "name"].into_iter().filter_map(|field| manifest[field].as_str());
+    let name = stated.find(|name| pack_dir::is_pack_ref(name)).map(str::to_owned);
+    PackDir { name: name.unwrap_or_else(|| path.file_name().unwrap_or_default().to_string_lossy().into_owned()), path }
+}
+
+/// Checks a pack. Mistakes in it are findings, not errors.
+pub fn check(dir: PackDir, environment: Environment<'_>) -> BoxFuture<'_, Result<Report>> {
+    // Boxed, so that its code is compiled in this crate only.
+    Box::pin(async move {
+        let runners = known::runners(environment.runner_types)?;
+        let known = Known { runners, is_installation: environment.installation.is_some(), ..Known::default() };
+        let others = environment.packs.to_vec();
+        let mut run = blocking(move || Ok(Run::read(dir, &others, known))).await?;
+        if let Some(services) = environment.installation {
+            for pack in run.missing_packs() {
+                if let Some(interface) = PackInterface::from_store(services, &pack).await? {
+                    run.known.packs.insert(pack, interface);
+                }
+            }
+        }
+        python::check_syntax(environment.python, &run.python_files, &mut run.findings).await;
+        Ok(blocking(move || Ok(run.resolve())).await?)
+    })
+}
+
+/// Returns the findings of a pack that is being installed `together` with others, as lines of text, errors first. They
+/// never stop an installation, because packs that work in part must still install.
+pub async fn install_warnings(services: &Services, dir: &PackDir, together: &[PackDir], python: &Path) -> Vec<String> {
+    let runner_types = &services.settings.runner_types;
+    let environment = Environment { runner_types, packs: together, installation: Some(services), python };
+    let mut findings = match check(dir.clone(), environment).await {
+        Ok(report) => report.findings,
+        Err(error) => return vec![format!("The pack {} wasn't checked: {error}", dir.name)],
+    };
+    findings.sort_by_key(|finding| finding.severity);
+    let mut lines: Vec<String> = findings.iter().take(MAX_INSTALL_WARNINGS).map(Finding::to_string).collect();
+    if findings.len() > lines.len() {
+        lines.push(format!("Run squall pack validate to see {} more.", findings.len() - lines.len()));
+    }
+    lines
+}
+
+/// The state of one check. Its functions block.
+struct Run {
+    source: PackSource,
+    workflows: BTreeMap<String, Workflow>,
+    python_files: Vec<PythonFile>,
+    known: Known,
+    findings: Findings,
+}
+
+impl Run {
+    /// Reads a pack, and those of the `others` that it refers to.
+    fn read(dir: PackDir, others: &[PackDir], mut known: Known) -> Self {
+        let mut findings = Findings::default();
+        let mut source = PackSource::read(dir, &known.runners, &mut findings);
+        let paths = source.files.dir.files();
+        layout::check(&source, &paths, &mut findings);
+        let workflows = workflows::read(&mut source, &mut findings);
+        let python_files = python::files(&source, &paths);
+        python::check_names(&source, &python_files, &mut findings);
+        known.packs.insert(source.files.dir.name.clone(), std::mem::take(&mut source.interface));
+        let mut run = Self { source, workflows, python_files, known, findings };
+        for pack in run.missing_packs() {
+            if let Some(dir) = others.iter().find(|dir| dir.name == pack) {
+                let other = PackSource::read(dir.clone(), &run.known.runners, &mut Findings::default());
+                run.known.packs.insert(pack, other.interface);
+            }
+        }
+        if let Some(core) = run.known.packs.get_mut("core") {
+            core.add_triggers(builtin::trigger_types(Timestamp::default()));
+        }
+        run
+    }
+
+    /// Returns the packs that files refer to and that aren't loaded. `core` is always needed, for suggestions.
+    fn missing_packs(&self) -> BTreeSet<String> {
+        const REFERENCES: [&str; 4] = ["/action/ref", "/trigger/type", "/action_ref", "/resource_ref"];
+        let in_metadata = self.source.metadata.iter().flat_map(|file| REFERENCES.map(|pointer| file.text(pointer)));
+        let calls = self.workflows.values().flat_map(|workflow| &workflow.calls);
+        let references = in_metadata.chain(calls.map(|call| call.action.as_str()));
+        let packs = references.filter_map(|reference| reference.split_once('.')).map(|(pack, _)| pack).chain(["core"]);
+        packs.filter(|pack| !self.known.packs.contains_key(*pack)).map(str::to_owned).collect()
+    }
+
+    fn resolve(mut self) -> Report {
+        if !self.known.is_installation {
+            // Every installation has the pack `default`, with what its users have put there.
+            let dependencies = &self.source.dependencies;
+            let is_declared =
+                |pack: &String| pack == "default" || dependencies.iter().any(|one| known::provides(one, pack));
+            self.known.unchecked = self.missing_packs().into_iter().filter(is_declared).collect();
+        }
+        let Self { source, workflows, known, mut findings, .. } = self;
+        for file in &source.metadata {
+            budget::within(|| match file.kind {
+                FileKind::Action => actions::check(file, &known, &mut findings),
+                FileKind::Rule => rules::check(file, &known, &mut findings),
+                FileKind::Alias => aliases::check(file, &known, &mut findings),
+                FileKind::Policy => policies::check(file, &known, &mut findings),
+                FileKind::Webhook => rules::check_webhook(file, &source, &mut findings),
+                _ => {}
+            });
+        }
+        workflows::check(&source, &workflows, &known, &mut findings);
+        shell::check(&source, &workflows, &known, &mut findings);
+        let findings = findings.locate(&source.files);
+        Report { pack: source.files.dir.name, findings, unchecked_packs: known.unchecked.into_iter().collect() }
+    }
+}

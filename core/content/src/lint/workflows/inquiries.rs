@@ -1,0 +1,40 @@
+//! Check for tasks that run after `core.ask` whatever the response was. The action also succeeds after a "no".
+
+use serde_json::Value;
+use workflow::orquesta::{Definition, Transition};
+
+use super::orquesta::named_tasks;
+use crate::lint::code::{self, Notation};
+use crate::lint::findings::{Findings, Place};
+use crate::lint::report::Code;
+
+pub fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut Findings) {
+    let inquiries = definition.tasks.iter().filter(|(_, task)| task.action.as_deref() == Some("core.ask"));
+    for (name, task) in inquiries.take_while(|_| budget::check_time().is_ok()) {
+        // The default form asks whether to continue. Other forms may only collect data for the output.
+        let readers = if task.input["schema"].is_null() { &written["tasks"] } else { written };
+        if code::any_tag(readers, |tag| tag.contains("result") && named_tasks(tag).any(|named| named == name)) {
+            continue;
+        }
+        for (at, transition) in task.next.iter().enumerate().filter(|(_, next)| ignores_response(next, readers)) {
+            if let Some(target) = transition.targets.iter().find(|target| definition.tasks.contains_key(*target)) {
+                let message = format!(
+                    "The task \"{target}\" ignores the response to \"{name}\": core.ask also succeeds if the answer is no. \
+                     Test result().response in \"when\", or use core.approve."
+                );
+                findings.warning(Code::IgnoredResponse, file.at(format_args!("tasks.{name}.next[{at}]")), message);
+            }
+        }
+    }
+}
+
+/// `readers` is the part of the definition in which a published response counts as used.
+fn ignores_response(transition: &Transition, readers: &Value) -> bool {
+    let reads_result = |code: &str| code.contains("result(") || code.contains("task(");
+    let when = transition.when.as_deref().unwrap_or_default();
+    let (failure, success) = if when.contains("not ") { ("succeeded(", "failed(") } else { ("failed(", "succeeded(") };
+    let is_read = |name: &String| code::any_tag(readers, |tag| code::variables(tag, Notation::Context).contains(name));
+    let mut published = transition.publish.iter().filter(|variable| code::any_tag(&variable.value, reads_result));
+    let follows_success = when.contains(success) || !when.contains(failure);
+    follows_success && !reads_result(when) && !published.any(|variable| is_read(&variable.name))
+}

@@ -1,0 +1,129 @@
+//! Checks of workflow definitions. Each language reports its own faults, and yields a [`Workflow`] for the checks that
+//! all have in common.
+
+mod chain;
+mod inquiries;
+mod mistral;
+mod orquesta;
+
+use std::collections::BTreeMap;
+
+use api::file_schemas::FileKind;
+use api::workflows::{WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
+use model::WorkflowLanguage;
+use pycompat::yaml::Outline;
+use serde_json::Value;
+use workflow::orquesta::InspectionFault;
+
+use super::calls::Call;
+use super::code::Notation;
+use super::findings::{Findings, Place};
+use super::known::Known;
+use super::report::{Code, Severity};
+use super::source::{Metadata, PackSource};
+use super::{layout, shell, suggest, templates};
+
+#[derive(Debug)]
+pub struct Workflow {
+    pub notation: Notation,
+    /// Inputs of an Orquesta workflow, with their defaults.
+    pub inputs: Vec<(String, Value)>,
+    /// Variables, with each value that is assigned to them.
+    pub assignments: Vec<(String, Value)>,
+    pub calls: Vec<Call>,
+}
+
+/// Reads and inspects the definitions that the pack's actions run. Returns them by file. Blocks.
+pub fn read(source: &mut PackSource, findings: &mut Findings) -> BTreeMap<String, Workflow> {
+    let definition = |action: &Metadata| {
+        let language = WorkflowLanguage::from_runner_type(layout::runner(action))?;
+        Some((layout::entry_point(action).filter(|file| source.files.resolve(file).is_ok())?, language))
+    };
+    let files: BTreeMap<String, WorkflowLanguage> = source.of_kind(FileKind::Action).filter_map(definition).collect();
+    let mut workflows = BTreeMap::new();
+    for (file, language) in files {
+        let duplicates = if language == WorkflowLanguage::Orquesta { Severity::Error } else { Severity::Warning };
+        let Some(document) = source.files.mapping(&file, duplicates, findings) else { continue };
+        let place = Place::file(&file);
+        let workflow = findings.bounded(&place, |findings| match language {
+            WorkflowLanguage::Orquesta => orquesta::read(document, &place, findings),
+            WorkflowLanguage::ActionChain => chain::read(document, &place, findings),
+            WorkflowLanguage::Mistral => mistral::read(&document, &place, findings),
+        });
+        workflows.extend(workflow.map(|workflow| (file, workflow)));
+    }
+    workflows
+}
+
+/// Checks the references of all workflows.
+pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known: &Known, findings: &mut Findings) {
+    // Several actions may run one definition, each with some of its inputs.
+    let mut parameters: BTreeMap<String, Vec<&String>> = BTreeMap::new();
+    for action in source.of_kind(FileKind::Action) {
+        let names = action.content["parameters"].as_object().into_iter().flatten().map(|(name, _)| name);
+        parameters.entry(layout::entry_point(action).unwrap_or_default()).or_default().extend(names);
+    }
+    for (file, workflow) in workflows {
+        let parameters = parameters.remove(file).unwrap_or_default();
+        budget::within(|| {
+            workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
+            for call in &workflow.calls {
+                call.check(workflow.notation == Notation::Context, known, findings);
+                if workflow.notation == Notation::Plain {
+                    templates::check_config(&call.input, &call.input_place, &source.files.dir.name, known, findings);
+                }
+            }
+        });
+    }
+}
+
+impl Workflow {
+    fn check_inputs(&self, parameters: &[&String], place: &Place, findings: &mut Findings) {
+        for (name, _) in self.inputs.iter().filter(|(name, default)| default.is_null() && !parameters.contains(&name)) {
+            let hint = suggest::hint(name, parameters);
+            let message = format!("The input \"{name}\" is always null: the action has no such parameter.{hint}");
+            findings.warning(Code::UnknownParameter, place.word(name), message);
+        }
+    }
+
+    /// Reports the faults of an inspection. `tasks` are the names that transitions may lead to.
+    fn report(&self, faults: Vec<InspectionFault>, tasks: &[&str], file: &Place, findings: &mut Findings) {
+        for InspectionFault { kind, message, spec_path, expression, .. } in faults {
+            let (place, name) = (file.at(spec_path.unwrap_or_default()), suggest::subject(&message));
+            let (code, place, message) = match kind {
+                "context" => {
+                    let variables: Vec<&str> = self.assignments.iter().map(|(name, _)| name.as_str()).collect();
+                    let hint = if variables.contains(&name) { String::new() } else { suggest::hint(name, variables) };
+                    (Code::UnknownVariable, place.word(name), format!("{message}{hint}"))
+                }
+                "expression" => (Code::InvalidExpression, place.word(&expression.unwrap_or_default()), message),
+                _ if message.ends_with("\" is not defined.") || message.ends_with("' not found.") => {
+                    (Code::UnknownTask, place.word(name), format!("{message}{}", suggest::hint(name, tasks)))
+                }
+                _ => (Code::InvalidDefinition, place, suggest::with_hint(&message)),
+            };
+            findings.error(code, place, message);
+        }
+    }
+}
+
+/// Returns the likely mistakes in an Orquesta definition that don't keep it from starting. Blocks.
+pub fn workflow_warnings(text: &str) -> Vec<WorkflowFault> {
+    budget::compute_blocking(|| {
+        let document = pycompat::yaml::load(text).ok().filter(|document| !workflow::mistral::is_mistral(document));
+        let mut findings = Findings::default();
+        findings.bounded(&Place::default(), |findings| {
+            let Some(workflow) = document.and_then(|document| orquesta::review(&document, findings)) else { return };
+            let texts = workflow.inputs.iter().filter(|(_, default)| !default.is_number() && !default.is_boolean());
+            shell::check_inputs(&workflow, texts.map(|(name, _)| name.clone()).collect(), findings);
+        });
+        let outline = Outline::new(text);
+        let entries = findings.into_entries().filter(|entry| entry.locate(&outline).is_some());
+        let faults = entries.map(|entry| WorkflowFault {
+            spec_path: Some(entry.place.path),
+            severity: Some(WorkflowFaultSeverity::Warning),
+            ..WorkflowFault::new(WorkflowFaultKind::Semantic, entry.message)
+        });
+        faults.collect()
+    })
+}

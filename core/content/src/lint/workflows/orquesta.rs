@@ -1,0 +1,145 @@
+//! Checks of Orquesta definitions.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use api::file_schemas::FileKind;
+use regex::Regex;
+use serde_json::Value;
+use workflow::orquesta::spec::{Misread, misread_pairs, split_pairs};
+use workflow::orquesta::{Assignment, COMMANDS, Definition, Document, Graph, LoadError, Task, inspect};
+
+use super::{Workflow, inquiries};
+use crate::file_schemas;
+use crate::lint::calls::Call;
+use crate::lint::code::{self, Notation};
+use crate::lint::findings::{Findings, Place};
+use crate::lint::report::Code;
+use crate::lint::{fields, suggest};
+
+/// Words of either language that a parenthesis may follow.
+const KEYWORDS: [&str; 12] = ["and", "or", "not", "in", "mod", "if", "elif", "else", "for", "set", "do", "loop"];
+
+pub fn read(mut written: Value, place: &Place, findings: &mut Findings) -> Option<Workflow> {
+    fields::correct(file_schemas::cached(FileKind::Workflow), &mut written, place, findings);
+    let document = match Document::from_value(written.clone()) {
+        Ok(document) => document,
+        Err(error) => {
+            let message = error.to_string();
+            let part = if let LoadError::Shape(part, _) = &error { part.split(' ').next() } else { None };
+            let place = place.at("tasks").at(suggest::subject(&message)).word(part.unwrap_or_default());
+            findings.error(Code::InvalidDefinition, place, message);
+            return None;
+        }
+    };
+    let definition = Definition::read(&document);
+    let workflow = check(&written, &definition, place, findings);
+    let tasks: Vec<&str> = definition.tasks.keys().map(String::as_str).chain(COMMANDS).collect();
+    workflow.report(inspect(&document, &["st2", "parent"]), &tasks, place, findings);
+    Some(workflow)
+}
+
+/// Like [`read`], but reports only what the inspection doesn't.
+pub fn review(written: &Value, findings: &mut Findings) -> Option<Workflow> {
+    let document = Document::from_value(written.clone()).ok()?;
+    Some(check(written, &Definition::read(&document), &Place::default(), findings))
+}
+
+/// `written` is the definition with its short forms.
+fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut Findings) -> Workflow {
+    let (graph, mut calls) = (Graph::compose(definition), Vec::new());
+    for (name, task) in &definition.tasks {
+        let place = file.at("tasks").at(name);
+        if graph.node_of(name).is_none() && !graph.starts().is_empty() {
+            let message =
+                format!("The task \"{name}\" never runs: no path from the start of the workflow leads to it.");
+            findings.warning(Code::UnreachableTask, place.clone(), message);
+        }
+        check_task(&written["tasks"][name], task, &place, findings);
+        if let Some(action) = &task.action {
+            let locals =
+                task.with.iter().map(|with| (code::ITEM.to_owned(), with.expression.as_str().into())).collect();
+            calls.push(Call { locals, ..Call::new(action, task.input.clone(), &place, ["action", "input"]) });
+        }
+    }
+    for section in ["input", "vars", "tasks", "output"] {
+        let mut visit = |text: &str, place: &Place| check_names(text, definition, place, findings);
+        code::each_template(&written[section], &file.at(section), &mut visit);
+    }
+    inquiries::check(written, definition, file, findings);
+    let pair = |assignment: &Assignment| (assignment.name.clone(), assignment.value.clone());
+    let published = definition.tasks.values().flat_map(|task| &task.next).flat_map(|next| &next.publish);
+    let assignments = definition.inputs.iter().chain(&definition.vars).chain(published).map(pair).collect();
+    Workflow { notation: Notation::Context, inputs: definition.inputs.iter().map(pair).collect(), assignments, calls }
+}
+
+fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findings) {
+    if let Some(action) = written["action"].as_str().filter(|action| !split_pairs(action).is_empty()) {
+        check_inline(action, &place.at("action"), findings);
+        if !written["input"].is_null() {
+            let message = "The input is ignored, because the action has inline parameters. Use only one of the two.";
+            findings.warning(Code::IgnoredValue, place.at("input"), message);
+        }
+    }
+    for (at, transition) in task.next.iter().enumerate() {
+        let place = place.at(format_args!("next[{at}]"));
+        check_inline(written["next"][at]["publish"].as_str().unwrap_or_default(), &place.at("publish"), findings);
+        if transition.when.as_deref().is_some_and(is_always_text) {
+            let message =
+                "The condition is text, so it is always true. Write all of it in one <% %> or {{ }}, on one line.";
+            findings.warning(Code::ConstantCondition, place.at("when"), message);
+        }
+    }
+}
+
+/// Returns `true` for conditions such as `succeeded()` and `<% a %> and <% b %>`.
+fn is_always_text(condition: &str) -> bool {
+    let condition = condition.trim();
+    let in_tags: usize = code::tags(condition).map(|tag| tag.len()).sum();
+    let has_text = in_tags < condition.len() || !expr::workflow::is_expression(condition);
+    has_text && !condition.is_empty() && !condition.contains("{%")
+}
+
+fn check_inline(text: &str, place: &Place, findings: &mut Findings) {
+    for misread in misread_pairs(text) {
+        let (name, effect) = match misread {
+            Misread::Dropped(name) => (name, "ignored"),
+            Misread::Truncated(name) => (name, "cut short"),
+        };
+        let message = format!("The inline value of \"{name}\" is {effect}. Put all of it in one pair of quotes.");
+        findings.warning(Code::IgnoredValue, place.word(name), message);
+    }
+}
+
+/// Checks the functions and tasks that the expressions of a text name.
+fn check_names(text: &str, definition: &Definition, place: &Place, findings: &mut Findings) {
+    /// A call; the first group is set for a method, a filter or a test.
+    static CALL: LazyLock<Regex> =
+        LazyLock::new(|| code::pattern(r"([.|$]\s*|\b(?:is|is +not|filter) +)?([[:word:]]+)\("));
+    static FUNCTIONS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| expr::workflow::function_names().collect());
+    let may_define_functions = ["def(", "macro ", "set "].iter().any(|word| text.contains(word));
+    for tag in code::tags(text).map(|tag| tag.as_str()).filter(|tag| !tag.contains('\n')) {
+        for name in named_tasks(tag).filter(|name| !definition.tasks.contains_key(*name)) {
+            let message =
+                format!("The task \"{name}\" is not defined.{}", suggest::hint(name, definition.tasks.keys()));
+            findings.error(Code::UnknownTask, place.word(name), message);
+        }
+        let bare = code::without_strings(tag);
+        for call in CALL.captures_iter(&bare).filter(|call| call.get(1).is_none() && !may_define_functions) {
+            let name = &call[2];
+            if !FUNCTIONS.contains(name.trim_end_matches('_')) && !KEYWORDS.contains(&name) {
+                let message =
+                    format!("The function \"{name}\" doesn't exist.{}", suggest::hint(name, FUNCTIONS.iter()));
+                findings.error(Code::InvalidExpression, place.word(name), message);
+            }
+        }
+    }
+}
+
+/// Returns the names in `task()` and `task_status()`. Only YAQL has strings without quotes.
+pub fn named_tasks(tag: &str) -> impl Iterator<Item = &str> {
+    static TASK: LazyLock<Regex> =
+        LazyLock::new(|| code::pattern(r#"[^.'"[:word:]]task(?:_status)?\( *(['"])?([[:word:]]+)['"]? *[,)]"#));
+    let literals = TASK.captures_iter(tag).filter(move |found| found.get(1).is_some() || tag.starts_with("<%"));
+    literals.filter_map(|found| found.get(2)).map(|name| name.as_str())
+}
