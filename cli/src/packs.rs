@@ -1,18 +1,26 @@
 //! `st2 pack`: searches the index; installs, removes, registers and configures packs.
 
+mod diff;
+mod export;
+mod history;
+mod install;
+pub mod plan;
+pub mod upload;
+
 use api::configs::{GetConfigSchema, UpdateConfig};
 use api::packs::{
-    GetPack, InstallPacks, ListPacks, PackInstallInput, PackListQuery, PackRegistrationInput, PackSearchInput,
-    PackUninstallInput, RegisterPacks, SearchPackIndex, UninstallPacks,
+    GetPack, ListPacks, PackListQuery, PackRegistrationInput, PackRegistrationQuery, PackSearchInput,
+    PackUninstallInput, RegisterPacks, ResourceChanges, SearchPackIndex, UninstallPacks,
 };
 use api_client::IntoRequest;
+use clap::Arg;
 use serde_json::{Value, json};
 
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::{Command, columns, width};
 use crate::context::Context;
 use crate::error::{Error, Result};
-use crate::output::{Format, layout, value};
+use crate::output::layout;
 use crate::pack_progress::follow;
 use crate::resources::PACK;
 use crate::terminal::{print_line, print_line_to_stderr};
@@ -20,15 +28,6 @@ use crate::{pack_test, prompt};
 
 pub fn commands() -> Vec<Command> {
     let name = |help| argument("pack", help).value_parser(resource_name);
-    let display = || {
-        let attributes = option("--attr", "Show only these attributes; \"all\" for every attribute").num_args(1..);
-        [width(), attributes, flag("-d --detail", "Let each column be as wide as the terminal")]
-    };
-    let install_args = [
-        flag("--force", "Install packs that don't support this version of StackStorm, too"),
-        flag("--skip-dependencies", "Don't install the packs that they depend on"),
-        name("Names of packs in the index, or URLs of Git repositories").num_args(1..),
-    ];
     let register_args = [
         option("--types", "Register only these types of content").num_args(1..),
         flag("--keep-going", "Register all valid files, and report invalid ones"),
@@ -40,12 +39,38 @@ pub fn commands() -> Vec<Command> {
     vec![
         Command::new("show", "Show a pack of the index", [name("Pack to look up")], show_index),
         Command::new("search", "Search the index for packs", search_args, search),
-        Command::new("install", "Install packs", display().into_iter().chain(install_args), install),
+        install::install_command(),
+        install::update_command(),
+        install::rollback_command(),
+        history::command(),
+        diff::command(),
+        export::command(),
         Command::new("remove", "Remove packs", display().into_iter().chain(remove_args), remove),
         Command::new("config", "Configure a pack interactively", config_args, configure),
-        Command::new("register", "Register the content of packs", register_args, register),
+        Command::new(
+            "register",
+            "Register the content of packs",
+            keep_flags().into_iter().chain(register_args),
+            register,
+        ),
         pack_test::command(),
     ]
+}
+
+fn display() -> [Arg; 3] {
+    let attributes = option("--attr", "Show only these attributes; \"all\" for every attribute").num_args(1..);
+    [width(), attributes, flag("-d --detail", "Let each column be as wide as the terminal")]
+}
+
+fn keep_flags() -> [Arg; 2] {
+    [
+        flag("--keep-removed", "Keep the resources whose files are gone"),
+        flag("--keep-disabled", "Don't enable resources again that a user has disabled"),
+    ]
+}
+
+fn installed_pack() -> Arg {
+    argument("pack", "Name of the pack").value_parser(resource_name)
 }
 
 /// Returns what the index has about a pack: an object, or an empty list.
@@ -77,11 +102,14 @@ async fn register(context: &Context) -> Result<()> {
         types: Some(context.matches.all("types").to_vec()),
         packs: (!packs.is_empty()).then(|| packs.to_vec()),
         fail_on_failure: None,
+        keep_removed: context.matches.has("keep-removed").then_some(true),
+        keep_disabled: context.matches.has("keep-disabled").then_some(true),
     };
-    let answer = match context.client.document(RegisterPacks.body(&input)).await {
+    let query = PackRegistrationQuery { changes: Some(true) };
+    let answer = match context.client.document(RegisterPacks.query(&query).body(&input)).await {
         Err(error @ Error::Http { status: 400, .. }) if context.matches.has("keep-going") => {
             input.fail_on_failure = Some(false);
-            let answer = context.client.document(RegisterPacks.body(&input)).await;
+            let answer = context.client.document(RegisterPacks.query(&query).body(&input)).await;
             if answer.is_ok() {
                 name_skipped(context, input, error.fault()).await?;
             }
@@ -89,7 +117,12 @@ async fn register(context: &Context) -> Result<()> {
         }
         answer => answer,
     };
-    context.show(&answer.map_err(Error::into_operation)?, &[], false);
+    let mut counts = answer.map_err(Error::into_operation)?;
+    let [changes, warnings] = ["changes", "warnings"].map(|name| counts.as_object_mut()?.shift_remove(name));
+    context.show(&counts, &[], false);
+    let changes: ResourceChanges = changes.and_then(|changes| serde_json::from_value(changes).ok()).unwrap_or_default();
+    plan::print(context, &plan::change_lines(&changes));
+    plan::print_warnings(context, &model::texts(warnings.as_ref()));
     Ok(())
 }
 
@@ -139,47 +172,6 @@ async fn configure(context: &Context) -> Result<()> {
     let saved = context.client.document(UpdateConfig { pack: name.to_owned() }.body(&values)).await;
     context.show(&saved.map_err(Error::into_operation)?, &[], false);
     Ok(())
-}
-
-async fn install(context: &Context) -> Result<()> {
-    let packs = context.matches.all("pack");
-    if context.style.format == Format::Human {
-        for pack in packs {
-            announce(context, pack).await;
-        }
-    }
-    let input = PackInstallInput {
-        packs: packs.to_vec(),
-        force: Some(context.matches.has("force")),
-        skip_dependencies: Some(context.matches.has("skip-dependencies")),
-    };
-    let done = follow(context, InstallPacks.body(&input)).await?;
-    let names: Vec<String> = match value::at(&done, "result.output.packs_list").and_then(Value::as_array) {
-        Some(names) => names.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
-        None => packs.to_vec(),
-    };
-    let mut installed = Vec::new();
-    for reference in names {
-        installed.extend(context.client.find(GetPack { reference }).await?);
-    }
-    show_packs(context, &installed);
-    let warnings = value::at(&done, "result.output.warning_list").and_then(Value::as_array);
-    for warning in warnings.into_iter().flatten().filter_map(Value::as_str) {
-        print_line(warning);
-    }
-    Ok(())
-}
-
-/// Prints what a pack of the index contains. Prints nothing for a pack that isn't in the index.
-async fn announce(context: &Context, pack: &str) {
-    let Ok(answer) = look_up(context, pack).await else { return };
-    let Some(content) = answer.get("content").and_then(Value::as_object) else { return };
-    print_line(&format!("\nFor the \"{pack}\" pack, the following content will be registered:\n"));
-    for (kind, part) in content {
-        let count = part.get("count").and_then(Value::as_u64).unwrap_or_default();
-        print_line(&format!("{kind:<10} |  {count}"));
-    }
-    print_line("\nInstallation may take a while for packs with many items.");
 }
 
 async fn remove(context: &Context) -> Result<()> {

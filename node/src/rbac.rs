@@ -70,6 +70,7 @@ async fn record(store: &dyn Store) -> Result<(), StoreError> {
         address: None,
         method: ApplyRbacDefinitions::METHOD.to_string(),
         route: ApplyRbacDefinitions::PATH.to_owned(),
+        version: None,
         resource_type: "rbac".to_owned(),
         resource: None,
         status: 200,

@@ -18,6 +18,7 @@ pub mod local_shell;
 pub mod mistral_api;
 pub mod noop;
 pub mod pack_management;
+mod pinned_revision;
 pub mod pool;
 pub mod process;
 pub mod python_script;

@@ -153,21 +153,29 @@ impl Attempt<'_> {
         Ok(draft::definition(self.services, self.execution).await?)
     }
 
-    /// Returns the absolute path of the action's pack, which is fetched first if only other nodes have it.
-    pub async fn pack_directory(&self) -> Result<PathBuf, AttemptError> {
-        let pack = &self.action.pack;
-        if let Some(found) = self.pack_on_disk(pack).await? {
-            return Ok(found);
-        }
-        // Another node may have installed the pack a moment ago.
-        let workshop = content::InstallContext {
+    pub(crate) async fn install_context(&self) -> Result<content::InstallContext, AttemptError> {
+        Ok(content::InstallContext {
             services: self.services.clone(),
             python: self.host.python.own().await.ok(),
             environment: content::install::proxies::variables(self.services, self.user()).await?,
             user: self.host.python.user()?.cloned(),
             progress: content::install::Progress::default(),
-        };
-        content::install::sync::ensure_deployed(&workshop, pack).await?;
+        })
+    }
+
+    /// Returns the absolute path of the action's pack, which is fetched first if only other nodes have it. For a task
+    /// that is the revision of its workflow.
+    pub async fn pack_directory(&self) -> Result<PathBuf, AttemptError> {
+        self.pinned_directory(self.active_directory().await?).await
+    }
+
+    async fn active_directory(&self) -> Result<PathBuf, AttemptError> {
+        let pack = &self.action.pack;
+        if let Some(found) = self.pack_on_disk(pack).await? {
+            return Ok(found);
+        }
+        // Another node may have installed the pack a moment ago.
+        content::install::sync::ensure_deployed(&self.install_context().await?, pack).await?;
         if let Some(found) = self.pack_on_disk(pack).await? {
             return Ok(found);
         }

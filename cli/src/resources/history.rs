@@ -27,7 +27,7 @@ pub static AUDIT: Resource = Resource {
             ListOption::value("-u --user", "List only what this user did"),
             ListOption::value("--address", "List only requests from this address"),
             ListOption::value("--event", "List only these events: change, sign_in or read"),
-            ListOption::value("--outcome", "List only those with this outcome: succeeded, refused or failed"),
+            ListOption::value("--outcome", "List only those with this outcome: succeeded, accepted, refused or failed"),
             ListOption::value("--resource-type", "List only entries about this kind of resource, such as rule"),
             ListOption::value("-r --resource", "List only entries about this resource, such as acme.deploy or acme.*"),
             AFTER,

@@ -11,7 +11,7 @@ use store::{Query, StoreError, StoreExt};
 
 use crate::install::error::blocking;
 use crate::pack_dir;
-use crate::register::{RegisterRequest, register, register_trigger_types};
+use crate::register::{RegisterOptions, RegisterRequest, register_trigger_types, register_with};
 
 #[derive(Debug, Clone)]
 pub struct BootstrapOptions {
@@ -56,11 +56,12 @@ async fn register_system_packs(services: &Services, options: &BootstrapOptions) 
     // A mistake in a configuration or override file must not stop a node that has run before: such a file is logged,
     // and what was registered stays.
     let request = RegisterRequest { packs: Some(names), kinds: None, fail_on_failure: !filled };
+    let keep_all = RegisterOptions { keep_removed: true, ..RegisterOptions::default() };
     let (mut conflicts, mut backoff) = (ConflictRetries::default(), Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF));
     let counts = loop {
         let attempt = async {
             register_trigger_types(services).await?;
-            register(services, &request).await
+            register_with(services, &request, &keep_all).await
         };
         match attempt.await {
             Ok(counts) => break counts,

@@ -41,10 +41,15 @@ impl Kind {
 
     /// Returns the kinds of resources that these files of a pack define.
     pub fn of_files<'a>(paths: impl Iterator<Item = &'a str>) -> Vec<Self> {
-        let is_metadata = |file: &str| !file.contains('/') && (file.ends_with(".yaml") || file.ends_with(".yml"));
-        let directories = paths.filter_map(|path| path.split_once('/').filter(|(_, file)| is_metadata(file)));
-        let kind = |(directory, _): (&str, &str)| Self::IN_PACKS.into_iter().find(|kind| kind.plural() == directory);
-        directories.filter_map(kind).collect()
+        paths.filter_map(Self::of_file).collect()
+    }
+
+    /// Returns the kind of a metadata file by its path in the pack; `None` for other files.
+    pub fn of_file(path: &str) -> Option<Self> {
+        let (directory, file) = path.split_once('/')?;
+        let is_yaml = file.ends_with(".yaml") || file.ends_with(".yml");
+        let is_metadata = is_yaml && !file.contains('/') && !file.starts_with('.') && file != "config.yaml";
+        Self::IN_PACKS.into_iter().find(|kind| is_metadata && kind.plural() == directory)
     }
 
     pub(crate) fn name(self) -> &'static str {

@@ -6,37 +6,103 @@ use domain::rules::RuleInput;
 use domain::{DomainError, Result, Services, rules, triggers, webhooks};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
-use model::{Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, TriggerType};
+use model::{
+    Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, TriggerType, WebhookSettings,
+};
 use serde_json::Value;
 use store::{Condition, Query, StoreError, StoreExt};
 
 use crate::kind::Kind;
 use crate::overrides::Overrides;
-use crate::read::{Metadata, PackFiles};
+use crate::pack_dir::PackDir;
+use crate::pack_resource::{PackResource, ResourceKey};
+use crate::read::{Metadata, PackFiles, read};
+use crate::register::runner_types;
 use crate::upsert::{Upsert, upsert};
 use crate::{checks, config_sync};
 
 /// Maximum number of resources of one kind that are registered concurrently.
 const MAX_CONCURRENT_FILES: usize = 32;
 
-#[derive(Clone, Copy)]
 pub struct PackRegistration<'a> {
     pub services: &'a Services,
-    pub files: &'a PackFiles,
-    pub runners: &'a HashMap<String, RunnerType>,
+    pub files: PackFiles,
+    /// Paths of all files, for the pack's row.
+    pub listing: Vec<String>,
+    pub overrides: Result<Overrides>,
+    pub runners: HashMap<String, RunnerType>,
+    /// The only kinds of resources that are registered; `None` means all.
+    pub kinds: Option<&'a [Kind]>,
     /// Paths of the only files whose resources are registered; `None` means all.
     pub only: Option<&'a BTreeSet<String>>,
+    /// Paths of the files that are known to differ from those of the previous revision.
+    pub changed_files: BTreeSet<String>,
+    /// Resources that stay disabled, whatever their files say.
+    pub kept_disabled: BTreeSet<ResourceKey>,
     /// Fails at the first bad file, instead of skipping it.
     pub strict: bool,
     /// Only checks the files, and registers nothing.
     pub dry: bool,
-    /// Also checks criteria and triggers of rules if nothing is registered.
-    pub checks_rules: bool,
 }
 
-impl PackRegistration<'_> {
-    fn name(&self) -> &str {
+impl<'a> PackRegistration<'a> {
+    /// Reads a pack, or only these of its files, for a dry run without overrides.
+    pub async fn read(services: &'a Services, dir: PackDir, only: Option<&'a BTreeSet<String>>) -> Result<Self> {
+        let settings = &services.settings;
+        // A draft or a revision has its own manifest.
+        let is_in_place = settings.pack_dirs.iter().any(|packs| packs.join(&dir.name) == dir.path);
+        let others = if is_in_place { settings.pack_dirs.clone() } else { Vec::new() };
+        let files = read(dir, settings.base_path.clone(), others, only.cloned()).await?;
+        Ok(Self {
+            services,
+            files,
+            listing: Vec::new(),
+            overrides: Ok(Overrides::default()),
+            runners: runner_types(services)?.into_iter().map(|runner| (runner.name.clone(), runner)).collect(),
+            kinds: None,
+            only,
+            changed_files: BTreeSet::new(),
+            kept_disabled: BTreeSet::new(),
+            strict: false,
+            dry: true,
+        })
+    }
+
+    /// Loads the pack's overrides, unless others are given.
+    pub async fn load_overrides(&mut self, given: Option<&Overrides>) {
+        self.overrides = match given {
+            Some(given) => Ok(given.clone()),
+            None => Overrides::load(self.services, self.name()).await,
+        };
+    }
+
+    pub fn name(&self) -> &str {
         &self.files.dir.name
+    }
+
+    pub fn includes_kind(&self, kind: Kind) -> bool {
+        self.kinds.is_none_or(|kinds| kinds.contains(&kind))
+    }
+
+    /// Returns `true` if the resources of this metadata file are registered.
+    pub fn includes(&self, path: &str) -> bool {
+        Kind::of_file(path).is_some_and(|kind| self.includes_kind(kind))
+            && self.only.is_none_or(|only| only.contains(path))
+    }
+
+    /// Checks the files in a dry run. Returns the reasons why some can't be registered; fails if the pack can't be.
+    /// Criteria and triggers of rules are left to the plan, because they depend on other packs.
+    pub async fn check(&self) -> Result<Vec<String>> {
+        let mut skipped = Vec::new();
+        if !self.pack_row(&mut skipped).await? {
+            return Err(DomainError::Invalid(skipped.concat()));
+        }
+        for kind in Kind::IN_PACKS {
+            if kind != Kind::Config || self.includes_kind(kind) {
+                self.kind(kind, &mut skipped).await?;
+            }
+        }
+        Ok(skipped)
     }
 
     /// Registers the pack's own row and the schema of its configuration. Returns `false` if the pack is skipped.
@@ -93,7 +159,6 @@ impl PackRegistration<'_> {
             Kind::Config => self.files.config.as_slice(),
             _ => self.files.resources.get(&kind).map_or(&[][..], Vec::as_slice),
         };
-        let overrides = self.files.overrides.clone()?;
         let mut groups = by_resource(kind, files);
         if let Some(only) = self.only {
             groups.retain(|files| files.iter().any(|file| only.contains(&file.path)));
@@ -101,7 +166,7 @@ impl PackRegistration<'_> {
         let mut done = 0;
         // Resources of one kind don't depend on each other: they are registered concurrently, to share commits.
         for some in groups.chunks(MAX_CONCURRENT_FILES) {
-            let registering = some.iter().map(|files| self.last_of(kind, files, &overrides));
+            let registering = some.iter().map(|files| self.last_of(kind, files));
             for (file, outcome) in join_all(registering).await.into_iter().flatten() {
                 match outcome {
                     Ok(()) => done += 1,
@@ -119,30 +184,24 @@ impl PackRegistration<'_> {
 
     /// Registers the last valid one of several files that define the same resource, and only checks the others. Returns
     /// the outcome of each.
-    async fn last_of<'f>(
-        &self,
-        kind: Kind,
-        files: &[&'f Metadata],
-        overrides: &Overrides,
-    ) -> Vec<(&'f Metadata, Result<()>)> {
-        let mut run = *self;
+    async fn last_of<'f>(&self, kind: Kind, files: &[&'f Metadata]) -> Vec<(&'f Metadata, Result<()>)> {
+        let mut dry = self.dry;
         let mut outcomes = Vec::new();
         for file in files.iter().rev() {
-            let outcome = run.resource(kind, file, overrides).await;
+            let outcome = self.file(kind, file, dry).await;
             let (is_ok, is_over) = (outcome.is_ok(), outcome.as_ref().is_err_and(|error| self.is_final(error)));
             outcomes.push((*file, outcome));
             if is_over {
                 break;
             }
-            run.dry |= is_ok;
-            run.checks_rules &= !is_ok;
+            dry |= is_ok;
         }
         outcomes
     }
 
     pub fn pack(&self) -> Result<Pack> {
         let manifest = self.files.manifest.content.clone().map_err(DomainError::Invalid)?;
-        let pack = checks::pack(&manifest, &self.files.dir, self.files.files.clone(), self.services.now());
+        let pack = checks::pack(&manifest, &self.files.dir, self.listing.clone(), self.services.now());
         pack.map_err(|error| match self.files.manifest.explain(error) {
             DomainError::Invalid(text) | DomainError::InvalidField { text, .. } => {
                 DomainError::Invalid(format!("{}: {text}", self.files.manifest.path))
@@ -152,9 +211,9 @@ impl PackRegistration<'_> {
     }
 
     async fn manifest(&self) -> Result<()> {
-        self.files.overrides.clone()?;
+        self.overrides.clone()?;
         let pack = self.pack()?;
-        self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack).await
+        self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack, self.dry).await
     }
 
     async fn config_schema(&self) -> Result<()> {
@@ -171,55 +230,90 @@ impl PackRegistration<'_> {
         check_parameter_schemas(schema).map_err(|error| invalid(&error))?;
         let (id, pack) = (Id::fresh(self.services.now()), self.name().to_owned());
         let schema = ConfigSchema { id, pack, attributes: schema.clone() };
-        self.store(file, Query::eq("pack", self.name()), schema).await
+        self.store(file, Query::eq("pack", self.name()), schema, self.dry).await
     }
 
-    async fn resource(&self, kind: Kind, file: &Metadata, overrides: &Overrides) -> Result<()> {
+    /// Returns the resources that a file defines. Those of a sensor's file end with the sensor.
+    pub fn define(&self, kind: Kind, file: &Metadata) -> Result<Vec<PackResource>> {
         let mut content = file.content.clone().map_err(DomainError::Invalid)?;
-        let (services, pack, now) = (self.services, self.name(), self.services.now());
-        if kind != Kind::Config {
-            self.complete(&mut content, &file.path, kind)?;
-            override_enabled(&mut content, kind, overrides)?;
+        let (pack, now) = (self.name(), self.services.now());
+        self.complete(&mut content, &file.path, kind)?;
+        if kind != Kind::Trigger
+            && let Ok(overrides) = &self.overrides
+            && let Some(enabled) = overrides.enabled(kind, resource_name(kind, file).unwrap_or_default())
+        {
+            content.insert("enabled".to_owned(), enabled.into());
         }
-        let by_name = |name: &str| Query::eq("pack", pack).and(Condition::Eq("name", name.into()));
-        match kind {
-            Kind::Trigger => {
-                let trigger_type = checks::trigger_type(&content, pack, now)?;
-                self.reject_duplicates::<TriggerType>(file, &by_name(&trigger_type.name)).await?;
-                self.trigger_types(vec![trigger_type]).await
-            }
+        let resource = match kind {
+            Kind::Trigger => PackResource::Trigger(checks::trigger_type(&content, pack, now)?.into()),
             Kind::Sensor => {
                 let (sensor, types) = checks::sensor(&content, pack, &self.files.dir.path, now)?;
-                let query = by_name(&sensor.name);
-                self.reject_duplicates::<SensorType>(file, &query).await?;
-                self.trigger_types(types).await?;
-                if self.dry { Ok(()) } else { upsert(services, &query, sensor).await }
+                let types = types.into_iter().map(|trigger_type| PackResource::Trigger(trigger_type.into()));
+                return Ok(types.chain([PackResource::Sensor(sensor.into())]).collect());
             }
             Kind::Action => {
-                let action = checks::action(&content, pack, &|name| self.runners.get(name).cloned(), now)?;
-                checks::runner_names::require_everywhere(services, &action.runner_type)?;
-                self.store(file, by_name(&action.name), action).await
+                let runner = |name: &str| self.runners.get(name).cloned();
+                PackResource::Action(checks::action(&content, pack, &runner, now)?.into())
             }
-            Kind::Rule => {
-                let rule = checks::rule(&content, pack)?;
-                self.rule(file, &by_name(&rule.rule.name), rule).await
-            }
-            Kind::Alias => {
-                let alias = checks::alias(&content, now)?;
-                self.store(file, by_name(&alias.name), alias).await
-            }
-            Kind::Policy => {
-                let policy = checks::policy(&content, pack, now)?;
-                self.store(file, by_name(&policy.name), policy).await
-            }
-            Kind::Webhook => {
-                let settings = checks::webhook_settings(&content, pack, now)?;
-                webhooks::check_storable(services, &settings, &settings.reference).await?;
-                self.store(file, by_name(&settings.name), settings).await
-            }
-            Kind::Config => self.config(file, &content).await,
-            Kind::Runner | Kind::RuleType | Kind::PolicyType => Ok(()),
+            Kind::Rule => PackResource::Rule(checks::rule(&content, pack)?.into()),
+            Kind::Alias => PackResource::Alias(checks::alias(&content, now)?.into()),
+            Kind::Policy => PackResource::Policy(checks::policy(&content, pack, now)?.into()),
+            Kind::Webhook => PackResource::Webhook(checks::webhook_settings(&content, pack, now)?.into()),
+            Kind::Config | Kind::Runner | Kind::RuleType | Kind::PolicyType => return Ok(Vec::new()),
+        };
+        Ok(vec![resource])
+    }
+
+    async fn file(&self, kind: Kind, file: &Metadata, dry: bool) -> Result<()> {
+        if kind == Kind::Config {
+            return self.config(file, &file.content.clone().map_err(DomainError::Invalid)?).await;
         }
+        let (services, resources) = (self.services, self.define(kind, file)?);
+        let Some(main) = resources.last() else { return Ok(()) };
+        let query = Query::eq("pack", self.name()).and(Condition::Eq("name", main.name().into()));
+        match kind {
+            Kind::Trigger => self.reject_duplicates::<TriggerType>(file, &query).await?,
+            Kind::Sensor => self.reject_duplicates::<SensorType>(file, &query).await?,
+            Kind::Rule => self.reject_duplicates::<Rule>(file, &query).await?,
+            _ => {}
+        }
+        for mut resource in resources {
+            if self.kept_disabled.contains(&resource.key()) {
+                resource.disable();
+            }
+            match resource {
+                PackResource::Trigger(_) | PackResource::Sensor(_) | PackResource::Rule(_) if dry => {}
+                PackResource::Trigger(defined) => drop(triggers::register_type(services, None, *defined).await?),
+                PackResource::Sensor(sensor) => upsert(services, &query, *sensor).await?,
+                PackResource::Rule(input) => self.rule(&query, *input).await?,
+                PackResource::Action(action) => {
+                    checks::runner_names::require_everywhere(services, &action.runner_type)?;
+                    self.store(file, query.clone(), *action, dry).await?;
+                }
+                PackResource::Alias(alias) => self.store(file, query.clone(), *alias, dry).await?,
+                PackResource::Policy(policy) => self.store(file, query.clone(), *policy, dry).await?,
+                PackResource::Webhook(settings) => {
+                    self.check_url(&settings).await?;
+                    self.store(file, query.clone(), *settings, dry).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if the URL of a webhook has other settings. A dry run ignores those that the registration would remove.
+    async fn check_url(&self, settings: &WebhookSettings) -> Result<()> {
+        let mut replaced = settings.reference.clone();
+        let of_url = Query::eq("url", settings.url.as_str()).and(Condition::Eq("pack", self.name().into()));
+        if self.dry
+            && let Some(other) = self.services.store.find_first::<WebhookSettings>(&of_url).await?
+        {
+            let has_file = tokio::fs::try_exists(self.files.dir.path.join(&other.metadata_file)).await.unwrap_or(true);
+            if !has_file || other.metadata_file == settings.metadata_file {
+                replaced = other.doc.reference;
+            }
+        }
+        webhooks::check_storable(self.services, settings, &replaced).await
     }
 
     /// Adds the fields that follow from the file's location. Fails if the file names another pack.
@@ -251,29 +345,13 @@ impl PackRegistration<'_> {
         Ok(())
     }
 
-    async fn store<T: Upsert>(&self, file: &Metadata, query: Query, resource: T) -> Result<()> {
+    async fn store<T: Upsert>(&self, file: &Metadata, query: Query, resource: T, dry: bool) -> Result<()> {
         self.reject_duplicates::<T>(file, &query).await?;
-        if self.dry { Ok(()) } else { upsert(self.services, &query, resource).await }
+        if dry { Ok(()) } else { upsert(self.services, &query, resource).await }
     }
 
-    async fn trigger_types(&self, types: Vec<TriggerType>) -> Result<()> {
-        for trigger_type in types.into_iter().filter(|_| !self.dry) {
-            triggers::register_type(self.services, None, trigger_type).await?;
-        }
-        Ok(())
-    }
-
-    async fn rule(&self, file: &Metadata, query: &Query, input: RuleInput) -> Result<()> {
+    async fn rule(&self, query: &Query, input: RuleInput) -> Result<()> {
         let services = self.services;
-        self.reject_duplicates::<Rule>(file, query).await?;
-        if self.dry {
-            // Trigger types of packs may be new or change with this registration. Those of `core` are there.
-            return match input.trigger_type.starts_with("core.") {
-                _ if !self.checks_rules => Ok(()),
-                true => rules::draft(services, &input, None).await.map(drop),
-                false => rules::check_criteria(&input.rule),
-            };
-        }
         let old = match services.store.find_first::<Rule>(query).await? {
             Some(old) => old,
             None => match rules::create(services, input.clone()).await {
@@ -294,7 +372,7 @@ impl PackRegistration<'_> {
         };
         let values = checks::config_values(&schema, content, self.name(), &file.path)?;
         let config = Config { id: Id::fresh(self.services.now()), pack: self.name().to_owned(), values };
-        self.store(file, Query::eq("pack", self.name()), config.clone()).await?;
+        self.store(file, Query::eq("pack", self.name()), config.clone(), self.dry).await?;
         if !self.dry {
             config_sync::mark_synced(self.services, &config).await;
         }
@@ -302,24 +380,19 @@ impl PackRegistration<'_> {
     }
 }
 
-fn override_enabled(content: &mut Object, kind: Kind, overrides: &Overrides) -> Result<()> {
-    let name = content.get("name").or_else(|| content.get("class_name")).and_then(Value::as_str);
-    if matches!(kind, Kind::Action | Kind::Rule | Kind::Sensor | Kind::Alias)
-        && let Some(enabled) = overrides.enabled(kind.plural(), name.unwrap_or_default())?
-    {
-        content.insert("enabled".to_owned(), enabled.into());
-    }
-    Ok(())
+/// Returns the name of the resource that a file is meant to define.
+pub fn resource_name(kind: Kind, file: &Metadata) -> Option<&str> {
+    let key = if kind == Kind::Sensor { "class_name" } else { "name" };
+    file.content.as_ref().ok()?.get(key).and_then(Value::as_str)
 }
 
 /// Groups the files that define the same resource; the order of the files stays.
 fn by_resource(kind: Kind, files: &[Metadata]) -> Vec<Vec<&Metadata>> {
-    let key = if kind == Kind::Sensor { "class_name" } else { "name" };
     let mut found: Vec<Vec<&Metadata>> = Vec::new();
     let mut places = HashMap::new();
     for file in files {
         // A file that can't be read, or names no resource, is a group of its own.
-        let name = file.content.as_ref().ok().and_then(|content| content.get(key)).map(Value::to_string);
+        let name = resource_name(kind, file);
         let place = name.map_or(found.len(), |name| *places.entry(name).or_insert(found.len()));
         match found.get_mut(place) {
             Some(files) => files.push(file),

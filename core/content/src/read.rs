@@ -1,6 +1,7 @@
 //! Reading of packs: all files are read, on a blocking thread, before anything is registered.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use domain::{DomainError, Result};
@@ -8,7 +9,6 @@ use model::Object;
 
 use crate::install::error::blocking;
 use crate::kind::Kind;
-use crate::overrides::Overrides;
 use crate::pack_dir::{PackDir, read_metadata, read_text};
 
 #[derive(Debug)]
@@ -44,9 +44,7 @@ impl Metadata {
 #[derive(Debug)]
 pub struct PackFiles {
     pub dir: PackDir,
-    pub files: Vec<String>,
     pub manifest: Metadata,
-    pub overrides: Result<Overrides>,
     pub config_schema: Option<Metadata>,
     pub config: Option<Metadata>,
     /// Files that define resources.
@@ -57,18 +55,35 @@ pub struct PackFiles {
 ///
 /// If the directory has no manifest, that of the next pack with the same name in `pack_dirs` is used: users of
 /// StackStorm put files into `packs/default/actions`, where StackStorm has a `pack.yaml` beside them.
-pub async fn read(dir: PackDir, base_path: PathBuf, pack_dirs: Vec<PathBuf>) -> Result<PackFiles> {
-    Ok(blocking(move || Ok(budget::compute_blocking(|| read_blocking(dir.clone(), &base_path, &pack_dirs)))).await?)
+///
+/// `only` limits the files that define resources; `None` means all.
+pub async fn read(
+    dir: PackDir,
+    base_path: PathBuf,
+    pack_dirs: Vec<PathBuf>,
+    only: Option<BTreeSet<String>>,
+) -> Result<PackFiles> {
+    let work = move || read_blocking(dir.clone(), &base_path, &pack_dirs, only.as_ref());
+    Ok(blocking(move || Ok(budget::compute_blocking(work))).await?)
 }
 
-fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf]) -> PackFiles {
+fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Option<&BTreeSet<String>>) -> PackFiles {
     let metadata = |path: PathBuf| Metadata::new(dir.relative(&path), inside(&dir, &path));
     let files = |kind: Kind| -> Vec<Metadata> {
-        dir.metadata_files(kind.plural())
-            .into_iter()
-            .map(metadata)
-            .filter(|file| kind != Kind::Webhook || defines_webhook(&dir, file))
-            .collect()
+        // A directory that can't be read must not look as if its files were gone.
+        if let Err(error) = std::fs::read_dir(dir.path.join(kind.plural()).join("."))
+            && !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+        {
+            return vec![Metadata::new(kind.plural().to_owned(), Err(error.to_string()))];
+        }
+        let paths = match only {
+            Some(only) => {
+                let of_kind = only.iter().filter(|path| Kind::of_file(path) == Some(kind));
+                of_kind.map(|path| dir.path.join(path)).filter(|path| path.is_file()).collect()
+            }
+            None => dir.metadata_files(kind.plural()),
+        };
+        paths.into_iter().map(metadata).filter(|file| kind != Kind::Webhook || defines_webhook(&dir, file)).collect()
     };
     // The configuration is no part of the pack.
     let kinds = Kind::IN_PACKS.into_iter().filter(|kind| *kind != Kind::Config);
@@ -87,9 +102,7 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf]) -> PackF
     let optional = |path: PathBuf, shown: String| path.is_file().then(|| Metadata::new(shown, read_metadata(&path)));
     let config = crate::pack_dir::config_file(base_path, &dir.name);
     PackFiles {
-        files: dir.files(),
         manifest: Metadata::new("pack.yaml".to_owned(), manifest),
-        overrides: Overrides::read(base_path, &dir.name),
         config_schema: optional(dir.path.join("config.schema.yaml"), "config.schema.yaml".to_owned()),
         config: optional(config, format!("configs/{}.yaml", dir.name)),
         resources,
@@ -136,12 +149,12 @@ mod tests {
         std::fs::write(shipped.join("default/pack.yaml"), "name: default\n").unwrap();
         let pack = |name: &str| PackDir { name: name.to_owned(), path: own.join(name) };
         let dirs = vec![own.clone(), shipped];
-        let found = read(pack("default"), dir.path().to_owned(), dirs.clone()).await.unwrap();
+        let found = read(pack("default"), dir.path().to_owned(), dirs.clone(), None).await.unwrap();
         assert_eq!(
             (found.manifest.content.unwrap()["name"].as_str(), found.resources[&Kind::Action].len()),
             (Some("default"), 1)
         );
         std::fs::create_dir(own.join("bare")).unwrap();
-        assert!(read(pack("bare"), dir.path().to_owned(), dirs).await.unwrap().manifest.content.is_err());
+        assert!(read(pack("bare"), dir.path().to_owned(), dirs, None).await.unwrap().manifest.content.is_err());
     }
 }

@@ -1,9 +1,9 @@
-//! Registration: updates the store from the files of packs. Resources without files stay until the pack is removed.
+//! Registration: updates the store from the files of packs, and removes the resources whose files are gone.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use api::packs::RegisteredCounts;
+use api::packs::{RegisteredCounts, ResourceChanges};
 use domain::{DomainError, Result, Services, triggers};
 use futures::future::BoxFuture;
 use model::{Id, Pack, PackDeployment, RunnerType};
@@ -12,13 +12,15 @@ use store::{Query, StoreExt};
 use crate::bootstrap::DEMO_PACK;
 use crate::install::error::blocking;
 use crate::install::pack_path::is_revision;
-use crate::install::{edit, packs_root};
+use crate::install::registration_backup::RegistrationBackup;
+use crate::install::{activation, edit, packs_root};
 use crate::kind::Kind;
+use crate::overrides::Overrides;
 use crate::pack_dir::{self, PackDir};
 use crate::pack_registration::PackRegistration;
-use crate::read::read;
+use crate::registration_plan::{RegistrationPlan, plan_all};
 use crate::upsert::{announce, upsert};
-use crate::{builtin, checks};
+use crate::{builtin, checks, removal, resource_origins};
 
 #[derive(Debug, Clone)]
 pub struct RegisterRequest {
@@ -30,12 +32,34 @@ pub struct RegisterRequest {
     pub fail_on_failure: bool,
 }
 
+#[derive(Debug, Clone, Default)]
+pub struct RegisterOptions {
+    /// Keeps the resources whose files are gone.
+    pub keep_removed: bool,
+    /// Leaves resources disabled that users have disabled, unless the value of their files and overrides has changed.
+    pub keep_disabled: bool,
+    /// Overrides that apply instead of the stored ones, by pack.
+    pub overrides: BTreeMap<String, Overrides>,
+}
+
+/// The change of files that a registration follows.
+#[derive(Debug, Clone, Default)]
+pub struct FileChanges {
+    /// Paths of the only files whose resources are registered; `None` means all. Other resources may have been changed
+    /// since they were registered.
+    pub only: Option<BTreeSet<String>>,
+    /// The revisions that were replaced, by pack.
+    pub replaced: BTreeMap<String, Id>,
+}
+
 /// Outcome of a registration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RegistrationCounts {
     pub processed: RegisteredCounts,
     /// Reasons why files, or whole packs, were skipped.
     pub skipped: Vec<String>,
+    pub changes: ResourceChanges,
+    pub warnings: Vec<String>,
 }
 
 impl RegistrationCounts {
@@ -62,26 +86,111 @@ impl RegistrationCounts {
 
 /// Registers packs, and the runner types in any case.
 pub fn register<'a>(services: &'a Services, request: &'a RegisterRequest) -> BoxFuture<'a, Result<RegistrationCounts>> {
-    // Boxed, so that its code is compiled in this crate only.
-    Box::pin(register_packs(services, request, None))
+    Box::pin(async move { register_with(services, request, &RegisterOptions::default()).await })
 }
 
-/// Like [`register`], but registers only the resources that these files define, by their paths in the packs. Others may
-/// have been changed since they were registered.
-pub fn register_files<'a>(
-    services: &'a Services,
-    request: &'a RegisterRequest,
-    files: &'a BTreeSet<String>,
-) -> BoxFuture<'a, Result<RegistrationCounts>> {
-    Box::pin(register_packs(services, request, Some(files)))
-}
-
-async fn register_packs(
+/// Like [`register`], but with options.
+pub async fn register_with(
     services: &Services,
     request: &RegisterRequest,
-    only: Option<&BTreeSet<String>>,
+    options: &RegisterOptions,
 ) -> Result<RegistrationCounts> {
-    let packs = located(services, request.packs.as_deref()).await?;
+    register_changes(services, request, options, &FileChanges::default()).await
+}
+
+/// Like [`register_with`], after a known change of files.
+pub fn register_changes<'a>(
+    services: &'a Services,
+    request: &'a RegisterRequest,
+    options: &'a RegisterOptions,
+    files: &'a FileChanges,
+) -> BoxFuture<'a, Result<RegistrationCounts>> {
+    // Boxed, so that its code is compiled in this crate only.
+    Box::pin(async move {
+        let mut counts = register_builtin(services, request).await?;
+        let only = files.only.as_ref();
+        let (mut runs, mut plans) = prepare(services, request, options, only, only).await?;
+        if only.is_some() && plans.iter().any(|plan| plan.has_moves) {
+            // Files that haven't changed may define the same resources.
+            (runs, plans) = prepare(services, request, options, only, None).await?;
+        }
+        // A registration that removes something takes effect whole or not at all.
+        let mut backups = Vec::new();
+        if request.fail_on_failure && plans.iter().any(|plan| !plan.dropped.is_empty()) {
+            reject_problems(&plans)?;
+            for plan in &plans {
+                backups.push(RegistrationBackup::read(services, &plan.pack).await?);
+            }
+        }
+        let outcome = Box::pin(apply(&runs, &plans, files, &mut counts)).await;
+        if let Err(error) = &outcome
+            && !backups.is_empty()
+        {
+            for backup in backups.iter().rev() {
+                let failed = |cause| DomainError::Internal(format!("{error}; could not roll back: {cause}"));
+                Box::pin(backup.restore(services)).await.map_err(failed)?;
+            }
+            return Err(error.clone());
+        }
+        for (run, mut plan) in runs.iter().zip(plans) {
+            plan.record(run).await?;
+            counts.changes.append(plan.changes);
+            counts.warnings.extend(plan.warnings);
+            if outcome.is_ok()
+                && !options.overrides.contains_key(run.name())
+                && let Ok(overrides) = &run.overrides
+            {
+                overrides.store(services).await?;
+            }
+        }
+        outcome.map(|()| counts)
+    })
+}
+
+/// Fails if a file can't be registered.
+pub(crate) fn reject_problems(plans: &[RegistrationPlan]) -> Result<()> {
+    let problem = plans.iter().find_map(|plan| plan.problems.values().next());
+    problem.map_or(Ok(()), |problem| Err(DomainError::Invalid(problem.clone())))
+}
+
+/// Reads packs and compares them with the store. `only` limits the files to register, `read` those to read.
+async fn prepare<'a>(
+    services: &'a Services,
+    request: &'a RegisterRequest,
+    options: &RegisterOptions,
+    only: Option<&'a BTreeSet<String>>,
+    read: Option<&'a BTreeSet<String>>,
+) -> Result<(Vec<PackRegistration<'a>>, Vec<RegistrationPlan>)> {
+    let deployments = services.store.find_all::<PackDeployment>(&Query::all()).await?;
+    let runners = services.store.find_all::<RunnerType>(&Query::all()).await?;
+    let mut runs = Vec::new();
+    for (dir, place) in located(services, request.packs.as_deref()).await? {
+        let mut run = PackRegistration::read(services, dir.clone(), read).await?;
+        run.load_overrides(options.overrides.get(&dir.name)).await;
+        run.listing = blocking(move || Ok(dir.files())).await?;
+        run.runners.extend(runners.iter().map(|runner| (runner.name.clone(), runner.doc.clone())));
+        run.files.dir.path = place;
+        let (kinds, strict) = (request.kinds.as_deref(), request.fail_on_failure);
+        runs.push(PackRegistration { kinds, only, strict, dry: false, ..run });
+    }
+    let mut plans = plan_all(&runs, options).await?;
+    for (run, plan) in runs.iter_mut().zip(&mut plans) {
+        run.kept_disabled = std::mem::take(&mut plan.kept_disabled);
+        let before = deployments.iter().find(|one| one.pack == plan.pack).map(|one| one.content);
+        let now = activation::desired_deployment(services, &plan.pack).await?.map(|one| one.content);
+        if run.overrides.is_err() || run.pack().is_err() {
+            // The whole pack is skipped.
+            plan.keep_dropped();
+            plan.changes = ResourceChanges::default();
+        } else if only.is_none() && before != now {
+            // The store may have resources of a later revision than the one that was read.
+            plan.keep_dropped();
+        }
+    }
+    Ok((runs, plans))
+}
+
+async fn register_builtin(services: &Services, request: &RegisterRequest) -> Result<RegistrationCounts> {
     let wanted = |kind: Kind| request.kinds.as_ref().is_none_or(|kinds| kinds.contains(&kind));
     let mut counts = RegistrationCounts::default();
     for runner in runner_types(services)? {
@@ -95,37 +204,42 @@ async fn register_packs(
     if wanted(Kind::Policy) || wanted(Kind::PolicyType) {
         counts.add(Kind::PolicyType, builtin::policy_types().len());
     }
-    let runners = services.store.find_all::<RunnerType>(&Query::all()).await?;
-    let runners = runners.into_iter().map(|runner| (runner.name.clone(), runner.doc)).collect();
-    let mut read_packs = Vec::new();
-    for (dir, place) in packs {
-        let mut files = read(dir, services.settings.base_path.clone(), services.settings.pack_dirs.clone()).await?;
-        files.dir.path = place;
-        read_packs.push(files);
-    }
-    let mut runs = Vec::new();
-    for files in &read_packs {
-        let strict = request.fail_on_failure;
-        let (dry, checks_rules) = (false, false);
-        let run = PackRegistration { services, files, runners: &runners, only, strict, dry, checks_rules };
+    Ok(counts)
+}
+
+async fn apply(
+    runs: &[PackRegistration<'_>],
+    plans: &[RegistrationPlan],
+    files: &FileChanges,
+    counts: &mut RegistrationCounts,
+) -> Result<()> {
+    let mut accepted = Vec::new();
+    for (run, plan) in runs.iter().zip(plans) {
         if run.pack_row(&mut counts.skipped).await? {
-            runs.push(run);
+            resource_origins::complete(run.services, run.name()).await?;
+            accepted.push((run, plan));
         }
     }
     // Each kind is registered for all packs before the next one, because a rule may refer to a trigger type of another
     // pack.
-    for kind in Kind::IN_PACKS.into_iter().filter(|kind| wanted(*kind)) {
-        for run in &runs {
-            let done = run.kind(kind, &mut counts.skipped).await?;
-            counts.add(kind, done);
+    for kind in Kind::IN_PACKS {
+        for (run, plan) in &accepted {
+            removal::before(run.services, plan, kind).await?;
+        }
+        for (run, _) in &accepted {
+            if run.includes_kind(kind) {
+                let done = run.kind(kind, &mut counts.skipped).await?;
+                counts.add(kind, done);
+            }
         }
     }
-    if wanted(Kind::Sensor) {
-        for run in &runs {
-            announce(services, &run.files.dir.name).await?;
+    for (run, plan) in accepted {
+        removal::after(run.services, plan, files.replaced.get(run.name()).copied()).await?;
+        if run.includes_kind(Kind::Sensor) {
+            announce(run.services, run.name()).await?;
         }
     }
-    Ok(counts)
+    Ok(())
 }
 
 /// Finds the named packs, or all. Each comes with the directory of its desired revision, which may not be active on
@@ -158,35 +272,15 @@ async fn located(services: &Services, names: Option<&[String]>) -> Result<Vec<(P
 }
 
 /// Checks a pack's directory before it is registered, and changes nothing. Returns the row that the pack would have, and
-/// the reasons why some of its files can't be registered. Criteria and triggers of rules aren't checked, because the
-/// rules may not be registered at all.
-pub async fn check(services: &Services, dir: PackDir) -> Result<(Pack, Vec<String>)> {
-    check_files(services, dir, false).await
-}
-
-/// Like [`check`], but with the criteria and triggers of rules.
-pub async fn check_with_rules(services: &Services, dir: PackDir) -> Result<(Pack, Vec<String>)> {
-    check_files(services, dir, true).await
-}
-
-async fn check_files(services: &Services, dir: PackDir, checks_rules: bool) -> Result<(Pack, Vec<String>)> {
-    let types = runner_types(services)?;
-    let runners: HashMap<String, RunnerType> = types.into_iter().map(|one| (one.name.clone(), one)).collect();
-    let files = read(dir, services.settings.base_path.clone(), Vec::new()).await?;
-    let (only, strict, dry) = (None, false, true);
-    let run = PackRegistration { services, files: &files, runners: &runners, only, strict, dry, checks_rules };
-    let mut skipped = Vec::new();
-    if !run.pack_row(&mut skipped).await? {
-        return Err(DomainError::Invalid(skipped.concat()));
-    }
-    for kind in Kind::IN_PACKS {
-        run.kind(kind, &mut skipped).await?;
-    }
+/// the reasons why some of its files can't be registered. `only` limits the files that define resources.
+pub async fn check(services: &Services, dir: PackDir, only: Option<&BTreeSet<String>>) -> Result<(Pack, Vec<String>)> {
+    let run = PackRegistration::read(services, dir, only).await?;
+    let skipped = run.check().await?;
     Ok((run.pack()?, skipped))
 }
 
 /// Returns the runner types that this program's runners declare.
-fn runner_types(services: &Services) -> Result<Vec<RunnerType>> {
+pub(crate) fn runner_types(services: &Services) -> Result<Vec<RunnerType>> {
     let declared = services.settings.runner_types.iter();
     let types = declared.map(|declaration| RunnerType::from_declaration(declaration, services.now()));
     let types = types.collect::<Result<Vec<_>, _>>();

@@ -2,12 +2,13 @@
 
 use domain::{DomainError, Result, Services, rules};
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, Rule, SensorOutput, SensorType, Trigger,
-    TriggerType, WebhookSettings,
+    Action, ActionAlias, Config, ConfigSchema, DroppedAction, Id, Pack, Policy, Resource, ResourceOrigin, Rule,
+    SensorOutput, SensorType, Trigger, TriggerType, WebhookSettings,
 };
 use store::{Condition, Query, StoreExt};
 
 use crate::install::SYSTEM_PACKS;
+use crate::resource_origins;
 
 /// Deletes the resources of packs. Fails for system packs; a pack that doesn't exist has no resources.
 pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
@@ -28,6 +29,9 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
         all::<Policy>(services, &of_pack).await?;
         all::<ActionAlias>(services, &of_pack).await?;
         all::<Action>(services, &of_pack).await?;
+        all::<DroppedAction>(services, &of_pack).await?;
+        let origins = services.store.ids(ResourceOrigin::COLLECTION, &of_pack).await?;
+        resource_origins::write(services, &[], &origins).await?;
         all::<ConfigSchema>(services, &of_pack).await?;
         all::<Config>(services, &of_pack).await?;
         all::<Pack>(services, &Query::eq("ref", pack.as_str())).await?;
@@ -35,7 +39,7 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
     Ok(())
 }
 
-async fn all<T: Resource>(services: &Services, query: &Query) -> Result<()> {
+pub(crate) async fn all<T: Resource>(services: &Services, query: &Query) -> Result<()> {
     for found in services.store.find_all::<T>(query).await? {
         remove::<T>(services, found.doc.id()).await?;
     }

@@ -22,7 +22,7 @@ macro_rules! upsert {
     )*};
 }
 upsert! { Pack {} Action {} ActionAlias {} Policy {} Config {} ConfigSchema {} PackDeployment {} PackNodeStatus {} }
-upsert! { WebhookSettings {} }
+upsert! { WebhookSettings {} DroppedAction {} ResourceOrigin {} }
 // A runner type that an operator has disabled stays disabled, and a sensor isn't restarted once more.
 upsert! { RunnerType { enabled } SensorType { restarted_at } }
 

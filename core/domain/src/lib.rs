@@ -9,6 +9,7 @@
 
 pub mod action_token;
 pub mod aliases;
+pub mod audit;
 pub mod catalog;
 mod chat;
 pub mod compiled;

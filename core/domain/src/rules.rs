@@ -10,7 +10,7 @@ use model::{Id, Invocation, Object, Rule, RuleBreaker, Trigger, Versioned};
 use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
-use crate::conflict_retries::ConflictRetries;
+use crate::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::execution_mask::masked_parameters;
 use crate::flow_control::keys::start_watching;
 use crate::stopped_timers;
@@ -29,9 +29,15 @@ pub struct RuleInput {
 
 /// Stores a new rule. The same commit creates its trigger or increments the trigger's number of rules.
 pub async fn create(services: &Services, input: RuleInput) -> Result<Rule> {
+    create_with_id(services, Id::fresh(services.now()), input).await
+}
+
+/// Like [`create`], but with a given id, such as the one that the rule had before it was deleted.
+pub async fn create_with_id(services: &Services, id: Id, input: RuleInput) -> Result<Rule> {
     let mut races = ConflictRetries::default();
     loop {
         let (rule, mut trigger) = draft(services, &input, None).await?;
+        let rule = Rule { id, ..rule };
         stopped_timers::restart(services, &rule, &mut trigger).await?;
         let mut batch = Batch::new();
         use_trigger(&mut batch, &trigger);
@@ -102,6 +108,38 @@ pub async fn delete(services: &Services, id: Id, expected: Option<u64>) -> Resul
             return Ok(());
         }
     }
+}
+
+/// Deletes and creates rules that all have the same trigger, in one commit: each event finds either the old rules or
+/// the new ones. Does nothing if there are no new ones, or if a rule or the trigger is changed at the same time.
+pub async fn exchange(services: &Services, old: &[Id], new: &[&RuleInput]) -> Result<()> {
+    let (mut batch, mut shared, mut changed) = (Batch::new(), None, Vec::new());
+    for input in new {
+        let (rule, trigger) = draft(services, input, None).await?;
+        let trigger: &mut Versioned<Trigger> = shared.get_or_insert(trigger);
+        stopped_timers::restart(services, &rule, trigger).await?;
+        trigger.doc.ref_count += 1;
+        batch.insert(&rule);
+        start_watching(services, &mut batch, None, &rule).await?;
+        changed.push(rule.id);
+    }
+    let Some(mut trigger) = shared.filter(|trigger| trigger.rev > 0) else { return Ok(()) };
+    for &id in old {
+        if let Some(rule) = services.store.read::<Rule>(id).await?.filter(|rule| rule.trigger == trigger.reference) {
+            trigger.doc.ref_count -= 1;
+            batch.delete::<Rule>(id, Some(rule.rev)).delete::<RuleBreaker>(id, None);
+            changed.push(id);
+        }
+    }
+    if !trigger.parameters.is_empty() {
+        batch.update(&trigger);
+    }
+    match services.store.commit(batch).await {
+        Ok(_) => changed.into_iter().for_each(|rule| publish(services, rule, changed_id(&trigger))),
+        Err(error) if is_overtaken(&error) => {}
+        Err(error) => return Err(error.into()),
+    }
+    Ok(())
 }
 
 async fn read(services: &Services, id: Id, expected: Option<u64>) -> Result<Versioned<Rule>> {

@@ -21,6 +21,8 @@ named_enum! {
 named_enum! {
     pub enum AuditOutcome {
         Succeeded = "succeeded",
+        /// An execution was started, whose outcome gets an entry of its own.
+        Accepted = "accepted",
         /// The caller was not allowed to do it.
         Refused = "refused",
         Failed = "failed",
@@ -43,6 +45,9 @@ pub struct AuditedRequest {
     pub resource_type: String,
     /// Name, id or uid of the resource; null if the request names none.
     pub resource: Option<String>,
+    /// Version of the pack that the entry is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
     /// HTTP status of the response.
     pub status: u16,
 }

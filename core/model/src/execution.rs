@@ -162,6 +162,8 @@ pub struct Execution {
     /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it
     /// to the log as the time of `scheduled`.
     pub released_at: Option<Timestamp>,
+    /// Set for workflows, and for those of their tasks whose packs have a pinned revision.
+    pub pinned: Option<Box<crate::PinnedRevisions>>,
 }
 
 /// Latest workflow revisions that an execution has applied. Messages of workflows arrive in any order, after crashes

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Id;
+use crate::pack_origin::RevisionOrigin;
 use crate::resource::{Object, index, resource, unique, yes};
 use crate::time::Timestamp;
 
@@ -79,16 +80,24 @@ pub struct PackDeployment {
     pub installed_at: Timestamp,
     /// The unfinished registration; absent if the resources of this content are registered.
     pub registering: Option<RegistrationLease>,
+    #[serde(flatten)]
+    pub origin: RevisionOrigin,
 }
 
 /// An unfinished registration. If it takes too long, another node finishes it.
 #[serde_with::skip_serializing_none]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegistrationLease {
     /// Kinds of resources to register; all if absent.
     pub kinds: Option<Vec<String>>,
     #[serde(rename = "since")]
     pub renewed_at: Timestamp,
+    /// Resources whose files are gone are removed.
+    #[serde(default)]
+    pub removes_dropped: bool,
+    /// Resources that users have disabled stay so.
+    #[serde(default)]
+    pub keeps_disabled: bool,
 }
 resource!(PackDeployment: "pack_contents", |document| { pack: Text }, [unique(&["pack"])]);
 
@@ -126,6 +135,8 @@ pub struct PackRevision {
     pub active_since: Timestamp,
     /// When another revision took its place.
     pub replaced_at: Timestamp,
+    #[serde(flatten)]
+    pub origin: RevisionOrigin,
 }
 
 resource!(PackRevision: "pack_revisions", |revision| { pack: Text, replaced_at: Int }, [

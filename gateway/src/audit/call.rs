@@ -24,6 +24,8 @@ pub struct AuditedCall {
 struct Notes {
     user: Option<String>,
     resource: Option<String>,
+    version: Option<String>,
+    is_deferred: bool,
     reads_secrets: bool,
 }
 
@@ -65,6 +67,16 @@ impl AuditedCall {
         }
     }
 
+    /// Names the version of the pack that the request has changed.
+    pub fn set_version(&self, version: &str) {
+        self.notes.lock().version = Some(shorten(version));
+    }
+
+    /// Notes that the request only starts an execution, which records its own outcome.
+    pub fn defer_outcome(&self) {
+        self.notes.lock().is_deferred = true;
+    }
+
     /// Notes whether the response will contain secrets in clear text: those that the query asks for, as far as the
     /// route has such a parameter.
     pub fn note_secrets(&self, query: &Query, is_admin: bool) {
@@ -78,12 +90,13 @@ impl AuditedCall {
 
     /// Returns what the log says of the request; `None` if it needs no entry.
     pub fn describe(&self, status: StatusCode) -> Option<AuditedRequest> {
+        let notes = self.notes.lock();
         let outcome = match status {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => AuditOutcome::Refused,
             status if status.is_client_error() || status.is_server_error() => AuditOutcome::Failed,
+            _ if notes.is_deferred => AuditOutcome::Accepted,
             _ => AuditOutcome::Succeeded,
         };
-        let notes = self.notes.lock();
         let event = self.route.audit_event();
         let is_audited = event != AuditEvent::Read || notes.reads_secrets || outcome == AuditOutcome::Refused;
         is_audited.then(|| AuditedRequest {
@@ -96,6 +109,7 @@ impl AuditedCall {
             resource_type: self.resource_type().to_owned(),
             // Anybody can make up names.
             resource: notes.resource.clone().filter(|_| notes.user.is_some()),
+            version: notes.version.clone(),
             status: status.as_u16(),
         })
     }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
+use domain::audit::write_line;
 use http::StatusCode;
 use model::{AuditEntry, AuditedRequest, Backoff, Id};
 use store::Batch;
@@ -123,27 +124,6 @@ fn count_unstored(count: usize) {
     metrics::counter!("squall_audit_unstored_total").increment(count as u64);
 }
 
-/// Writes the line for log collectors (docs/operations/audit-log.md).
-fn write_line(entry: &AuditEntry) {
-    let AuditEntry { count, request_id, request, .. } = entry;
-    let AuditedRequest { event, outcome, user, address, method, route, resource_type, resource, status } = request;
-    tracing::info!(
-        target: "audit",
-        event = event.as_str(),
-        outcome = outcome.as_str(),
-        user = user.as_deref().unwrap_or_default(),
-        address = address.as_deref().unwrap_or_default(),
-        method,
-        route,
-        resource_type,
-        resource = resource.as_deref().unwrap_or_default(),
-        status,
-        count,
-        request_id = request_id.as_deref().unwrap_or_default(),
-        "audited"
-    );
-}
-
 #[cfg(test)]
 mod tests {
     use model::{AuditEvent, AuditOutcome, Timestamp};
@@ -160,6 +140,7 @@ mod tests {
             route: "/executions".to_owned(),
             resource_type: "action".to_owned(),
             resource: Some("core.local".to_owned()),
+            version: None,
             status: 201,
         };
         let timestamp = Timestamp::from_micros(1_700_000_000_000_000);

@@ -10,7 +10,7 @@ parameters:
     required: true
     description: >-
       Packs by name in the index, GitHub owner/repository, git URL or directory on the node. Append =VERSION for a
-      version, tag or branch, as in slack=2.1.0.
+      version, tag or branch, as in slack=2.1.0. For a pack in a folder of a repository, write URL//FOLDER.
   register:
     type: "string"
     default: "all"
@@ -33,6 +33,12 @@ parameters:
     description: Install only the named packs, not those that they depend on.
     required: false
     default: false
+  keep_removed:
+    type: "boolean"
+    description: Keep the resources whose files the new version no longer has.
+  keep_disabled:
+    type: "boolean"
+    description: Leave resources disabled that users have disabled, unless the value in their files has changed.
   timeout:
     default: 600
     required: false

@@ -84,7 +84,7 @@ impl Launcher {
         let (beside, virtualenv) = (file.clone(), services.settings.base_path.join("virtualenvs").join(&row.pack));
         let files = tokio::task::spawn_blocking(move || Files::beside(&beside, &virtualenv)).await.unwrap_or_default();
         let (started, command) = if is_python {
-            let interpreter = self.python.interpreter(services, &row.pack, &pack_directory).await?;
+            let interpreter = self.python.interpreter(services, &row.pack, &pack_directory, None).await?;
             let options = &self.options.python;
             // The SDK adds the directory of the sensor's file at the end.
             let path = interpreter.import_path(options, &row.pack, &pack_directory);

@@ -28,7 +28,7 @@ pub async fn interpreter(run: &Attempt<'_>, pack_directory: &Path, file: &Path) 
         // A separate program can't wait at its imports, so it starts after the first attempt to install them.
         run.host.options.python.base_packages.wait_ready().await;
     }
-    let python = run.host.python.interpreter(run.services, &run.action.pack, pack_directory).await?;
+    let python = run.interpreter(pack_directory).await?;
     let sdk = &run.host.options.python.sdk_path;
     let mut command = format!("PYTHONPATH={}", quote(&sdk.to_string_lossy()));
     if let Some(packages) = &python.base_packages {

@@ -6,12 +6,14 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use api::packs::UninstallPacks;
 use async_trait::async_trait;
+use content::install::audit::{self, AuditedPack};
 use content::install::{
     InstallContext, Progress, activation, index, installer as whole, node_status, packs_root, proxies, staging, sync,
     virtualenv,
 };
-use content::{InstallError, InstallRequest, Kind};
+use content::{InstallError, InstallRequest, Kind, RegisterOptions};
 use model::{Object, OutputType, Status, texts};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -42,7 +44,7 @@ impl Runner for PackManagement {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (lines, mut progress) = tokio::sync::mpsc::channel(LINES);
         let workshop = workshop(run, Progress::to(lines)).await?;
-        let action = run.action.name.clone();
+        let (action, user) = (run.action.name.clone(), run.user().to_owned());
         let parameters = run.parameters.action.clone();
         let limit = run.parameters.action.get("timeout").or_else(|| run.parameters.runner.get("timeout"));
         let seconds = limit.and_then(Value::as_u64).filter(|seconds| *seconds > 0).unwrap_or(DEFAULT_TIMEOUT);
@@ -56,7 +58,7 @@ impl Runner for PackManagement {
         };
         // The work is never dropped half-way: it is told to stop and soon ends by itself.
         let stop = CancellationToken::new();
-        let mut work = pin!(perform(&workshop, &action, &parameters, &stop));
+        let mut work = pin!(perform(&workshop, &action, &user, &parameters, &stop));
         let mut deadline = pin!(tokio::time::sleep(Duration::from_secs(seconds)));
         let mut stopped = None;
         let outcome = loop {
@@ -99,7 +101,10 @@ fn ending(
     let is_workflow = matches!(action, "install" | "uninstall");
     let result = match outcome {
         outcome if !is_workflow => native_result(outcome, stdout),
-        Ok(output) => json!({"output": output, "stdout": stdout}),
+        Ok(mut result) => {
+            result["stdout"] = stdout.into();
+            result
+        }
         Err(text) => json!({"output": null, "errors": [{"type": "error", "message": text}], "stdout": stdout}),
     };
     AttemptOutcome::new(status, result)
@@ -128,6 +133,7 @@ async fn workshop(run: &Attempt<'_>, progress: Progress) -> Result<InstallContex
 async fn perform(
     workshop: &InstallContext,
     action: &str,
+    user: &str,
     parameters: &Object,
     stop: &CancellationToken,
 ) -> Result<Value, InstallError> {
@@ -142,12 +148,19 @@ async fn perform(
                 force: flag("force"),
                 skip_dependencies: flag("skip_dependencies"),
                 timeout: timeout(parameters),
+                options: RegisterOptions {
+                    keep_removed: flag("keep_removed"),
+                    keep_disabled: flag("keep_disabled"),
+                    ..RegisterOptions::default()
+                },
+                user: Some(user.to_owned()),
             };
-            Ok(whole::install(workshop, &request, stop).await?.to_output())
+            let installed = whole::install(workshop, &request, stop).await?;
+            Ok(json!({"output": installed.to_output(), "plans": installed.plans}))
         }
         "uninstall" => {
-            whole::uninstall(workshop, &packs).await?;
-            Ok(json!({"packs_list": packs}))
+            uninstall(workshop, user, &packs).await?;
+            Ok(json!({"output": {"packs_list": packs}}))
         }
         "download" => {
             let more = texts(parameters.get("dependency_list"));
@@ -167,6 +180,20 @@ async fn perform(
             done.unwrap_or(Err(InstallError::Stopped))
         }
     }
+}
+
+/// Removes packs, and records the outcome in the audit log.
+async fn uninstall(workshop: &InstallContext, user: &str, packs: &[String]) -> Result<(), InstallError> {
+    let mut audited = Vec::new();
+    for name in packs {
+        let version = workshop.services.catalog.pack(name).await?.map(|pack| pack.version.clone());
+        audited.push(AuditedPack { name: name.clone(), version });
+    }
+    let outcome = whole::uninstall(workshop, packs).await;
+    for pack in &audited {
+        audit::record::<UninstallPacks>(&workshop.services, user, pack, outcome.is_ok()).await;
+    }
+    outcome
 }
 
 /// Runs an action that may be dropped at any point: it only reads, or builds what is not active yet.

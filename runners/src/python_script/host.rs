@@ -108,13 +108,16 @@ impl PythonHost {
         Ok(command.run_as(user.for_run()))
     }
 
+    /// Returns the interpreter of a pack. `environment` is a virtualenv to use instead of the active one.
     pub async fn interpreter(
         &self,
         services: &Services,
         pack: &str,
         pack_directory: &Path,
+        environment: Option<model::Id>,
     ) -> Result<Interpreter, AttemptError> {
-        let virtualenv = interpreter::virtualenv(&services.settings.base_path, pack, pack_directory).await?;
+        let virtualenv =
+            interpreter::virtualenv(&services.settings.base_path, pack, pack_directory, environment).await?;
         let interpreter = match virtualenv {
             Some(interpreter) => Interpreter { pack: self.user()?.map(|_| pack.to_owned()), ..interpreter },
             None => Interpreter::plain(self.own().await?),

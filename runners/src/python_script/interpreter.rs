@@ -89,11 +89,13 @@ pub async fn virtualenv(
     base_path: &Path,
     pack: &str,
     pack_directory: &Path,
+    environment: Option<model::Id>,
 ) -> Result<Option<Interpreter>, AttemptError> {
     if is_system(pack) {
         return Ok(None);
     }
-    let directory = std::path::absolute(base_path)?.join("virtualenvs").join(pack);
+    let name = environment.map_or_else(|| pack.into(), content::install::virtualenv::relative_path);
+    let directory = std::path::absolute(base_path)?.join("virtualenvs").join(name);
     let (wanted, pack_directory) = (directory.clone(), pack_directory.to_owned());
     let find = move || {
         if wanted.join("bin/python").exists() {

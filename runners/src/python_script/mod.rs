@@ -34,7 +34,7 @@ impl Runner for PythonScript {
 
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let pack_directory = run.pack_directory().await?;
-        let interpreter = run.host.python.interpreter(run.services, &run.action.pack, &pack_directory).await?;
+        let interpreter = run.interpreter(&pack_directory).await?;
         let content_directory = run.content_directory(&pack_directory).await?;
         let group = run.host.group(run.execution.id.to_string()).await?;
         let request = request::build(run, &content_directory, &interpreter).await?;

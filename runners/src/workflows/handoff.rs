@@ -16,7 +16,7 @@ use workflow_state::StateError;
 
 use super::Workflows;
 use super::authors::store_authors;
-use super::inspect::{MistralFile, examine, examine_mistral};
+use super::inspect::{MistralFile, examine_for, examine_mistral_for};
 use super::reconcile::LOST_STATE;
 use super::rerun::Rerun;
 use crate::pool::until_store_answers;
@@ -85,7 +85,7 @@ impl WorkflowRunner {
 impl Workflows {
     /// Reads and inspects a workflow of `orquesta`, and begins it.
     async fn begin_orquesta(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
-        let examined = examine(run.services, definition_text(run).await?).await?;
+        let examined = examine_for(run.services, subworkflow(run), definition_text(run).await?).await?;
         let (document, faults) = examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
         if !faults.is_empty() {
             return Err(HandoffError::faults(&json!(faults)));
@@ -112,7 +112,7 @@ impl Workflows {
 
     /// Reads and inspects a workflow or workbook of `mistral-v2`, and begins it.
     async fn begin_mistral(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
-        let examined = examine_mistral(run.services, definition_text(run).await?).await?;
+        let examined = examine_mistral_for(run.services, subworkflow(run), definition_text(run).await?).await?;
         let MistralFile { document, errors, warnings } = examined.map_err(|error| HandoffError::refused(&error))?;
         if !errors.is_empty() {
             return Err(HandoffError::faults(&json!(errors)));
@@ -192,6 +192,11 @@ impl From<AttemptError> for HandoffError {
     fn from(AttemptError(text): AttemptError) -> Self {
         Self::Failed(text)
     }
+}
+
+/// Returns the execution if it is a task of another workflow, whose revisions it shares.
+fn subworkflow<'a>(run: &Attempt<'a>) -> Option<&'a model::Execution> {
+    run.execution.parent.is_some().then_some(&run.execution.doc)
 }
 
 /// Returns the text of a draft, or else of the action's file, whose authors are stored in the execution.

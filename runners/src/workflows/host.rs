@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Weak};
 
 use async_trait::async_trait;
+use content::former_actions;
 use domain::catalog::Plan;
 use domain::conflict_retries::ConflictRetries;
 use domain::crash_guard::{Work, guard};
@@ -127,7 +128,11 @@ impl NodeHost {
             Ok(secrets) => secrets.texts,
             Err(error) => return Ok(LaunchOutcome::Refused(error.to_string())),
         };
+        let task = former_actions::resolve(&self.services, &parent, &order.action).await.map_err(failed)?;
+        let is_former = task.former.is_some();
         let request = ExecutionRequest {
+            pinned: Some(task.pinned),
+            former_action: task.former,
             origin: if order.chain.is_some() { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
             action: order.action.clone(),
             parameters,
@@ -155,7 +160,7 @@ impl NodeHost {
                 | DomainError::NotFound(text)
                 | DomainError::Forbidden(text),
             ) => {
-                let known = self.services.catalog.action(&order.action).await.map_err(failed)?.is_some();
+                let known = is_former || self.services.catalog.action(&order.action).await.map_err(failed)?.is_some();
                 return Ok(if known { LaunchOutcome::Refused(text) } else { LaunchOutcome::Unknown(text) });
             }
             Err(error) => return Err(failed(error)),

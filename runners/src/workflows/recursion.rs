@@ -18,7 +18,8 @@ pub(super) async fn rejection(
     if action != parent.action && depth < SUSPECT_DEPTH {
         return Ok(None);
     }
-    if !services.catalog.plan(action).await?.is_some_and(|plan| plan.is_workflow()) {
+    // An action that is no longer registered may be a workflow of a former revision.
+    if services.catalog.plan(action).await?.is_some_and(|plan| !plan.is_workflow()) {
         return Ok(None);
     }
     let statuses = [Status::Requested, Status::Scheduled, Status::Delayed, Status::Running];

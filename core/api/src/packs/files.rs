@@ -1,11 +1,11 @@
 //! Files of packs, and their revisions.
 
-use model::{Id, Object, Timestamp};
+use model::{Id, Object, RevisionCause, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
-use super::RegisteredCounts;
+use super::{RegisteredCounts, ResourceChanges};
 use crate::Raw;
 use crate::endpoint::endpoints;
 
@@ -18,8 +18,18 @@ endpoints! {
     UpdatePackFiles { reference }: Api PUT "/packs/{ref}/files", body: PackFilesInput => UpdatedPack;
     /// Lists the latest first. A pack in a directory of the node has none.
     ListPackRevisions { reference }: Api GET "/packs/{ref}/revisions" => Vec<PackRevision>;
-    DiffPackRevision { reference, id }: Api GET "/packs/{ref}/revisions/{id}/diff" => Vec<FileDifference>;
+    DiffPackRevision { reference, id }: Api GET "/packs/{ref}/revisions/{id}/diff", query: PackDiffQuery
+        => Vec<FileDifference>;
 }
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct PackDiffQuery {
+    /// Id of the revision to compare with; the current one by default.
+    pub to: Option<String>,
+}
+
+/// Maximum number of files whose differences a response has.
+pub const MAX_DIFFERENCES: usize = 500;
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct PackFile {
@@ -53,6 +63,8 @@ pub struct PackFilesInput {
     pub files: Option<Object>,
     /// Id of a former revision, whose files first replace all others.
     pub revision: Option<String>,
+    /// Keep the resources whose files are gone.
+    pub keep_removed: Option<bool>,
 }
 
 /// Outcome of the registration that follows a change of files.
@@ -62,6 +74,10 @@ pub struct UpdatedPack {
     pub registered: RegisteredCounts,
     /// Reasons why files weren't registered.
     pub skipped: Vec<String>,
+    #[serde(default)]
+    pub changes: ResourceChanges,
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 /// The current revision of a pack, or a former one that is still stored.
@@ -79,10 +95,22 @@ pub struct PackRevision {
     pub active_since: Timestamp,
     /// Null for the current revision.
     pub replaced_at: Option<Timestamp>,
+    /// Version in `pack.yaml`. This and the following fields are null for revisions that an earlier release stored.
+    pub version: Option<String>,
+    pub commit: Option<String>,
+    /// The version, tag, branch or commit that updates keep.
+    pub pin: Option<String>,
+    pub user: Option<String>,
+    pub cause: Option<RevisionCause>,
+    /// Id of the files without edits, which can be compared like a revision.
+    pub published: Option<Id>,
+    /// The node can fetch the source again.
+    #[serde(default)]
+    pub can_update: bool,
 }
 
 /// A file that differs between a revision and the current one.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FileDifference {
     pub path: String,
     /// `false` if the file is binary or too long to show; both texts are null then.

@@ -7,10 +7,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
+use super::ResourceChanges;
 use crate::endpoint::endpoints;
 
 endpoints! {
-    RegisterPacks: Api POST "/packs/register", body: PackRegistrationInput => RegisteredCounts;
+    RegisterPacks: Api POST "/packs/register", query: PackRegistrationQuery, body: PackRegistrationInput
+        => RegisteredPacks;
     InstallPacks: Api POST "/packs/install", body: PackInstallInput => PackExecution, status: ACCEPTED;
     UninstallPacks: Api POST "/packs/uninstall", body: PackUninstallInput => PackExecution, status: ACCEPTED;
     GetPackNodes { reference }: Api GET "/packs/{ref}/nodes" => PackNodes;
@@ -31,6 +33,25 @@ pub struct PackRegistrationInput {
     pub packs: Option<Vec<String>>,
     /// Fail at the first invalid file instead of skipping it; `true` by default.
     pub fail_on_failure: Option<bool>,
+    /// Keep the resources whose files are gone.
+    pub keep_removed: Option<bool>,
+    /// Leave resources disabled that users have disabled, unless their files' values have changed.
+    pub keep_disabled: Option<bool>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct PackRegistrationQuery {
+    /// Add `changes` and `warnings` to the response.
+    pub changes: Option<bool>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RegisteredPacks {
+    #[serde(flatten)]
+    pub counts: RegisteredCounts,
+    pub changes: Option<ResourceChanges>,
+    pub warnings: Option<Vec<String>>,
 }
 
 /// Number of registered resources of each kind that was processed.
@@ -60,6 +81,10 @@ pub struct PackInstallInput {
     pub force: Option<bool>,
     /// Don't install the packs that these depend on.
     pub skip_dependencies: Option<bool>,
+    /// Keep the resources whose files are gone.
+    pub keep_removed: Option<bool>,
+    /// Leave resources disabled that users have disabled, unless their files' values have changed.
+    pub keep_disabled: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

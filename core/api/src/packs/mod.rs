@@ -3,6 +3,8 @@
 mod files;
 mod index;
 mod install;
+mod plan;
+mod transfer;
 
 pub use model::Pack;
 use schemars::JsonSchema;
@@ -11,11 +13,14 @@ use serde::{Deserialize, Serialize};
 pub use self::files::*;
 pub use self::index::*;
 pub use self::install::*;
+pub use self::plan::*;
+pub use self::transfer::*;
 use crate::endpoint::endpoints;
 use crate::list::ListQuery;
 
 endpoints! {
     ListPacks: Api GET "/packs", query: PackListQuery => Vec<Pack>;
+    CreatePack: Api POST "/packs", body: NewPack => Pack, status: CREATED;
     GetPack { reference }: Api GET "/packs/{ref}" => Pack;
     GetPackDependents { reference }: Api GET "/packs/{ref}/dependents" => PackDependents;
 }
@@ -27,6 +32,18 @@ pub struct PackListQuery {
     pub name: Option<String>,
     #[serde(rename = "ref")]
     pub reference: Option<String>,
+}
+
+/// A pack that has only a manifest.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPack {
+    /// Lower-case letters, digits and underscores.
+    #[serde(rename = "ref")]
+    #[schemars(length(max = 100))]
+    pub reference: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
 }
 
 /// Refs of the resources outside a pack that would fail without it.

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use domain::Services;
-use model::{Id, PackDeployment, PackNodeStatus, PackRevision, RegistrationLease};
+use model::{Id, PackDeployment, PackNodeStatus, PackRevision, PackUpload, RegistrationLease, RevisionOrigin};
 use store::{Query, StoreExt};
 
 use super::error::{InstallError, Result};
@@ -17,7 +17,7 @@ use super::{history, virtualenv};
 use crate::upsert::upsert;
 
 /// Source that is recorded for a changed pack that came with the program.
-pub(super) const SHIPPED: &str = "squall";
+pub const SHIPPED: &str = "squall";
 
 /// Reason why this node doesn't activate a pack's desired revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,6 +51,7 @@ pub(super) fn new_deployment(
         source: source.to_owned(),
         installed_at: now,
         registering,
+        origin: RevisionOrigin::default(),
     }
 }
 
@@ -75,13 +76,13 @@ pub(super) fn installation(deployment: &PackDeployment) -> String {
 pub async fn retire(services: &Services, pack: &str, old: Option<PackDeployment>) {
     let (Some(old), Ok(now)) = (old, desired_deployment(services, pack).await) else { return };
     match now {
-        Some(now) if now.content == old.content => {}
+        Some(now) if now.content == old.content => drop_bundles(services, old.content, &old.origin).await,
         Some(_) => {
             if let Err(error) = history::add(services, old).await {
                 tracing::warn!(pack, %error, "the pack's revision history is incomplete");
             }
         }
-        None => drop_blob(services, old.content).await,
+        None => drop_bundles(services, old.content, &old.origin).await,
     }
 }
 
@@ -90,7 +91,7 @@ pub async fn restore(services: &Services, old: &PackDeployment) -> Result<()> {
     let failed = desired_deployment(services, &old.pack).await?;
     upsert(services, &Query::eq("pack", old.pack.as_str()), old.clone()).await?;
     if let Some(failed) = failed.filter(|failed| failed.content != old.content) {
-        drop_blob(services, failed.content).await;
+        drop_bundles(services, failed.content, &failed.origin).await;
     }
     Ok(())
 }
@@ -101,20 +102,31 @@ pub async fn withdraw(services: &Services, pack: &str) -> Result<()> {
     services.store.remove::<PackDeployment>(deployment.id).await?;
     services.publish_change::<PackDeployment>(deployment.id);
     history::clear(services, pack).await?;
-    drop_blob(services, deployment.content).await;
+    drop_bundles(services, deployment.content, &deployment.origin).await;
     for report in services.store.find_all::<PackNodeStatus>(&Query::eq("pack", pack)).await? {
         services.store.remove::<PackNodeStatus>(report.doc.id).await?;
     }
     Ok(())
 }
 
-/// Deletes a bundle from the store, unless another pack or a former revision has the same content.
+/// Deletes the bundles of a revision with and without its edits, unless they are still needed.
+pub(super) async fn drop_bundles(services: &Services, content: Id, origin: &RevisionOrigin) {
+    drop_blob(services, content).await;
+    if let Some(published) = origin.published.filter(|published| *published != content) {
+        drop_blob(services, published).await;
+    }
+}
+
+/// Deletes a bundle from the store, unless a pack, a former revision or an upload has the same content.
 pub(super) async fn drop_blob(services: &Services, content: Id) {
     let deleted = async {
         let current = services.store.find_all::<PackDeployment>(&Query::all()).await?;
         let former = services.store.find_all::<PackRevision>(&Query::all()).await?;
-        let mut used = current.iter().map(|one| one.content).chain(former.iter().map(|one| one.content));
-        if used.any(|used| used == content) { Ok(()) } else { services.store.delete_blob(content).await }
+        let uploads = services.store.find_all::<PackUpload>(&Query::all()).await?;
+        let mut used: Vec<Id> = uploads.iter().map(|one| one.content).collect();
+        used.extend(current.iter().flat_map(|one| [Some(one.content), one.origin.published]).flatten());
+        used.extend(former.iter().flat_map(|one| [Some(one.content), one.origin.published]).flatten());
+        if used.contains(&content) { Ok(()) } else { services.store.delete_blob(content).await }
     };
     if let Err(error) = deleted.await {
         tracing::warn!(%content, %error, "can't delete old pack content from the store");
@@ -169,7 +181,42 @@ pub async fn is_active(services: &Services, deployment: &PackDeployment) -> Resu
 
 /// Unpacks the desired revision, unless it is already on this disk, and returns its directory. Doesn't activate it.
 pub async fn fetch(services: &Services, deployment: &PackDeployment) -> Result<PathBuf> {
-    let (path, content) = (PackPath::new(&services.settings, &deployment.pack), deployment.content);
+    let missing = || InstallError::refused(format!("the content of pack \"{}\" no longer exists", deployment.pack));
+    let base = active_of_installation(services, deployment).await?;
+    unpack(services, &deployment.pack, deployment.content, base).await?.ok_or_else(missing)
+}
+
+/// Like [`fetch`], for any revision. Returns `None` if neither this disk nor the store has it.
+pub async fn unpacked(services: &Services, pack: &str, content: Id) -> Result<Option<PathBuf>> {
+    unpack(services, pack, content, None).await
+}
+
+/// Returns the active revision if it comes from the same installation as the desired one, so that only edits differ.
+async fn active_of_installation(services: &Services, deployment: &PackDeployment) -> Result<Option<Id>> {
+    let (path, installation) = (PackPath::new(&services.settings, &deployment.pack), installation(deployment));
+    path.blocking(move |path| {
+        let is_known = std::fs::read_to_string(path.installation_mark()).is_ok_and(|known| known == installation);
+        Ok(path.current().filter(|_| is_known))
+    })
+    .await
+}
+
+/// Restores the files of a revision that is installed once more. They may have been edited in place since, also by way of
+/// a revision that shares them.
+pub(super) async fn restore_files(services: &Services, deployment: &PackDeployment) -> Result<()> {
+    let path = PackPath::new(&services.settings, &deployment.pack);
+    if tokio::fs::try_exists(path.revision(deployment.content)).await.unwrap_or(false)
+        && active_of_installation(services, deployment).await?.is_none()
+        && let Some(bytes) = services.store.get_blob(deployment.content).await?
+    {
+        path.blocking(move |path| path.restore_files(&bytes)).await?;
+    }
+    Ok(())
+}
+
+/// Unpacks a revision. It shares its unchanged files with the revision `base`.
+async fn unpack(services: &Services, pack: &str, content: Id, base: Option<Id>) -> Result<Option<PathBuf>> {
+    let path = PackPath::new(&services.settings, pack);
     let directory = path.revision(content);
     let is_there = path.blocking(move |path| {
         // The caller is about to use it.
@@ -177,13 +224,20 @@ pub async fn fetch(services: &Services, deployment: &PackDeployment) -> Result<P
         Ok(path.revision(content).is_dir())
     });
     if is_there.await? {
-        return Ok(directory);
+        return Ok(Some(directory));
     }
-    let missing = || InstallError::refused(format!("the content of pack \"{}\" no longer exists", deployment.pack));
-    let bytes = services.store.get_blob(content).await?.ok_or_else(missing)?;
-    path.blocking(move |path| path.unpack(content, &bytes)).await?;
+    let Some(bytes) = services.store.get_blob(content).await? else { return Ok(None) };
+    let base = match base {
+        Some(base) => services.store.get_blob(base).await?.map(|bytes| (base, bytes)),
+        None => None,
+    };
+    path.blocking(move |path| match base {
+        Some((base, base_bytes)) => path.unpack_from((base, &base_bytes), content, &bytes),
+        None => path.unpack(content, &bytes),
+    })
+    .await?;
     sweep(services).await;
-    Ok(directory)
+    Ok(Some(directory))
 }
 
 /// Activates a revision, for everything that starts from now on. It replaces whatever is at the pack's path. The caller

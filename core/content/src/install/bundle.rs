@@ -32,17 +32,103 @@ pub fn write(root: &Path) -> Result<Vec<u8>> {
                 (b'x', content)
             }
         };
-        out.push(kind);
-        // The operating system limits paths to far less than 4 GiB.
-        out.extend(u32::try_from(entry.path.len()).unwrap_or(u32::MAX).to_le_bytes());
-        out.extend((content.len() as u64).to_le_bytes());
-        out.extend(entry.path.as_bytes());
-        out.extend(content);
+        append(&mut out, kind, &entry.path, &content);
         if out.len() as u64 > limits.bytes.saturating_mul(2) {
             return Err(InstallError::refused("the pack grew while it was read"));
         }
     }
     Ok(out)
+}
+
+fn append(out: &mut Vec<u8>, kind: u8, path: &str, content: &[u8]) {
+    out.push(kind);
+    // The operating system limits paths to far less than 4 GiB.
+    out.extend(u32::try_from(path.len()).unwrap_or(u32::MAX).to_le_bytes());
+    out.extend((content.len() as u64).to_le_bytes());
+    out.extend(path.as_bytes());
+    out.extend(content);
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Entry<'a> {
+    Directory,
+    File(&'a [u8]),
+    /// A symbolic link with its target.
+    Link(&'a [u8]),
+}
+
+/// The entries of a bundle by path, which can be changed without touching the disk.
+#[derive(Debug, Clone, Default)]
+pub struct Tree<'a>(BTreeMap<&'a str, Entry<'a>>);
+
+impl<'a> Tree<'a> {
+    pub fn parse(bytes: &'a [u8]) -> Result<Self> {
+        let entry = |part: Part<'a>| match part.kind {
+            b'd' => (part.path, Entry::Directory),
+            b'l' => (part.path, Entry::Link(part.content)),
+            _ => (part.path, Entry::File(part.content)),
+        };
+        Ok(Self(parts(bytes)?.into_iter().map(entry).collect()))
+    }
+
+    pub fn get(&self, path: &str) -> Option<Entry<'a>> {
+        self.0.get(path).copied()
+    }
+
+    /// Returns the entries in order of path.
+    pub fn iter(&self) -> impl Iterator<Item = (&'a str, Entry<'a>)> {
+        self.0.iter().map(|(path, entry)| (*path, *entry))
+    }
+
+    /// Adds or replaces a file or link, with the directories above it. Fails if a pack can't have it there.
+    pub fn insert(&mut self, path: &'a str, entry: Entry<'a>) -> Result<()> {
+        let rejected = |reason: &str| Err(InstallError::refused(format!("the pack was rejected: {path:?} {reason}")));
+        let parents = || path.match_indices('/').map(move |(end, _)| &path[..end]);
+        if !validation::is_plain(path) || path.contains('\n') {
+            return rejected("is not a plain path in the pack");
+        }
+        if parents().count() >= Limits::default().depth {
+            return rejected(&format!("is nested deeper than {} levels", Limits::default().depth));
+        }
+        let is_file = |path: &str| self.get(path).is_some_and(|entry| entry != Entry::Directory);
+        if self.get(path) == Some(Entry::Directory) || parents().any(is_file) {
+            return rejected("would make a path both a file and a directory");
+        }
+        if let Entry::Link(target) = entry
+            && !validation::stays_inside(Path::new(path), Path::new(std::str::from_utf8(target).unwrap_or("/")))
+        {
+            return rejected("is a link that points outside the pack");
+        }
+        self.0.extend(parents().map(|parent| (parent, Entry::Directory)));
+        self.0.insert(path, entry);
+        Ok(())
+    }
+
+    /// Removes a file or link.
+    pub fn remove(&mut self, path: &str) {
+        if self.get(path) != Some(Entry::Directory) {
+            self.0.remove(path);
+        }
+    }
+
+    /// Returns the bundle. Fails if it exceeds the limits for packs.
+    pub fn to_bundle(&self) -> Result<Vec<u8>> {
+        let (Limits { entries, bytes, .. }, mut out, mut size) = (Limits::default(), MAGIC.to_vec(), 0);
+        for (path, entry) in self.iter() {
+            let (kind, content) = match entry {
+                Entry::Directory => (b'd', &[][..]),
+                Entry::File(content) => (b'x', content),
+                Entry::Link(target) => (b'l', target),
+            };
+            size += content.len() as u64;
+            if size > bytes || self.0.len() > entries {
+                let text = format!("the pack was rejected: it has more than {entries} files or {bytes} bytes");
+                return Err(InstallError::refused(text));
+            }
+            append(&mut out, kind, path, content);
+        }
+        Ok(out)
+    }
 }
 
 struct Part<'a> {
@@ -108,7 +194,7 @@ pub fn is_written(bytes: &[u8], root: &Path) -> bool {
 }
 
 /// Writes an executable file. Fails if the path exists, because each entry comes only once.
-fn file(path: &Path, content: &[u8]) -> std::io::Result<()> {
+pub(super) fn file(path: &Path, content: &[u8]) -> std::io::Result<()> {
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o775).open(path)?;
     file.write_all(content)
 }
@@ -167,6 +253,22 @@ mod tests {
         assert!(!is_written(&bytes, from.path()), "nothing in it may be executed");
         let files = files(&bytes).unwrap();
         assert_eq!((files.len(), files["pack.yaml"]), (2, b"name: x".as_slice()));
+    }
+
+    #[test]
+    fn changed_tree_equals_the_bundle_of_its_files() {
+        let bytes = raw(&[(b'x', "a", b"1"), (b'x', "b", b"2"), (b'l', "here", b".")]);
+        let mut tree = Tree::parse(&bytes).unwrap();
+        tree.remove("a");
+        tree.insert("c/d/e", Entry::File(b"3")).unwrap();
+        for path in ["../x", "/x", "b/x", "c/d", "here/x", "", "a\nb"] {
+            assert!(tree.insert(path, Entry::File(b"")).is_err(), "{path}");
+        }
+        assert!(tree.insert("up", Entry::Link(b"..")).is_err());
+        let (changed, root) = (tree.to_bundle().unwrap(), tempfile::tempdir().unwrap());
+        read(&changed, root.path()).unwrap();
+        assert_eq!(write(root.path()).unwrap(), changed);
+        assert_eq!(Vec::from_iter(files(&changed).unwrap().into_keys()), ["b", "c/d/e"]);
     }
 
     #[test]

@@ -4,18 +4,23 @@
 //! Packs that somebody has put into a directory of packs are local: [`begin`] leaves them alone, and they are edited in
 //! place.
 
+use std::collections::BTreeSet;
+use std::fs::Permissions;
+use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use domain::Services;
-use model::{Id, PackDeployment, Versioned};
+use model::{Id, PackDeployment, RevisionCause, RevisionOrigin, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 
 use super::activation::{Obstacle, SHIPPED};
+use super::bundle::{Entry, Tree};
 use super::draft::Draft;
 use super::error::{InstallError, Result, blocking};
 use super::expiry::sweep;
 use super::pack_path::{PackPath, TURN, Turn};
-use super::{activation, bundle, history};
+use super::{activation, bundle, drift, resolution};
 use crate::pack_dir;
 
 /// Copies the files of a pack.
@@ -33,6 +38,10 @@ pub async fn copy(services: &Services, pack: &str, directory: PathBuf) -> Result
 pub struct PackEdit {
     pack: String,
     files: Draft,
+    /// Bundle of the files before they are changed, with its source and origin.
+    base: Vec<u8>,
+    source: String,
+    origin: RevisionOrigin,
     before: Option<Versioned<PackDeployment>>,
     after: Option<PackDeployment>,
     _turn: Turn,
@@ -66,46 +75,108 @@ pub async fn begin(services: &Services, pack: &str) -> Result<Option<PackEdit>> 
     if before.is_none() && !is_shipped {
         return Ok(None);
     }
-    let files = copy(services, pack, found).await?;
-    Ok(Some(PackEdit { pack: pack.to_owned(), files, before, after: None, _turn: turn }))
+    let path = PackPath::new(&services.settings, pack);
+    let mut origin = RevisionOrigin { cause: Some(RevisionCause::Edit), ..RevisionOrigin::default() };
+    let (files, base, source) = match &before {
+        Some(before) => {
+            let published = Some(drift::published(services, before).await?);
+            origin = RevisionOrigin { cause: origin.cause, published, ..before.origin.clone() };
+            let revision = activation::fetch(services, before).await?;
+            let files = path.blocking(move |path| path.linked_draft(&revision)).await?;
+            (files, drift::stored(services, before.content).await?, before.source.clone())
+        }
+        None => {
+            let copy = move |path: &PackPath| {
+                let base = bundle::write(&found)?;
+                Ok((path.draft(&base)?, base, SHIPPED.to_owned()))
+            };
+            path.blocking(copy).await?
+        }
+    };
+    Ok(Some(PackEdit { pack: pack.to_owned(), files, base, source, origin, before, after: None, _turn: turn }))
+}
+
+/// Returns `base` with the `changed` files as the directory has them, and makes them executable, as on every other node.
+/// Blocks.
+fn patched(base: &[u8], directory: &Path, changed: &BTreeSet<String>) -> Result<Vec<u8>> {
+    let mut contents = Vec::new();
+    for path in changed {
+        let file = directory.join(path);
+        contents.push(match std::fs::read(&file) {
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::IsADirectory) => None,
+            read => {
+                let executable =
+                    |content| std::fs::set_permissions(&file, Permissions::from_mode(0o755)).map(|()| content);
+                Some(read.and_then(executable).map_err(InstallError::disk(format!("can't read {path}")))?)
+            }
+        });
+    }
+    let mut tree = Tree::parse(base)?;
+    for (path, content) in changed.iter().zip(&contents) {
+        match content {
+            Some(content) => tree.insert(path, Entry::File(content))?,
+            None => tree.remove(path),
+        }
+    }
+    tree.to_bundle()
 }
 
 impl PackEdit {
-    /// Returns the directory in which to change the files.
+    /// Returns the directory in which to change the files. It shares them with the current revision, so a file must be
+    /// replaced by another one, never written to.
     pub fn directory(&self) -> &Path {
         self.files.path()
     }
 
     /// Replaces all files by those of a former revision.
     pub async fn restore(&mut self, services: &Services, content: Id) -> Result<()> {
-        let missing = || InstallError::refused(format!("Pack \"{}\" has no revision \"{content}\".", self.pack));
-        let former = history::of_pack(services, &self.pack).await?;
-        former.iter().find(|revision| revision.content == content).ok_or_else(missing)?;
-        let bytes = services.store.get_blob(content).await?.ok_or_else(missing)?;
+        let former = resolution::former(services, &self.pack, &content.to_string()).await?;
+        let bytes = drift::stored(services, content).await?;
         let path = PackPath::new(&services.settings, &self.pack);
-        self.files = path.blocking(move |path| path.draft(&bytes)).await?;
+        let unpack = move |path: &PackPath| path.restore_files(&bytes).and_then(|()| Ok((path.draft(&bytes)?, bytes)));
+        (self.files, self.base) = path.blocking(unpack).await?;
+        (self.source, self.origin) = (former.shown, former.origin);
         Ok(())
     }
 
-    /// Stages the current files: they become the pack's when the batch is committed.
-    pub async fn stage(&mut self, services: &Services, batch: &mut Batch) -> Result<()> {
+    /// Returns the revision that is edited; `None` for a pack that came with the program.
+    pub fn replaces(&self) -> Option<Id> {
+        self.before.as_ref().map(|before| before.content)
+    }
+
+    /// Stages the current files: they become the pack's when the batch is committed. `changed` are the real paths,
+    /// relative to the pack, of all files that `user` has written or removed.
+    pub async fn stage(
+        &mut self,
+        services: &Services,
+        user: &str,
+        changed: BTreeSet<String>,
+        batch: &mut Batch,
+    ) -> Result<()> {
         let (path, directory) = (PackPath::new(&services.settings, &self.pack), self.directory().to_owned());
+        let base = std::mem::take(&mut self.base);
         let bundling = path.blocking(move |path| {
-            let bytes = bundle::write(&directory)?;
-            // Unpacked from the bundle, as on every other node, because the edited files may have other permissions.
-            path.unpack(Id::of_content(&bytes), &bytes)?;
-            Ok(bytes)
+            let bytes = patched(&base, &directory, &changed)?;
+            let manifest = pack_dir::read_object(&directory.join("pack.yaml")).unwrap_or_default();
+            let version = manifest.get("version").and_then(|version| version.as_str()).map(str::to_owned);
+            let content = Id::of_content(&bytes);
+            path.publish(&directory, content).map(|()| (base, bytes, content, version))
         });
-        let bytes = bundling.await?;
-        let mut deployment = activation::new_deployment(services, &self.pack, &bytes, SHIPPED, None);
-        if let Some(before) = &self.before {
-            let PackDeployment { content, size, .. } = deployment;
-            if before.content == content {
-                return Ok(());
-            }
+        let (base, bytes, content, version) = bundling.await?;
+        let mut origin = RevisionOrigin { user: Some(user.to_owned()), version, ..self.origin.clone() };
+        let before = match &self.before {
+            Some(before) if before.content == content => return Ok(()),
             // This is not an installation: its time stays, and with it local overrides on other nodes.
-            deployment = PackDeployment { content, size, ..before.doc.clone() };
-        }
+            Some(before) => before.doc.clone(),
+            None => {
+                let shipped = activation::new_deployment(services, &self.pack, &base, SHIPPED, None);
+                origin.published = Some(shipped.content);
+                services.store.put_blob(shipped.content, base).await?;
+                shipped
+            }
+        };
+        let deployment =
+            PackDeployment { content, size: bytes.len() as u64, source: self.source.clone(), origin, ..before };
         services.store.put_blob(deployment.content, bytes).await?;
         batch.put(self.before.as_ref(), &deployment);
         self.after = Some(deployment);
@@ -123,7 +194,7 @@ impl PackEdit {
         if let (Err(error), Some(deployment)) = (&outcome, &self.after)
             && !error.is_retryable()
         {
-            activation::drop_blob(services, deployment.content).await;
+            activation::drop_bundles(services, deployment.content, &deployment.origin).await;
         }
         outcome
     }

@@ -34,6 +34,9 @@ pub(super) async fn sweep(services: &Services) {
     *last = Some(Instant::now());
     let overdue = overdue(services).await;
     drop(last);
+    if let Err(error) = super::uploads::expire(services).await {
+        tracing::debug!(%error, "can't remove old uploads of packs yet");
+    }
     match overdue {
         Ok(overdue) => delete_in_background(overdue),
         Err(error) => tracing::debug!(%error, "can't remove old pack files yet"),

@@ -11,6 +11,7 @@ use tokio::time::error::Elapsed;
 
 use super::InstallContext;
 use super::builder::ProcessGroupGuard;
+use super::draft::Draft;
 use super::error::{InstallError, Result, blocking};
 use super::git_login::GitLogin;
 use super::source::{Source, SourceLocation};
@@ -31,11 +32,48 @@ const LINE: u64 = 8192;
 pub async fn fetch(
     context: &InstallContext,
     source: &Source,
+    target: &Path,
+    timeout: Duration,
+) -> Result<Option<String>> {
+    let version = source.version.as_deref();
+    let Some(folder) = source.folder.clone() else {
+        return fetch_whole(context, &source.place, version, target, timeout).await;
+    };
+    if let SourceLocation::Directory(path) = &source.place
+        && !is_repository(Path::new(path)).await
+    {
+        let place = SourceLocation::Directory(format!("{path}/{folder}"));
+        return fetch_whole(context, &place, version, target, timeout).await;
+    }
+    if !validation::is_plain(&folder) {
+        return Err(InstallError::refused(format!("\"{folder}\" is not a folder of a repository, such as packs/shop")));
+    }
+    let (parent, target) = (target.with_file_name(""), target.to_owned());
+    let failed = InstallError::disk("can't create a directory for the download");
+    let whole = blocking(move || Draft::new_in(&parent).map_err(failed)).await?;
+    let commit = fetch_whole(context, &source.place, version, whole.path(), timeout).await?;
+    blocking(move || {
+        let root = whole.path().canonicalize().map_err(InstallError::disk("can't read the repository"))?;
+        let found = root.join(&folder).canonicalize().ok().filter(|found| found.starts_with(&root) && found.is_dir());
+        let found = found.ok_or_else(|| InstallError::refused(format!("The repository has no folder \"{folder}\"")))?;
+        copy(&found, &target).map(|()| commit)
+    })
+    .await
+}
+
+async fn is_repository(path: &Path) -> bool {
+    let there = async |name: &str| tokio::fs::try_exists(path.join(name)).await.unwrap_or(false);
+    there(".git").await || there("HEAD").await
+}
+
+async fn fetch_whole(
+    context: &InstallContext,
+    place: &SourceLocation,
     version: Option<&str>,
     target: &Path,
     timeout: Duration,
 ) -> Result<Option<String>> {
-    match &source.place {
+    match place {
         SourceLocation::Directory(path) => {
             let path = Path::new(path);
             let shown = path.display();
@@ -47,11 +85,12 @@ pub async fn fetch(
             }
             let meta = tokio::fs::metadata(path).await;
             if !meta.is_ok_and(|meta| meta.is_dir()) {
-                return Err(InstallError::refused(format!("The directory \"{shown}\" doesn't exist")));
+                return Err(InstallError::refused(format!(
+                    "The directory \"{shown}\" doesn't exist on the node. To upload a directory, give its relative \
+                     path, such as ./weather"
+                )));
             }
-            let there = async |name: &str| tokio::fs::try_exists(path.join(name)).await.unwrap_or(false);
-            let is_repository = there(".git").await || there("HEAD").await;
-            if is_repository {
+            if is_repository(path).await {
                 let transfer = foreign_repository::clone_options(path).await;
                 return clone(context, &path.to_string_lossy(), transfer, version, target, timeout).await.map(Some);
             }
@@ -59,7 +98,7 @@ pub async fn fetch(
             blocking(move || copy(&from, &to)).await.map(|()| None)
         }
         SourceLocation::Git(url) => clone(context, url, &[], version, target, timeout).await.map(Some),
-        SourceLocation::Index(name) => {
+        SourceLocation::Index(name) | SourceLocation::Upload(name) | SourceLocation::Installed { pack: name, .. } => {
             Err(InstallError::refused(format!("No record of the \"{name}\" pack in the index.")))
         }
     }

@@ -1,15 +1,20 @@
 //! Former revisions of packs. Their bundles stay in the store for a while, for comparisons and for a return.
 
-use domain::Services;
-use model::{Id, PackDeployment, PackRevision, Timestamp};
+use std::time::Duration;
+
+use domain::{DomainError, Services};
+use model::{Id, PackDeployment, PackRevision, RevisionCause, Timestamp};
 use store::{Order, Query, StoreError, StoreExt};
 
-use super::activation::drop_blob;
+use super::activation::drop_bundles;
+use crate::former_actions;
 
 /// Maximum number of former revisions of a pack.
 const MAX_REVISIONS: usize = 10;
 /// Maximum size in bytes of their bundles together.
 const MAX_TOTAL_BYTES: u64 = 64 * 1024 * 1024;
+/// Time for which a revision whose edits an installation has overwritten is kept beyond these limits.
+const OVERWRITTEN_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// Returns the former revisions of a pack, latest first.
 pub async fn of_pack(services: &Services, pack: &str) -> Result<Vec<PackRevision>, StoreError> {
@@ -23,23 +28,26 @@ pub fn active_since(current: &PackDeployment, former: &[PackRevision]) -> Timest
     changed.map_or(current.installed_at, |latest| latest.replaced_at)
 }
 
-/// Adds the revision that another one has replaced, and deletes the oldest ones beyond the limits.
-pub(super) async fn add(services: &Services, old: PackDeployment) -> Result<(), StoreError> {
-    let replaced_at = services.now();
-    let active_since = active_since(&old, &of_pack(services, &old.pack).await?);
-    let PackDeployment { pack, content, size, source, installed_at, .. } = old;
-    let revision = PackRevision {
-        id: Id::fresh(replaced_at),
-        pack: pack.clone(),
-        content,
-        size,
-        source,
-        installed_at,
-        active_since,
-        replaced_at,
-    };
+/// Returns the record that the current revision gets if it is replaced at this time.
+pub fn to_revision(current: PackDeployment, former: &[PackRevision], replaced_at: Timestamp) -> PackRevision {
+    let (id, active_since) = (Id::fresh(replaced_at), active_since(&current, former));
+    let PackDeployment { pack, content, size, source, installed_at, origin, .. } = current;
+    PackRevision { id, pack, content, size, source, installed_at, active_since, replaced_at, origin }
+}
+
+/// Adds the revision that another one has replaced, and deletes the oldest ones beyond the limits, unless running
+/// workflows need them.
+pub(super) async fn add(services: &Services, old: PackDeployment) -> Result<(), DomainError> {
+    let pack = old.pack.clone();
+    let revision = to_revision(old, &of_pack(services, &pack).await?, services.now());
     services.store.insert(&revision).await?;
-    for revision in beyond_limits(&of_pack(services, &pack).await?) {
+    let former = of_pack(services, &pack).await?;
+    let mut expired = beyond_limits(&former);
+    if !expired.is_empty() {
+        let used = former_actions::revisions_in_use(services, &pack).await?;
+        expired.retain(|revision| !used.contains(&revision.content));
+    }
+    for revision in expired {
         remove(services, revision).await?;
     }
     Ok(())
@@ -54,19 +62,28 @@ pub(super) async fn clear(services: &Services, pack: &str) -> Result<(), StoreEr
 
 async fn remove(services: &Services, revision: &PackRevision) -> Result<(), StoreError> {
     services.store.remove::<PackRevision>(revision.id).await?;
-    drop_blob(services, revision.content).await;
+    drop_bundles(services, revision.content, &revision.origin).await;
     Ok(())
 }
 
 /// Returns the revisions to delete. The latest one stays, and so does the last one that was installed, however often its
-/// files have been changed since.
+/// files have been changed since. Overwritten edits stay for [`OVERWRITTEN_RETENTION`].
 fn beyond_limits(latest_first: &[PackRevision]) -> Vec<&PackRevision> {
     let installed_at = latest_first.first().map(|latest| latest.installed_at);
     let installed = latest_first.iter().rposition(|revision| Some(revision.installed_at) == installed_at);
+    let has_recent_edits = |index: usize| {
+        let (revision, next) = (&latest_first[index], &latest_first[index - 1]);
+        revision.origin.cause == Some(RevisionCause::Edit)
+            && revision.installed_at != next.installed_at
+            && latest_first[0].replaced_at < revision.replaced_at.saturating_add(OVERWRITTEN_RETENTION)
+    };
     let mut bytes = 0;
     let is_beyond = |(index, revision): &(usize, &PackRevision)| {
         bytes += revision.size;
-        *index > 0 && Some(*index) != installed && (*index >= MAX_REVISIONS || bytes > MAX_TOTAL_BYTES)
+        *index > 0
+            && Some(*index) != installed
+            && !has_recent_edits(*index)
+            && (*index >= MAX_REVISIONS || bytes > MAX_TOTAL_BYTES)
     };
     latest_first.iter().enumerate().filter(is_beyond).map(|(_, revision)| revision).collect()
 }
@@ -86,6 +103,7 @@ mod tests {
             installed_at: Timestamp::from_micros(installed_at),
             active_since: Timestamp::from_micros(number - 1),
             replaced_at: Timestamp::from_micros(number),
+            origin: model::RevisionOrigin::default(),
         }
     }
 
@@ -97,8 +115,10 @@ mod tests {
     fn old_revisions_are_deleted_but_not_the_installed_one() {
         let edits: Vec<PackRevision> = (1..=13).rev().map(|number| revision(number, 1, 10)).collect();
         assert_eq!(deleted(&edits), ["3", "2"]);
-        let installations: Vec<PackRevision> = (1..=12).rev().map(|number| revision(number, number, 10)).collect();
+        let mut installations: Vec<PackRevision> = (1..=12).rev().map(|number| revision(number, number, 10)).collect();
         assert_eq!(deleted(&installations), ["2", "1"]);
+        installations[10].origin.cause = Some(RevisionCause::Edit);
+        assert_eq!(deleted(&installations), ["1"]);
     }
 
     #[test]

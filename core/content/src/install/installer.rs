@@ -1,20 +1,25 @@
 //! Complete operations: installing, downloading and uninstalling packs.
 
+use std::path::Path;
 use std::time::Duration;
 
+use api::packs::{InstallPacks, PackPlan};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
+use super::audit::{self, AuditedPack};
 use super::error::{InstallError, Result};
-use super::source::Source;
+use super::source::{Source, SourceLocation};
 use super::staging::{StagedPack, missing, stage};
 use super::virtualenv::{self, BuildRequest};
 use super::{InstallContext, SYSTEM_PACKS};
-use super::{activation, node_status, transaction};
+use super::{activation, node_status, plan, transaction};
 use crate::kind::Kind;
-use crate::register::RegisterRequest;
+use crate::register::{RegisterOptions, RegisterRequest};
 use crate::unregister::unload;
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(600);
 
 const MAX_DEPENDENCY_ROUNDS: usize = 10;
 
@@ -31,12 +36,30 @@ pub struct InstallRequest {
     pub skip_dependencies: bool,
     /// Timeout for fetching each pack, and for building each virtualenv.
     pub timeout: Duration,
+    pub options: RegisterOptions,
+    /// The user for the history of the packs. Without one, the audit log gets no entries.
+    pub user: Option<String>,
+}
+
+impl Default for InstallRequest {
+    fn default() -> Self {
+        Self {
+            packs: Vec::new(),
+            kinds: None,
+            force: false,
+            skip_dependencies: false,
+            timeout: DEFAULT_TIMEOUT,
+            options: RegisterOptions::default(),
+            user: None,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Installed {
     /// Refs of the installed packs, including dependencies.
     pub packs: Vec<String>,
+    pub plans: Vec<PackPlan>,
     pub warnings: Vec<String>,
     /// Packs that weren't installed although others were, with the reasons.
     pub failures: Vec<(String, String)>,
@@ -67,37 +90,113 @@ pub fn install<'a>(
 ) -> BoxFuture<'a, Result<Installed>> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
-        let ready = async {
-            let (staged, failures) = gather(context, request).await?;
-            let builds = build(context, &staged, request.timeout).await?;
-            Ok::<_, InstallError>((staged, failures, builds))
+        let mut audited = Vec::new();
+        let installing = async {
+            let ready = async {
+                let (mut staged, failures) = gather(context, request, &mut audited).await?;
+                review(context, &mut staged, request).await.map(|()| (staged, failures))
+            };
+            let (staged, failures) = Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)??;
+            Ok::<_, InstallError>(Installed { failures, ..Box::pin(deploy(context, staged, request, stop)).await? })
         };
-        let ready = Box::pin(stop.run_until_cancelled(ready)).await;
-        let (mut staged, failures, builds) = ready.ok_or(InstallError::Stopped)??;
-        // Dependencies are registered first, because rules refer to triggers of other packs.
-        let names = staged.iter().rev().map(|one| one.pack.reference.clone()).collect();
-        let registration =
-            RegisterRequest { packs: Some(names), kinds: request.kinds.clone(), fail_on_failure: !request.force };
-        let warnings = transaction::activate_packs(context, &mut staged, Some(&registration), stop).await?;
-        let mut done = Installed { warnings, failures, ..Installed::default() };
-        for one in &staged {
-            let versions = one.pack.python_versions.as_deref().unwrap_or_default();
-            done.warnings.extend(python_2_warning(&one.pack.reference, versions));
-            done.packs.push(one.pack.reference.clone());
-        }
-        let patience = if builds { request.timeout } else { CLUSTER_DEPLOY_TIMEOUT };
-        match node_status::wait_until_deployed(context, &done.packs, patience, stop).await {
-            Ok(warnings) => done.warnings.extend(warnings),
-            Err(error) => done.warnings.push(format!("Can't determine which nodes have it: {error}")),
-        }
-        Ok(done)
+        let outcome = installing.await;
+        record(context, request, &audited, &outcome).await;
+        outcome
     })
 }
 
-/// Fetches and checks the requested packs and their dependencies. Also returns the packs that failed, with the reasons.
-async fn gather(
+/// Fetches, checks and plans packs with their dependencies, and changes nothing. Fails if one of them does.
+pub fn stage_all<'a>(
+    context: &'a InstallContext,
+    request: &'a InstallRequest,
+) -> BoxFuture<'a, Result<Vec<StagedPack>>> {
+    Box::pin(async move {
+        let (mut staged, failures) = gather(context, request, &mut Vec::new()).await?;
+        if !failures.is_empty() {
+            return Err(none_downloaded(&failures));
+        }
+        review(context, &mut staged, request).await.map(|()| staged)
+    })
+}
+
+/// Distributes and registers staged packs, all or none. The future must be polled to its end, like that of [`install`].
+pub fn activate<'a>(
+    context: &'a InstallContext,
+    staged: Vec<StagedPack>,
+    request: &'a InstallRequest,
+    stop: &'a CancellationToken,
+) -> BoxFuture<'a, Result<Installed>> {
+    let audited =
+        |one: &StagedPack| AuditedPack { name: one.pack.reference.clone(), version: one.origin.version.clone() };
+    let audited: Vec<AuditedPack> = staged.iter().map(audited).collect();
+    Box::pin(async move {
+        let outcome = Box::pin(deploy(context, staged, request, stop)).await;
+        record(context, request, &audited, &outcome).await;
+        outcome
+    })
+}
+
+async fn record(
     context: &InstallContext,
     request: &InstallRequest,
+    packs: &[AuditedPack],
+    outcome: &Result<Installed>,
+) {
+    let Some(user) = &request.user else { return };
+    for pack in packs {
+        let is_it = |plan: &PackPlan| plan.pack == pack.name && Some(&plan.version) == pack.version.as_ref();
+        let has_succeeded = outcome.as_ref().is_ok_and(|installed| installed.plans.iter().any(is_it));
+        audit::record::<InstallPacks>(&context.services, user, pack, has_succeeded).await;
+    }
+}
+
+/// Gives each pack its plan, with the findings of validation as warnings.
+async fn review(context: &InstallContext, staged: &mut [StagedPack], request: &InstallRequest) -> Result<()> {
+    Box::pin(plan::fill(&context.services, staged, request)).await?;
+    let together: Vec<_> = staged.iter().map(StagedPack::to_pack_dir).collect();
+    let python = context.python.as_deref().unwrap_or(Path::new("python3"));
+    for (one, dir) in staged.iter_mut().zip(&together) {
+        let findings = Box::pin(crate::lint::install_warnings(&context.services, dir, &together, python)).await;
+        one.plan.warnings.extend(findings.into_iter().map(|finding| format!("{}: {finding}", dir.name)));
+    }
+    Ok(())
+}
+
+async fn deploy(
+    context: &InstallContext,
+    mut staged: Vec<StagedPack>,
+    request: &InstallRequest,
+    stop: &CancellationToken,
+) -> Result<Installed> {
+    let builds = Box::pin(stop.run_until_cancelled(build(context, &staged, request.timeout))).await;
+    let builds = builds.ok_or(InstallError::Stopped)??;
+    // Dependencies are registered first, because rules refer to triggers of other packs.
+    let names = staged.iter().rev().map(|one| one.pack.reference.clone()).collect();
+    let registration =
+        RegisterRequest { packs: Some(names), kinds: request.kinds.clone(), fail_on_failure: !request.force };
+    let warnings = transaction::activate_packs(context, &mut staged, Some(&registration), request, stop).await?;
+    let mut done = Installed { warnings, ..Installed::default() };
+    for StagedPack { pack, plan, .. } in staged {
+        done.warnings.retain(|warning| !plan.warnings.contains(warning));
+        done.warnings.extend(plan.warnings.iter().cloned());
+        done.warnings.extend(python_2_warning(&pack.reference, pack.python_versions.as_deref().unwrap_or_default()));
+        done.packs.push(pack.reference);
+        done.plans.push(plan);
+    }
+    let patience = if builds { request.timeout } else { CLUSTER_DEPLOY_TIMEOUT };
+    match node_status::wait_until_deployed(context, &done.packs, patience, stop).await {
+        Ok(warnings) => done.warnings.extend(warnings),
+        Err(error) => done.warnings.push(format!("Can't determine which nodes have it: {error}")),
+    }
+    Ok(done)
+}
+
+/// Fetches and checks the requested packs and their dependencies. Also returns the packs that failed, with the reasons.
+/// `audited` gets every pack that was attempted.
+pub(crate) async fn gather(
+    context: &InstallContext,
+    request: &InstallRequest,
+    audited: &mut Vec<AuditedPack>,
 ) -> Result<(Vec<StagedPack>, Vec<(String, String)>)> {
     let mut indexes = None;
     let mut staged: Vec<StagedPack> = Vec::new();
@@ -107,9 +206,11 @@ async fn gather(
         for text in std::mem::take(&mut wanted) {
             let source = Source::parse(&text);
             context.progress.report(format!("fetching {}", source.to_display()));
-            match stage(context, &mut indexes, &source, request.force, request.timeout).await {
+            let attempt = audited.len();
+            audited.push(AuditedPack::default());
+            match Box::pin(stage(context, &mut indexes, &text, request, &mut audited[attempt])).await {
                 Ok(mut one) => {
-                    context.progress.report(format!("{} {} is sound", one.pack.reference, one.pack.version));
+                    context.progress.report(format!("fetched {} {}", one.pack.reference, one.pack.version));
                     if let Some(at) = staged.iter().position(|other| other.pack.reference == one.pack.reference) {
                         one.places.append(&mut staged.remove(at).places);
                     }
@@ -118,6 +219,9 @@ async fn gather(
                 // A pack isn't installed without its dependencies.
                 Err(error) if round > 0 => {
                     return Err(InstallError::refused(format!("dependency {}: {error}", source.to_display())));
+                }
+                Err(error) if matches!(source.place, SourceLocation::Upload(_)) => {
+                    failures.push((audited[attempt].name.clone(), error.to_string()));
                 }
                 Err(error) => failures.push((source.to_display(), error.to_string())),
             }
@@ -153,7 +257,7 @@ fn none_downloaded(failures: &[(String, String)]) -> InstallError {
 }
 
 /// Builds the virtualenvs that the packs require, without activating them. Returns `true` if there are any.
-async fn build(context: &InstallContext, staged: &[StagedPack], timeout: Duration) -> Result<bool> {
+pub(crate) async fn build(context: &InstallContext, staged: &[StagedPack], timeout: Duration) -> Result<bool> {
     let mut builds = false;
     for one in staged {
         let order =
@@ -179,18 +283,21 @@ pub async fn download(
     stop: &CancellationToken,
 ) -> Result<Value> {
     let mut indexes = None;
+    let request = InstallRequest { force, timeout, ..InstallRequest::default() };
     let mut status = model::Object::new();
     let mut failures = Vec::new();
     for text in packs {
         let source = Source::parse(text);
         let ready = async {
-            let staged = [stage(context, &mut indexes, &source, force, timeout).await?];
+            let staged = [Box::pin(stage(context, &mut indexes, text, &request, &mut AuditedPack::default())).await?];
+            let warnings = plan::of_files(&context.services, &staged[0]).await?.warnings;
+            warnings.into_iter().for_each(|warning| context.progress.report(warning));
             build(context, &staged, timeout).await?;
             Ok::<_, InstallError>(staged)
         };
         let done = match Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)? {
             Ok(mut staged) => {
-                let done = transaction::activate_packs(context, &mut staged, None, stop).await;
+                let done = transaction::activate_packs(context, &mut staged, None, &request, stop).await;
                 done.map(|_| staged[0].pack.reference.clone())
             }
             Err(error) => Err(error),

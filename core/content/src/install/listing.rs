@@ -4,12 +4,10 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use api::packs::ListedFile;
-use domain::Services;
 use model::Id;
 
 use super::error::{InstallError, Result, blocking};
-use super::pack_path::REVISIONS;
-use super::packs_root;
+use super::pack_path::revision_of;
 use crate::pack_dir::PackDir;
 
 /// Files of a pack, sorted by path, without compiled Python and those of git.
@@ -20,13 +18,20 @@ pub struct Listing {
     pub files: Vec<ListedFile>,
 }
 
-pub async fn list(services: &Services, pack: &str, directory: PathBuf) -> Result<Listing> {
-    let revisions = packs_root(&services.settings).join(REVISIONS).join(pack);
+/// Returns [`Listing::version`]. That of a revision is known without its files.
+pub async fn version(pack: &str, directory: PathBuf) -> Result<Id> {
+    let path = tokio::fs::canonicalize(directory).await.map_err(InstallError::disk("can't read the pack"))?;
+    match revision_of(pack, &path) {
+        Some(revision) => Ok(revision),
+        None => Ok(list(pack, path).await?.version),
+    }
+}
+
+pub async fn list(pack: &str, directory: PathBuf) -> Result<Listing> {
     let name = pack.to_owned();
     blocking(move || {
         let path = directory.canonicalize().map_err(InstallError::disk("can't read the pack"))?;
-        let is_revision = revisions.canonicalize().is_ok_and(|revisions| path.parent() == Some(revisions.as_path()));
-        let revision = path.file_name().and_then(|name| name.to_str()?.parse::<Id>().ok()).filter(|_| is_revision);
+        let revision = revision_of(&name, &path);
         let pack = PackDir { name, path };
         let mut stamp = String::new();
         let mut files = Vec::new();

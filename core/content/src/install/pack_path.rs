@@ -10,10 +10,11 @@ use domain::Settings;
 use model::Id;
 use tokio::sync::{Mutex, MutexGuard};
 
+use super::bundle::Tree;
 use super::draft::{self, Draft};
 use super::error::{InstallError, Result, blocking};
 use super::managed_link::{ManagedLink, entries};
-use super::{bundle, ownership, packs_root};
+use super::{bundle, linked_tree, ownership, packs_root};
 
 /// Directory of the revisions, below that of the packs.
 pub const REVISIONS: &str = ".content";
@@ -92,6 +93,28 @@ impl PackPath {
         Ok(draft)
     }
 
+    /// Creates a new directory beside the revisions that shares the files of another one: see [`linked_tree`].
+    pub fn linked_draft(&self, from: &Path) -> Result<Draft> {
+        let linked =
+            Draft::new_in(&self.revisions()).and_then(|draft| linked_tree::link(from, draft.path()).map(|()| draft));
+        linked.map_err(InstallError::disk("can't copy the pack"))
+    }
+
+    /// Makes a complete directory that of a revision.
+    pub fn publish(&self, directory: &Path, content: Id) -> Result<()> {
+        ownership::set_group(directory, self.group.as_deref());
+        draft::publish(directory, &self.revision(content)).map_err(InstallError::disk("can't unpack the pack"))
+    }
+
+    /// Like [`unpack`](Self::unpack), but writes only the files that differ from those of `base`, which is on this disk.
+    pub fn unpack_from(&self, (base, base_bytes): (Id, &[u8]), content: Id, bytes: &[u8]) -> Result<()> {
+        let (old, new) = (Tree::parse(base_bytes)?, Tree::parse(bytes)?);
+        match self.linked_draft(&self.revision(base)) {
+            Ok(draft) if linked_tree::patch(draft.path(), &old, &new).is_ok() => self.publish(draft.path(), content),
+            _ => self.unpack(content, bytes),
+        }
+    }
+
     /// Restores files of this revision that were edited in place, if it is on this disk.
     pub fn restore_files(&self, bytes: &[u8]) -> Result<()> {
         let target = self.revision(Id::of_content(bytes));
@@ -119,6 +142,12 @@ impl PackPath {
 /// Returns `true` if a directory belongs to an unpacked revision, as opposed to the path of the active one.
 pub fn is_revision(root: &Path, directory: &Path) -> bool {
     directory.starts_with(root.join(REVISIONS))
+}
+
+/// Returns the revision of a pack that a resolved directory is; `None` for local files.
+pub fn revision_of(pack: &str, directory: &Path) -> Option<Id> {
+    directory.parent().filter(|parent| parent.ends_with(Path::new(REVISIONS).join(pack)))?;
+    directory.file_name()?.to_str()?.parse().ok()
 }
 
 /// Returns the packs on this disk that are managed links.

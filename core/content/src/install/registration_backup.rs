@@ -1,11 +1,13 @@
 //! Backup of a pack's resources while another revision of it is registered. If that fails they are restored, including
 //! the changes that people had made.
 
+use std::collections::HashMap;
+
 use domain::rules::{self, RuleInput};
 use domain::{DomainError, Result, Services, triggers};
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, Rule, SensorType, Trigger, TriggerType,
-    WebhookSettings,
+    Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, ResourceOrigin, Rule, SensorType, Trigger,
+    TriggerType, WebhookSettings,
 };
 use store::{Condition, Query, StoreExt};
 
@@ -21,7 +23,8 @@ pub struct RegistrationBackup {
     /// Rules, with what creates their triggers again, which may be gone by then.
     rules: Vec<RuleInput>,
     trigger_types: Vec<TriggerType>,
-    triggers: Vec<Id>,
+    triggers: Vec<Trigger>,
+    origins: Vec<ResourceOrigin>,
     policies: Vec<Policy>,
     webhooks: Vec<WebhookSettings>,
     aliases: Vec<ActionAlias>,
@@ -47,7 +50,8 @@ impl RegistrationBackup {
             sensors: all(services, &of_pack).await?,
             rules,
             trigger_types: all(services, &of_pack).await?,
-            triggers: all::<Trigger>(services, &of_pack).await?.iter().map(|trigger| trigger.id).collect(),
+            triggers: all(services, &of_pack).await?,
+            origins: all(services, &of_pack).await?,
             policies: all(services, &of_pack).await?,
             webhooks: all(services, &of_pack).await?,
             aliases: all(services, &of_pack).await?,
@@ -57,8 +61,7 @@ impl RegistrationBackup {
         })
     }
 
-    /// Restores the resources, and removes any others of the pack. What somebody has deleted since stays deleted,
-    /// because registration deletes nothing.
+    /// Restores the resources, and removes any others of the pack.
     pub async fn restore(&self, services: &Services) -> Result<()> {
         let of_pack = Query::eq("pack", self.pack.as_str());
         // Sensors and rules come first, so that nothing starts actions that are being replaced.
@@ -69,11 +72,12 @@ impl RegistrationBackup {
             }
         }
         self.trigger_types_back(services, &of_pack).await?;
+        back(services, &of_pack, &self.actions).await?;
         self.rules_back(services).await?;
         back(services, &of_pack, &self.policies).await?;
         back(services, &of_pack, &self.webhooks).await?;
         back(services, &of_pack, &self.aliases).await?;
-        back(services, &of_pack, &self.actions).await?;
+        back(services, &of_pack, &self.origins).await?;
         back(services, &of_pack, &self.schemas).await?;
         // The file that was registered may still be being edited, so it must not be replaced by what is restored.
         if all::<Config>(services, &of_pack).await? != self.configs {
@@ -85,17 +89,23 @@ impl RegistrationBackup {
 
     async fn trigger_types_back(&self, services: &Services, of_pack: &Query) -> Result<()> {
         for now in all::<TriggerType>(services, of_pack).await? {
-            match self.trigger_types.iter().find(|kept| kept.id == now.id) {
-                None => unregister::remove::<TriggerType>(services, now.id).await?,
-                Some(kept) if *kept == now => {}
-                Some(kept) => drop(triggers::register_type(services, None, kept.clone()).await?),
+            if self.trigger_types.iter().all(|kept| kept.id != now.id) {
+                unregister::remove::<TriggerType>(services, now.id).await?;
             }
         }
         // Triggers with parameters are created and removed with the rules that use them.
         for trigger in all::<Trigger>(services, of_pack).await? {
-            if trigger.parameters.is_empty() && !self.triggers.contains(&trigger.id) {
+            if trigger.parameters.is_empty() && self.triggers.iter().all(|kept| kept.id != trigger.id) {
                 unregister::remove::<Trigger>(services, trigger.id).await?;
             }
+        }
+        for kept in &self.triggers {
+            if kept.parameters.is_empty() && services.store.insert_or_ignore(kept).await? {
+                services.publish_change::<Trigger>(kept.id);
+            }
+        }
+        for kept in &self.trigger_types {
+            triggers::register_type(services, None, kept.clone()).await?;
         }
         Ok(())
     }
@@ -103,6 +113,9 @@ impl RegistrationBackup {
     async fn rules_back(&self, services: &Services) -> Result<()> {
         for kept in &self.rules {
             let now = services.store.read::<Rule>(kept.rule.id).await?;
+            if now.is_none() {
+                rules::create_with_id(services, kept.rule.id, kept.clone()).await?;
+            }
             if now.is_none_or(|now| now.doc == kept.rule) {
                 continue;
             }
@@ -121,11 +134,16 @@ async fn all<T: Resource>(services: &Services, query: &Query) -> Result<Vec<T>> 
 
 /// Removes those resources that `query` finds but the backup lacks, and restores the others.
 async fn back<T: Upsert>(services: &Services, query: &Query, kept: &[T]) -> Result<()> {
+    let mut pending: HashMap<Id, &T> = kept.iter().map(|kept| (kept.id(), kept)).collect();
     for now in all::<T>(services, query).await? {
-        match kept.iter().find(|kept| kept.id() == now.id()) {
+        match pending.get(&now.id()) {
             None => unregister::remove::<T>(services, now.id()).await?,
-            Some(kept) => upsert(services, &Query::filter(Condition::IdIn(vec![kept.id()])), kept.clone()).await?,
+            Some(kept) if **kept == now => drop(pending.remove(&now.id())),
+            Some(_) => {}
         }
+    }
+    for (id, kept) in pending {
+        upsert(services, &Query::filter(Condition::IdIn(vec![id])), kept.clone()).await?;
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ use store::{Batch, Query, StoreError, StoreExt};
 
 use super::error::Result;
 use crate::kind::Kind;
-use crate::register::{RegisterRequest, register};
+use crate::register::{RegisterOptions, RegisterRequest, register_with};
 
 /// Time without a renewal after which a registration is considered lost.
 const REGISTRATION_LEASE_TTL: Duration = Duration::from_secs(30);
@@ -24,10 +24,19 @@ const ALREADY_EXPIRED: Timestamp = Timestamp::from_micros(0);
 
 /// Creates the record of a registration that is under way until [`end_lease`]. A pack that is only downloaded has one
 /// as well, with nothing to register, because that may fail, too.
-pub(super) fn start_lease(services: &Services, request: Option<&RegisterRequest>) -> RegistrationLease {
+pub(super) fn start_lease(
+    services: &Services,
+    request: Option<&RegisterRequest>,
+    options: &RegisterOptions,
+) -> RegistrationLease {
     let names = |kinds: &Vec<Kind>| kinds.iter().map(|kind| kind.name().to_owned()).collect();
     let kinds = request.map_or(Some(Vec::new()), |request| request.kinds.as_ref().map(names));
-    RegistrationLease { kinds, renewed_at: services.now() }
+    RegistrationLease {
+        kinds,
+        renewed_at: services.now(),
+        removes_dropped: !options.keep_removed,
+        keeps_disabled: options.keep_disabled,
+    }
 }
 
 pub(super) fn is_lease_expired(deployment: &PackDeployment, now: Timestamp) -> bool {
@@ -82,7 +91,7 @@ pub(super) async fn request_registration(services: &Services, pack: &str) -> Res
 }
 
 const fn anew() -> Option<RegistrationLease> {
-    Some(RegistrationLease { kinds: None, renewed_at: ALREADY_EXPIRED })
+    Some(RegistrationLease { kinds: None, renewed_at: ALREADY_EXPIRED, removes_dropped: true, keeps_disabled: false })
 }
 
 /// Registers the pack again, unless another node has begun to.
@@ -93,6 +102,8 @@ pub(super) async fn take_over_registration(
     let Some(begun) = deployment.doc.registering.as_mut() else { return Ok(()) };
     begun.renewed_at = services.now();
     let kinds = begun.kinds.clone();
+    let (keep_removed, keep_disabled) = (!begun.removes_dropped, begun.keeps_disabled);
+    let options = RegisterOptions { keep_removed, keep_disabled, ..RegisterOptions::default() };
     let deployment = match services.store.update(deployment).await {
         Ok(deployment) => deployment.doc,
         Err(StoreError::Stale { .. }) => return Ok(()),
@@ -102,7 +113,7 @@ pub(super) async fn take_over_registration(
     if kinds.as_ref().is_none_or(|kinds| !kinds.is_empty()) {
         tracing::warn!(pack = deployment.pack, "the registration of the pack was interrupted; registering it again");
         let request = RegisterRequest { packs: Some(vec![deployment.pack.clone()]), kinds, fail_on_failure: false };
-        register(services, &request).await?;
+        register_with(services, &request, &options).await?;
     }
     end_lease(services, &deployment).await
 }

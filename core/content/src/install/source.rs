@@ -1,11 +1,24 @@
 //! Sources of packs, as they are written after `st2 pack install`.
 
+use api::packs::INSTALLED_SOURCE;
 use model::url_mask;
+
+use super::activation::SHIPPED;
+
+/// Source that is recorded for uploaded packs. With a slash and an id, it names one upload.
+pub(super) const UPLOADS: &str = "squall://uploads";
+
+/// Returns `true` if a node can fetch a pack again from the source that was recorded for it.
+pub fn can_fetch(recorded: &str) -> bool {
+    ![UPLOADS, SHIPPED].contains(&recorded)
+}
 
 /// Location of a pack, and the version that is requested.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
     pub place: SourceLocation,
+    /// Folder of the repository that has the pack.
+    pub folder: Option<String>,
     /// A version, tag, branch or commit.
     pub version: Option<String>,
 }
@@ -18,24 +31,36 @@ pub enum SourceLocation {
     Git(String),
     /// Directory on this machine: a repository or plain files.
     Directory(String),
+    /// Id of an upload.
+    Upload(String),
+    /// The source of an installed pack, or one of its stored revisions.
+    Installed { pack: String, revision: Option<String> },
 }
 
 impl Source {
-    /// Parses `name`, `name=1.2.3`, `owner/repo`, a URL, `file:///dir` or `/dir`. All of them may end with `=version`.
+    /// Parses `name`, `name=1.2.3`, `owner/repo`, a URL, `file:///dir` or `/dir`. All of them may end with `=version`,
+    /// and `//folder` may follow a repository.
     pub fn parse(text: &str) -> Self {
         let text = text.trim();
         let (place, version) = split_version(text);
         let version = version.map(str::to_owned);
-        Self { place: SourceLocation::parse(place), version }
+        let (place, folder) = split_folder(place);
+        Self { place: SourceLocation::parse(&place), folder, version }
     }
 
     /// Returns the location for messages, without secrets.
     pub fn to_display(&self) -> String {
-        match &self.place {
+        let mut shown = match &self.place {
             SourceLocation::Index(name) => name.clone(),
             SourceLocation::Git(url) => url_mask::mask_credentials(url),
             SourceLocation::Directory(path) => path.clone(),
+            SourceLocation::Upload(_) => UPLOADS.to_owned(),
+            SourceLocation::Installed { pack, .. } => pack.clone(),
+        };
+        if let Some(folder) = &self.folder {
+            shown.insert_str(shown.find('?').unwrap_or(shown.len()), &format!("//{folder}"));
         }
+        shown
     }
 
     /// Returns a normal form of a location, without version and credentials, which is the same for all ways to write
@@ -43,14 +68,15 @@ impl Source {
     pub fn place_of(to_display: &str) -> String {
         let place = url_mask::strip_credentials(to_display);
         let place = place.trim_end_matches('/');
-        place.strip_suffix(".git").unwrap_or(place).to_owned()
+        place.strip_suffix(".git").unwrap_or(place).replace(".git//", "//")
     }
 
     /// Returns the names that the pack probably has, to compare dependencies with packs that come from elsewhere.
     pub fn likely_names(&self) -> Vec<String> {
         let text = match &self.place {
-            SourceLocation::Index(name) => return vec![name.clone()],
-            SourceLocation::Git(text) | SourceLocation::Directory(text) => text,
+            SourceLocation::Index(name) | SourceLocation::Installed { pack: name, .. } => return vec![name.clone()],
+            SourceLocation::Upload(_) => return Vec::new(),
+            SourceLocation::Git(text) | SourceLocation::Directory(text) => self.folder.as_ref().unwrap_or(text),
         };
         let last = text.trim_end_matches('/').rsplit(['/', ':']).next().unwrap_or_default();
         let last = last.strip_suffix(".git").unwrap_or(last);
@@ -66,6 +92,13 @@ impl Source {
 
 impl SourceLocation {
     fn parse(text: &str) -> Self {
+        if let Some(id) = text.strip_prefix(UPLOADS) {
+            return Self::Upload(id.trim_start_matches('/').to_owned());
+        }
+        if let Some(rest) = text.strip_prefix(INSTALLED_SOURCE) {
+            let (pack, revision) = rest.split_once('/').map_or((rest, None), |(pack, id)| (pack, Some(id.to_owned())));
+            return Self::Installed { pack: pack.to_owned(), revision };
+        }
         if let Some(path) = text.strip_prefix("file://") {
             return Self::Directory(path.to_owned());
         }
@@ -83,6 +116,21 @@ impl SourceLocation {
             None if text.contains('@') || text.contains(':') => Self::Git(text.to_owned()),
             None => Self::Index(text.to_owned()),
         }
+    }
+}
+
+/// Splits a location at the last `//` in its path. Slashes with which the path begins don't count.
+fn split_folder(text: &str) -> (String, Option<String>) {
+    let (address, query) = text.split_at(text.find('?').unwrap_or(text.len()));
+    let has_path = |place: &str| place.rsplit("://").next().unwrap_or_default().trim_end_matches('/').contains('/');
+    let is_repository = |place: &str| {
+        has_path(place) || (!place.contains("://") && place.split_once(':').is_some_and(|(_, path)| path.len() > 1))
+    };
+    match address.trim_end_matches('/').rsplit_once("//") {
+        Some((place, folder)) if is_repository(place) && !folder.ends_with(".git") && !folder.contains('@') => {
+            (format!("{place}{query}"), Some(folder.to_owned()))
+        }
+        _ => (text.to_owned(), None),
     }
 }
 
@@ -142,6 +190,23 @@ mod tests {
         ] {
             let source = Source::parse(text);
             assert_eq!((&source.place, source.version.as_deref()), (&place, version), "{text}");
+        }
+    }
+
+    #[test]
+    fn double_slash_names_a_folder() {
+        for (text, folder, shown) in [
+            ("https://host/o/r.git//packs/shop=v1", Some("packs/shop"), "https://host/o/r.git//packs/shop"),
+            ("o/r//shop/", Some("shop"), "https://github.com/o/r//shop"),
+            ("git@host:r.git//shop", Some("shop"), "git@host:r.git//shop"),
+            ("file:///srv//shop", Some("shop"), "/srv//shop"),
+            ("https://host/r//shop?key=a//b", Some("shop"), "https://host/r//shop?key=********"),
+            ("ssh://host//srv/r", None, "ssh://host//srv/r"),
+            ("https://host/o//r.git", None, "https://host/o//r.git"),
+            ("file:////srv/r", None, "//srv/r"),
+        ] {
+            let source = Source::parse(text);
+            assert_eq!((source.folder.as_deref(), source.to_display().as_str()), (folder, shown), "{text}");
         }
     }
 

@@ -2,19 +2,21 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
-use model::{Object, Pack, PackDeployment};
+use api::packs::PackPlan;
+use model::{Id, Object, Pack, PackDeployment, RevisionCause, RevisionOrigin};
 use store::{Query, StoreExt};
 
+use super::audit::AuditedPack;
 use super::draft::Draft;
 use super::error::{InstallError, Result, blocking};
 use super::fetch::fetch;
 use super::index::Indexes;
+use super::resolution::{FileSource, ResolvedSource, resolve};
 use super::source::{Source, SourceLocation};
-use super::{InstallContext, SYSTEM_PACKS, bundle, index, packs_root, validation};
+use super::{InstallContext, InstallRequest, SYSTEM_PACKS, bundle, drift, packs_root, validation};
 use crate::pack_dir::{PackDir, is_pack_ref, read_object};
-use crate::register;
+use crate::pack_registration::PackRegistration;
 
 /// Version of StackStorm with which Squall is compatible, for comparison with the `stackstorm_version` of packs.
 pub const STACKSTORM_VERSION: semver::Version = semver::Version::new(3, 9, 0);
@@ -23,40 +25,70 @@ pub const STACKSTORM_VERSION: semver::Version = semver::Version::new(3, 9, 0);
 #[derive(Debug)]
 pub struct StagedPack {
     pub pack: Pack,
+    /// The source as it was requested, which may contain secrets.
+    pub requested: String,
     pub source: String,
+    pub origin: RevisionOrigin,
+    pub plan: PackPlan,
     /// Locations under which the pack was requested, in the form of [`Source::place_of`].
     pub places: BTreeSet<String>,
     pub directory: Draft,
     pub bundle: Vec<u8>,
+    /// The bundle as its source has it, if files of the installed pack were added to it.
+    pub published: Option<Vec<u8>>,
+    /// The desired revision when the pack was staged.
+    pub replaces: Option<Id>,
 }
 
-/// Fetches and checks one pack. The `indexes` are read when a name first needs them. `force` accepts a pack that
-/// requires another version of StackStorm or Python, and skips files that can't be registered. `timeout` is for
-/// fetching the pack.
+impl StagedPack {
+    pub fn to_pack_dir(&self) -> PackDir {
+        PackDir { name: self.pack.reference.clone(), path: self.directory.path().to_owned() }
+    }
+}
+
+/// Fetches and checks one pack. The `indexes` are read when a name first needs them. `audited` gets what becomes known
+/// of the pack, even if it is rejected.
 pub async fn stage(
     context: &InstallContext,
     indexes: &mut Option<Indexes>,
-    source: &Source,
-    force: bool,
-    timeout: Duration,
+    requested: &str,
+    request: &InstallRequest,
+    audited: &mut AuditedPack,
 ) -> Result<StagedPack> {
-    let asked = source.to_display();
-    let (source, version) = located(context, indexes, source).await?;
-    let shown = source.to_display();
-    let places = [&asked, &shown].map(|shown| Source::place_of(shown)).into();
-    let root = packs_root(&context.services.settings);
+    let (services, asked) = (&context.services, Source::parse(requested));
+    *audited = AuditedPack { name: asked.to_display(), version: asked.version.clone() };
+    let ResolvedSource { files, shown, mut origin } = resolve(context, indexes, &asked).await?;
+    let places = [&asked.to_display(), &shown].map(|shown| Source::place_of(shown)).into();
+    let root = packs_root(&services.settings);
     let failed = InstallError::disk("can't create a directory for the download");
     let directory = blocking(move || Draft::new_in(&root).map_err(failed)).await?;
-    fetch(context, &source, version.as_deref(), directory.path(), timeout).await?;
     let path = directory.path().to_owned();
+    let mut stored = None;
+    match files {
+        FileSource::Fetched(source) => {
+            origin.commit = Box::pin(fetch(context, &source, &path, request.timeout)).await?
+        }
+        FileSource::Stored(content) => stored = Some(drift::stored(services, content).await?),
+    }
     let reading = blocking(move || {
+        stored.iter().try_for_each(|stored| bundle::read(stored, &path))?;
         let (reference, manifest) = manifest(&path)?;
-        let bundle = bundle::write(&path)?;
-        Ok((PackDir { name: reference, path }, manifest, bundle))
+        let bundle = stored.map_or_else(|| bundle::write(&path), Ok)?;
+        Ok((PackDir { name: reference, path }, manifest, Id::of_content(&bundle), bundle))
     });
-    let (dir, manifest, bundle) = reading.await?;
-    let (pack, skipped) = register::check(&context.services, dir).await?;
-    if !force {
+    let (dir, manifest, content, mut bundle) = reading.await?;
+    if let SourceLocation::Installed { pack, .. } = &asked.place
+        && *pack != dir.name
+    {
+        return Err(InstallError::refused(format!("The source of pack \"{pack}\" now has the pack \"{}\".", dir.name)));
+    }
+    audited.name.clone_from(&dir.name);
+    let mut run = PackRegistration::read(services, dir, None).await?;
+    run.kinds = request.kinds.as_deref();
+    let skipped = Box::pin(run.check()).await?;
+    let pack = run.pack()?;
+    audited.version = Some(pack.version.clone());
+    if !request.force {
         fits(&pack, &manifest)?;
         if let Some(bad) = skipped.first() {
             return Err(InstallError::refused(format!(
@@ -67,32 +99,16 @@ pub async fn stage(
     for bad in skipped {
         context.progress.report(bad);
     }
-    Ok(StagedPack { pack, source: shown, places, directory, bundle })
-}
-
-/// Resolves the name of a pack in the index to its location and version.
-async fn located(
-    context: &InstallContext,
-    indexes: &mut Option<Indexes>,
-    source: &Source,
-) -> Result<(Source, Option<String>)> {
-    let SourceLocation::Index(name) = &source.place else { return Ok((source.clone(), source.version.clone())) };
-    let indexes = match indexes {
-        Some(indexes) => indexes,
-        None => {
-            let urls = &context.services.settings.index_urls;
-            indexes.insert(index::read(urls, &context.environment).await)
-        }
-    };
-    if let Some(text) = indexes.all_failed() {
-        return Err(InstallError::refused(text));
+    let replaces = super::activation::desired_deployment(services, &pack.reference).await?.map(|now| now.content);
+    let mut published = None;
+    if origin.cause != Some(RevisionCause::Rollback) {
+        origin.published = Some(content);
+        let with_additions = Box::pin(drift::carry_over(&run, &bundle)).await?;
+        published = with_additions.map(|with_additions| std::mem::replace(&mut bundle, with_additions));
     }
-    let missing = || InstallError::refused(format!("No record of the \"{name}\" pack in the index."));
-    let entry = indexes.packs.get(name).ok_or_else(missing)?;
-    let text = |field: &str| entry.get(field).and_then(serde_json::Value::as_str).map(str::to_owned);
-    let address = Source::parse(&text("repo_url").ok_or_else(missing)?);
-    let version = source.version.clone().or_else(|| text("version"));
-    Ok((address, version))
+    origin.version = Some(pack.version.clone());
+    let (requested, plan) = (requested.to_owned(), PackPlan::default());
+    Ok(StagedPack { pack, requested, source: shown, origin, plan, places, directory, bundle, published, replaces })
 }
 
 /// Returns the pack's ref and manifest.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
 use futures::future::BoxFuture;
-use model::{Backoff, Config, Id, PackDeployment, Resource, Versioned};
+use model::{Backoff, Config, Id, PackDeployment, PackOverrides, Resource, Versioned};
 use store::{Query, StoreExt};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -27,7 +27,7 @@ const SYNC_INTERVAL: Duration = Duration::from_secs(30);
 const INITIAL_BACKOFF: Duration = Duration::from_secs(3);
 const MAX_BACKOFF: Duration = Duration::from_secs(120);
 
-const VIRTUALENV_BUILD_TIMEOUT: Duration = Duration::from_secs(600);
+pub const VIRTUALENV_BUILD_TIMEOUT: Duration = Duration::from_secs(600);
 
 const MAX_CONCURRENT_DEPLOYS: usize = 4;
 
@@ -69,7 +69,7 @@ async fn keep_in_sync(context: &InstallContext, cancel: CancellationToken) {
 }
 
 fn concerns(event: &Event) -> bool {
-    let follows = [PackDeployment::COLLECTION.name, Config::COLLECTION.name];
+    let follows = [PackDeployment::COLLECTION.name, Config::COLLECTION.name, PackOverrides::COLLECTION.name];
     matches!(event, Event::Content { collection, .. } if follows.contains(&collection.as_str()))
 }
 
@@ -137,6 +137,7 @@ async fn sync_once(context: &InstallContext, work: &mut SyncState) -> Result<Dur
             work.start(found, async move { deploy_pack(&context, &deployment).await });
         } else if registration_lease::is_lease_expired(deployment, context.services.now())
             && activation::obstacle(&context.services, deployment).await? != Some(Obstacle::LocalOverride)
+            && !crate::apply::is_changing(&context.services, &deployment.pack).await?
         {
             let (services, lost) = (context.services.clone(), found.clone());
             work.start(found, async move { registration_lease::take_over_registration(&services, lost).await });
@@ -170,7 +171,7 @@ async fn remove_withdrawn(context: &InstallContext, deployments: &[Versioned<Pac
 }
 
 /// Removes a pack from this node if the store no longer has it. Local files stay.
-pub(super) async fn remove_if_withdrawn(context: &InstallContext, pack: &str) -> Result<()> {
+pub(crate) async fn remove_if_withdrawn(context: &InstallContext, pack: &str) -> Result<()> {
     // The pack may just have been installed, or replaced by local files.
     let _turn = TURN.lock().await;
     let is_ours = PackPath::new(&context.services.settings, pack).current().is_some();
@@ -227,6 +228,9 @@ async fn attempt(context: &InstallContext, deployment: &PackDeployment) -> Resul
         return Ok(DeployOutcome::Blocked(obstacle));
     }
     let is_there = activation::is_active(services, deployment).await?;
+    if !is_there {
+        activation::restore_files(services, deployment).await?;
+    }
     let directory = activation::fetch(services, deployment).await?;
     let order = BuildRequest { pack, pack_directory: &directory, anew: false, timeout: VIRTUALENV_BUILD_TIMEOUT };
     if is_there {

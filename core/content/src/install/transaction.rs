@@ -1,7 +1,7 @@
 //! The part of an installation that others see: packs become active on all nodes and are registered. Either all of it
 //! succeeds, or it is undone.
 
-use model::{Id, PackDeployment, RegistrationLease};
+use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin};
 use serde_json::json;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -10,9 +10,12 @@ use super::error::{InstallError, Result};
 use super::pack_path::PackPath;
 use super::registration_backup::RegistrationBackup;
 use super::staging::StagedPack;
-use super::{InstallContext, activation, node_status, registration_lease, sync, virtualenv};
-use crate::register::{RegisterRequest, register};
+use super::{InstallContext, InstallRequest, activation, node_status, registration_lease, sync, virtualenv};
+use crate::register::{FileChanges, RegisterRequest, register_changes};
 use crate::upsert::announce;
+
+/// Maximum number of changed resources among the lines of progress.
+const MAX_REPORTED_CHANGES: usize = 100;
 
 /// Serializes changes: a second change of a pack must not take the unfinished first one for its previous state.
 static CHANGE_LOCK: Mutex<()> = Mutex::const_new(());
@@ -23,14 +26,15 @@ pub async fn activate_packs(
     context: &InstallContext,
     staged: &mut [StagedPack],
     registration: Option<&RegisterRequest>,
+    install: &InstallRequest,
     stop: &CancellationToken,
 ) -> Result<Vec<String>> {
     let _alone = stop.run_until_cancelled(CHANGE_LOCK.lock()).await.ok_or(InstallError::Stopped)?;
     let packs: Vec<String> = staged.iter().map(|one| one.pack.reference.clone()).collect();
-    let begun = registration_lease::start_lease(&context.services, registration);
+    let begun = registration_lease::start_lease(&context.services, registration, &install.options);
     let all_or_nothing = async {
         let mut before = Vec::new();
-        let error = match attempt(context, staged, registration, &begun, stop, &mut before).await {
+        let error = match attempt(context, staged, registration, install, &begun, stop, &mut before).await {
             Ok(warnings) => {
                 for one in before {
                     activation::note(&context.services, &one.published).await;
@@ -61,12 +65,14 @@ async fn attempt(
     context: &InstallContext,
     staged: &mut [StagedPack],
     registration: Option<&RegisterRequest>,
+    install: &InstallRequest,
     begun: &RegistrationLease,
     stop: &CancellationToken,
     before: &mut Vec<PreviousState>,
 ) -> Result<Vec<String>> {
     let services = &context.services;
     let go_on = || if stop.is_cancelled() { Err(InstallError::Stopped) } else { Ok(()) };
+    let mut files = FileChanges::default();
     for one in staged.iter_mut() {
         go_on()?;
         let pack = one.pack.reference.as_str();
@@ -77,9 +83,22 @@ async fn attempt(
         let restoring = path.blocking(move |path| path.restore_files(&bytes).map(|()| bytes));
         let bytes = restoring.await?;
         let deployment = activation::new_deployment(services, pack, &bytes, &one.source, Some(begun.clone()));
+        let origin = RevisionOrigin { user: install.user.clone(), ..one.origin.clone() };
         // `registration_lease::keep_alive` finds the deployment by this time.
-        let deployment = PackDeployment { installed_at: begun.renewed_at, ..deployment };
-        before.push(PreviousState::read(context, &deployment).await?);
+        let deployment = PackDeployment { installed_at: begun.renewed_at, origin, ..deployment };
+        let previous = PreviousState::read(context, &deployment).await?;
+        if let Some(now) = &previous.content {
+            // The plan knows nothing of such an edit, which would be lost without a warning.
+            if now.origin.cause == Some(RevisionCause::Edit) && Some(now.content) != one.replaces {
+                let text = format!("Pack \"{pack}\" was edited during the installation: install it again.");
+                return Err(InstallError::refused(text));
+            }
+            files.replaced.insert(pack.to_owned(), now.content);
+        }
+        before.push(previous);
+        if let Some((id, published)) = one.origin.published.zip(one.published.take()) {
+            services.store.put_blob(id, published).await?;
+        }
         activation::publish(services, &deployment, bytes).await?;
         node_status::request_reports(services, &deployment).await?;
         sync::deploy_pack(context, &deployment).await?;
@@ -88,8 +107,9 @@ async fn attempt(
     if let Some(request) = registration {
         go_on()?;
         context.progress.report(format!("registering {}", request.packs.as_deref().unwrap_or_default().join(", ")));
-        let counts = register(services, request).await?;
+        let counts = register_changes(services, request, &install.options, &files).await?;
         context.progress.report(json!(counts.processed).to_string());
+        counts.changes.lines().into_iter().take(MAX_REPORTED_CHANGES).for_each(|line| context.progress.report(line));
         warnings = counts.skipped;
     }
     go_on()?;

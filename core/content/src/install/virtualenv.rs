@@ -73,6 +73,17 @@ pub async fn build(context: &InstallContext, order: BuildRequest<'_>) -> Result<
     make(context, &wanted, order.anew, order.timeout).await.map(Some)
 }
 
+/// Returns `true` if a revision of a pack requires other packages than the active one.
+pub async fn differs_from_active(settings: &domain::Settings, pack: &str, revision: &Path) -> Result<bool> {
+    let files = [packs_root(settings).join(pack), revision.to_owned()].map(|pack| pack.join("requirements.txt"));
+    blocking(move || Ok(requirements::read(&files[0])? != requirements::read(&files[1])?)).await
+}
+
+/// Returns the path of a virtualenv, relative to the directory of the packs' links.
+pub fn relative_path(environment: Id) -> PathBuf {
+    Path::new(ENVIRONMENTS).join(environment.to_string())
+}
+
 /// Returns the virtualenv with these packages, and builds it unless it exists.
 pub(super) async fn make(
     context: &InstallContext,

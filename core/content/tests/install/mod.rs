@@ -1,5 +1,6 @@
 //! Installation of packs. One that fails or is stopped leaves files, resources, and people's changes as they were.
 
+mod dropped;
 mod foreign_repositories;
 mod repository_programs;
 mod virtualenvs;
@@ -149,7 +150,7 @@ const MORE: &[(&str, &str)] = &[
 
 fn request(source: &Path, force: bool) -> InstallRequest {
     let packs = vec![source.display().to_string()];
-    InstallRequest { packs, kinds: None, force, skip_dependencies: false, timeout: Duration::from_secs(60) }
+    InstallRequest { packs, force, timeout: Duration::from_secs(60), ..InstallRequest::default() }
 }
 
 fn write(path: &Path, text: &str) {
@@ -164,7 +165,7 @@ async fn a_failed_upgrade_changes_nothing() {
     bench.install(&bench.draft("one", &[]), &go_on).await.unwrap();
     bench.used().await;
     let before = bench.everything().await;
-    // Only registration finds that this trigger doesn't exist.
+    // Only the plan finds that this trigger doesn't exist.
     let bad = ("rules/lost.yaml", "name: lost\nenabled: true\ntrigger: {type: p.unheard_of}\naction: {ref: p.say}\n");
     let two = bench.draft("two", &[MORE, &[bad]].concat());
     let error = bench.install(&two, &go_on).await.unwrap_err().to_string();
@@ -396,7 +397,7 @@ async fn a_change_of_files_that_is_refused_leaves_nothing_in_the_store() {
         let mut draft = edit::begin(services, "p").await.unwrap().unwrap();
         write(&draft.directory().join("actions/more.sh"), "#!/bin/sh\n");
         let mut batch = Batch::new();
-        draft.stage(services, &mut batch).await.unwrap();
+        draft.stage(services, "ana", ["actions/more.sh".to_owned()].into(), &mut batch).await.unwrap();
         let content = draft.content().unwrap();
         assert!(services.store.get_blob(content).await.unwrap().is_some());
         if is_refused {

@@ -12,8 +12,8 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, Policy, Resource, ResourceSnapshot, Rule, RuleBreaker,
-    RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, PackDeployment, Policy, Resource, ResourceSnapshot,
+    Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
 };
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
@@ -41,7 +41,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    pub(crate) fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
+    pub fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
         let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
         durations::add_maximums(&mut parameters, &action, &runner);
         Self {
@@ -88,6 +88,7 @@ struct Caches {
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
     packs: Cache<Arc<Pack>>,
+    revisions: Cache<Option<Id>>,
     configs: Cache<Option<Arc<Config>>>,
     config_schemas: Cache<Option<Arc<ConfigSchema>>>,
     snapshots: Cache<Arc<ResourceSnapshot>>,
@@ -109,6 +110,7 @@ impl Caches {
         self.policies.clear_if(is(Policy::COLLECTION));
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
         self.packs.clear_if(is(Pack::COLLECTION));
+        self.revisions.clear_if(is(PackDeployment::COLLECTION));
         self.configs.clear_if(is(Config::COLLECTION));
         self.config_schemas.clear_if(is(ConfigSchema::COLLECTION));
         self.snapshots.clear_if(is(ResourceSnapshot::COLLECTION));
@@ -218,6 +220,12 @@ impl Catalog {
 
     pub async fn pack(&self, reference: &str) -> Result<Option<Arc<Pack>>, StoreError> {
         self.caches.packs.get(reference, self.one("ref", reference)).await
+    }
+
+    /// Returns the desired revision of a pack; `None` if the pack has no revisions.
+    pub async fn revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
+        let load = async { Ok(Some(self.one::<PackDeployment>("pack", pack).await?.map(|found| found.content))) };
+        Ok(self.caches.revisions.get(pack, load).await?.flatten())
     }
 
     pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {

@@ -9,7 +9,10 @@ use model::context::{Field, RerunLink};
 use model::execution::UntrustedText;
 use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
-use model::{Execution, ExecutionContext, Id, Object, ResourceSnapshot, Status, StatusChange, TriggeredBy, Versioned};
+use model::{
+    Action, Execution, ExecutionContext, Id, Object, PinnedRevisions, ResourceSnapshot, Status, StatusChange,
+    TriggeredBy, Versioned,
+};
 use serde_json::Value;
 use store::{Batch, StoreExt, WriteOutcome};
 
@@ -81,6 +84,10 @@ pub struct ExecutionRequest {
     pub draft_authors: Vec<String>,
     /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
     pub secrets: SecretTexts,
+    /// For a task: the revisions of its workflow.
+    pub pinned: Option<Box<PinnedRevisions>>,
+    /// For a task: the action of a former revision, which runs instead of the registered one.
+    pub former_action: Option<Arc<Action>>,
 }
 
 /// An execution that is ready to be stored, with the snapshots that it refers to.
@@ -96,9 +103,7 @@ pub struct PreparedExecution {
 /// Renders and validates a request without storing anything. Fails if the action is unknown or disabled, or a parameter
 /// is invalid.
 pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Result<PreparedExecution> {
-    let Some(plan) = services.catalog.plan(&request.action).await? else {
-        return Err(missing(services, &request.action).await);
-    };
+    let plan = resolve(services, &mut request).await?;
     if plan.runner.name == super::approval::RUNNER {
         services.require_upgraded_nodes(&request.action)?;
     }
@@ -157,7 +162,7 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
         if request.origin == Origin::Rule {
             // A parameter is still a template, because of the cause.
             let with_cause = |text: String| mask(format!("{text}; {cause}"));
-            check(&plan, &parameters, &parameters).map_err(|error| change_text(error, with_cause))?;
+            check_parameters(&plan, &parameters, &parameters).map_err(|error| change_text(error, with_cause))?;
         }
     } else {
         if !plan.action.enabled {
@@ -168,11 +173,31 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
             Origin::Retry => {}
             Origin::Rerun => plan.check_durations(&parameters)?,
             Origin::Api | Origin::Rule | Origin::Task { .. } | Origin::ChainNode { .. } => {
-                check(&plan, &parameters, &request.parameters).map_err(|error| change_text(error, mask))?;
+                check_parameters(&plan, &parameters, &request.parameters).map_err(|error| change_text(error, mask))?;
             }
         }
     }
     build(services, &plan, request, parameters, failure)
+}
+
+/// Returns the plan of the requested action. A workflow pins the revision of its pack, unless one above it has.
+async fn resolve(services: &Services, request: &mut ExecutionRequest) -> Result<Arc<Plan>> {
+    let plan = match request.former_action.take() {
+        Some(action) => {
+            let runner = services.catalog.runner_type(&action.runner_type).await?;
+            runner.map(|runner| Arc::new(Plan::new(action, runner)))
+        }
+        None => services.catalog.plan(&request.action).await?,
+    };
+    let Some(plan) = plan else { return Err(missing(services, &request.action).await) };
+    let pack = &plan.action.pack;
+    if !plan.is_workflow() {
+        request.pinned.take_if(|pinned| !pinned.packs.contains_key(pack));
+    } else if let Some(revision) = services.catalog.revision(pack).await? {
+        let new = || Box::new(PinnedRevisions { since: services.now(), packs: BTreeMap::new() });
+        request.pinned.get_or_insert_with(new).packs.entry(pack.clone()).or_insert(revision);
+    }
+    Ok(plan)
 }
 
 async fn missing(services: &Services, action: &str) -> DomainError {
@@ -192,7 +217,8 @@ fn change_text(error: DomainError, change: impl FnOnce(String) -> String) -> Dom
     }
 }
 
-fn check(plan: &Plan, live: &Object, given: &Object) -> Result<()> {
+/// Checks the rendered parameters against the schemas, and that the given ones override nothing immutable.
+pub fn check_parameters(plan: &Plan, live: &Object, given: &Object) -> Result<()> {
     validate_parameters(&plan.parameters, live, false)?;
     let immutable: Vec<&str> = given
         .keys()
@@ -258,6 +284,7 @@ fn build(
         heard: model::WorkflowRevisions::default(),
         external: None,
         released_at: None,
+        pinned: request.pinned,
         expires_at: None,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));

@@ -43,7 +43,8 @@ impl Handler for GetExecutionDefinition {
             return Response::json(&ExecutionDefinition { path, text: Some(text), revision: None, is_current: true });
         };
         let former = history::of_pack(ctx.services(), pack).await?;
-        let revision = revision_at(&current, &former, started).ok_or_else(gone)?;
+        let pinned = execution.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
+        let revision = pinned.or_else(|| revision_at(&current, &former, started)).ok_or_else(gone)?;
         let bytes = ctx.services().store.get_blob(revision).await?.ok_or_else(gone)?;
         let files = bundle::files(&bytes)?;
         let text = shown_text(files.get(path.as_str()).ok_or_else(gone)?).map(str::to_owned);
@@ -86,6 +87,7 @@ mod tests {
             installed_at: time(10),
             active_since: time(number),
             replaced_at: time(number + 10),
+            origin: model::RevisionOrigin::default(),
         };
         let current = PackDeployment {
             id: Id::of_content(&[1]),
@@ -95,6 +97,7 @@ mod tests {
             source: String::new(),
             installed_at: time(10),
             registering: None,
+            origin: model::RevisionOrigin::default(),
         };
         let revisions = [former(20), former(10)];
         let found = |at: i64| revision_at(&current, &revisions, time(at));

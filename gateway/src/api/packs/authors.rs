@@ -42,7 +42,7 @@ pub(super) async fn record(ctx: &RequestContext, pack: &str, root: &Path, change
 }
 
 /// Resolves the links in the existing part of a path, which is relative to `root`.
-fn real_path(root: &Path, path: &Path) -> PathBuf {
+pub(super) fn real_path(root: &Path, path: &Path) -> PathBuf {
     let real_root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
     let resolve = |existing: &Path| {
         let real = root.join(existing).canonicalize().ok()?.join(path.strip_prefix(existing).ok()?);
@@ -51,10 +51,18 @@ fn real_path(root: &Path, path: &Path) -> PathBuf {
     path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_owned())
 }
 
+/// Returns the name of the action that a file defines, if it is the metadata of one.
+pub(super) fn action_name(content: &[u8]) -> Option<String> {
+    metadata(content).map(|metadata| metadata.name)
+}
+
+fn metadata(content: &[u8]) -> Option<Metadata> {
+    serde_json::from_value(pycompat::yaml::load(std::str::from_utf8(content).ok()?).ok()?).ok()
+}
+
 /// Returns the action that a file defines, if it is the metadata of one.
 fn defined_action(pack: &str, content: &[u8]) -> Option<SavedContent> {
-    let document = pycompat::yaml::load(std::str::from_utf8(content).ok()?).ok()?;
-    let Metadata { name, runner_type, entry_point, parameters, notify } = serde_json::from_value(document).ok()?;
+    let Metadata { name, runner_type, entry_point, parameters, notify } = metadata(content)?;
     let runner_type = runner_names::current(&runner_type).ok()?;
     let templates = Templates { parameters: &parameters.unwrap_or_default(), notify: &notify.unwrap_or_default() };
     Some(SavedContent::from_metadata(pack, &name, runner_type, &entry_point, templates))

@@ -1,9 +1,11 @@
 //! Changes to files of packs together with the matching changes in the store: both are made, or neither.
 
+use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::path::{Path, PathBuf};
 
 use content::install::edit;
+use content::{Kind, resource_origins};
 use http::StatusCode;
 use store::{Batch, StoreError};
 
@@ -33,16 +35,31 @@ impl FileChange {
 
 /// Commits the batch and changes the pack's files. The files are prepared first: if one can't be written or removed,
 /// the request fails before the commit.
-pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], mut batch: Batch) -> Result<()> {
+pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], batch: Batch) -> Result<()> {
+    Box::pin(write(ctx, pack, changes, batch)).await?;
+    for change in changes {
+        if Kind::of_file(&change.path) == Some(Kind::Action)
+            && let Some(name) = change.content.as_deref().and_then(authors::action_name)
+            && let Err(error) = resource_origins::record_action(ctx.services(), pack, &name, &change.path).await
+        {
+            tracing::warn!(pack, name, %error, "the action isn't tied to its file until the pack is registered");
+        }
+    }
+    Ok(())
+}
+
+/// Like [`commit`], for files that are registered afterwards.
+pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChange], mut batch: Batch) -> Result<()> {
     let services = ctx.services();
     if changes.is_empty() {
         services.store.commit(batch).await?;
         return Ok(());
     }
     if let Some(mut draft) = edit::begin(services, pack).await? {
+        let paths = real_paths(draft.directory(), changes).await?;
         apply(draft.directory(), changes).await?;
         authors::record(ctx, pack, draft.directory(), changes).await?;
-        draft.stage(services, &mut batch).await?;
+        draft.stage(services, &ctx.identity.user, paths, &mut batch).await?;
         draft.commit(services, batch).await?;
         return Ok(draft.activate(services).await?);
     }
@@ -72,6 +89,14 @@ pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], mu
         }
     }
     outcome
+}
+
+/// Returns the paths of the files that are about to be changed, relative to the pack and with links resolved.
+pub(super) async fn real_paths(directory: &Path, changes: &[FileChange]) -> Result<BTreeSet<String>> {
+    let (root, paths) =
+        (directory.to_owned(), Vec::from_iter(changes.iter().map(|change| PathBuf::from(&change.path))));
+    let resolve = move || paths.iter().map(|path| authors::real_path(&root, path).display().to_string()).collect();
+    tokio::task::spawn_blocking(resolve).await.map_err(ApiError::internal)
 }
 
 /// Changes files in a copy of a pack. If one can't be changed, the others may have been.

@@ -108,12 +108,17 @@ pub async fn read(path: &Path, shown: &str, max: u64) -> Result<File> {
     Ok(File { bytes: bytes.into(), modified: meta.modified().unwrap_or(UNIX_EPOCH) })
 }
 
-pub(super) async fn listing(ctx: &RequestContext, pack: &str) -> Result<Listing> {
+/// Like [`directory`], but returns 404 if there is none.
+pub(super) async fn existing_directory(ctx: &RequestContext, pack: &str) -> Result<PathBuf> {
     let missing = || ApiError::not_found(format!("The files of pack \"{pack}\" are not on this node."));
-    let directory = directory(ctx, pack).await?.ok_or_else(missing)?;
-    Ok(listing::list(ctx.services(), pack, directory).await?)
+    directory(ctx, pack).await?.ok_or_else(missing)
 }
 
-pub(super) fn version(listing: &Listing) -> String {
-    format!("\"{}\"", listing.version)
+pub(super) async fn listing(ctx: &RequestContext, pack: &str) -> Result<Listing> {
+    Ok(listing::list(pack, existing_directory(ctx, pack).await?).await?)
+}
+
+/// Returns the version of a pack's files, which is their `ETag`.
+pub(super) async fn version(ctx: &RequestContext, pack: &str) -> Result<model::Id> {
+    Ok(listing::version(pack, existing_directory(ctx, pack).await?).await?)
 }

@@ -1,8 +1,9 @@
 //! Registering, installing and removing packs.
 
-use api::packs::{InstallPacks, PackExecution, RegisterPacks, RegisteredCounts, UninstallPacks};
+use api::packs::{InstallPacks, PackExecution, RegisterPacks, RegisteredPacks, UninstallPacks};
 use auth::Permission;
-use content::{Kind, RegisterRequest};
+use content::install::source::{Source, SourceLocation};
+use content::{Kind, RegisterOptions, RegisterRequest};
 use domain::executions::{self, ExecutionRequest};
 use http::StatusCode;
 use model::resource::to_object;
@@ -12,6 +13,12 @@ use crate::api::executions::change::settle_user;
 use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
 async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<Response<PackExecution>> {
+    let sources = model::texts(parameters.get("packs"));
+    ctx.audit.set_resource(&Vec::from_iter(sources.iter().map(|text| Source::parse(text).to_display())).join(", "));
+    // Nodes of earlier releases neither record the outcome nor read this kind of entry.
+    if ctx.services().require_upgraded_nodes(action).is_ok() {
+        ctx.audit.defer_outcome();
+    }
     let user = ctx.identity.user.as_str();
     let mut context = ExecutionContext::of_user(user);
     settle_user(ctx, user, &mut context).await?;
@@ -30,7 +37,20 @@ impl Handler for InstallPacks {
     const SPEC: Spec = Spec::requires("Install packs.", Permission::PackInstall);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
-        let mut parameters = to_object(&Self::body(&ctx)?);
+        let body = Self::body(&ctx)?;
+        if body.keep_disabled == Some(true) {
+            ctx.services().require_upgraded_nodes("keep_disabled")?;
+        }
+        for source in body.packs.iter().map(|text| Source::parse(text)) {
+            match source.place {
+                SourceLocation::Installed { .. } => ctx.services().require_upgraded_nodes("Updates and rollbacks")?,
+                SourceLocation::Git(_) if source.folder.is_some() => {
+                    ctx.services().require_upgraded_nodes("Folders of repositories")?;
+                }
+                _ => {}
+            }
+        }
+        let mut parameters = to_object(&body);
         // Only the flags that are set become parameters.
         parameters.retain(|_, value| *value != false);
         run(&ctx, "packs.install", parameters).await
@@ -46,6 +66,11 @@ impl Handler for UninstallPacks {
     }
 }
 
+pub(super) fn options(keep_removed: Option<bool>, keep_disabled: Option<bool>) -> RegisterOptions {
+    let (keep_removed, keep_disabled) = (keep_removed == Some(true), keep_disabled == Some(true));
+    RegisterOptions { keep_removed, keep_disabled, ..RegisterOptions::default() }
+}
+
 /// Returns the requested kinds of resources; `None` means all.
 fn kinds(types: &[String]) -> Option<Vec<Kind>> {
     let is_all = types.is_empty() || types.iter().any(|name| name == "all");
@@ -55,15 +80,26 @@ fn kinds(types: &[String]) -> Option<Vec<Kind>> {
 impl Handler for RegisterPacks {
     const SPEC: Spec = Spec::requires("Register pack content.", Permission::PackRegister);
 
-    async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredCounts>> {
+    async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
+        let has_changes = Self::query(&ctx)?.changes == Some(true);
         let body = Self::body(&ctx)?;
         let request = RegisterRequest {
             packs: body.packs.filter(|packs| !packs.is_empty()),
             kinds: kinds(&body.types.unwrap_or_default()),
             fail_on_failure: body.fail_on_failure.unwrap_or(true),
         };
-        let counts = content::register(ctx.services(), &request).await?;
+        if let Some(packs) = &request.packs {
+            ctx.audit.set_resource(&packs.join(", "));
+        }
+        let options = options(body.keep_removed, body.keep_disabled);
+        let counts = content::register::register_with(ctx.services(), &request, &options).await?;
         tracing::info!(user = ctx.identity.user, packs = ?request.packs, "packs registered");
-        Response::json(&counts.processed)
+        if let Some([pack]) = request.packs.as_deref()
+            && let Some(pack) = ctx.services().catalog.pack(pack).await?
+        {
+            ctx.audit.set_version(&pack.version);
+        }
+        let (changes, warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
+        Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings })
     }
 }

@@ -2,19 +2,22 @@
 
 mod authors;
 pub mod changes;
+mod create;
 mod dependents;
 pub mod files;
 mod index;
 mod install;
 mod nodes;
+mod plan;
 pub mod revisions;
+mod transfer;
 mod update;
 mod views;
 
 use api::packs::{
-    DiffPackRevision, GetPack, GetPackDependents, GetPackFile, GetPackIndex, GetPackIndexHealth, GetPackNodes,
-    GetPackStates, GetPackTree, InstallPacks, ListPackFiles, ListPackRevisions, ListPacks, Pack, RegisterPacks,
-    SearchPackIndex, UninstallPacks, UpdatePackFiles,
+    CreatePack, DiffPackRevision, ExportPack, GetPack, GetPackDependents, GetPackDrift, GetPackFile, GetPackIndex,
+    GetPackIndexHealth, GetPackNodes, GetPackStates, GetPackTree, InstallPacks, ListPackFiles, ListPackRevisions,
+    ListPacks, Pack, PlanPacks, RegisterPacks, SearchPackIndex, UninstallPacks, UpdatePackFiles, UploadPack,
 };
 use auth::Permission;
 use model::Versioned;
@@ -40,6 +43,11 @@ pub fn routes() -> Vec<Route> {
         ListPackFiles,
         GetPackFile,
         RegisterPacks,
+        CreatePack,
+        UploadPack,
+        ExportPack,
+        GetPackDrift,
+        PlanPacks,
         InstallPacks,
         UninstallPacks,
         GetPack,

@@ -2,51 +2,68 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::packs::{DiffPackRevision, FileDifference, ListPackRevisions, PackRevision};
+use api::packs::{
+    DiffPackRevision, FileDifference, ListPackRevisions, MAX_DIFFERENCES, PackRevision, is_generated_file,
+};
 use auth::Permission;
-use content::install::{activation, bundle, history};
+use content::install::{activation, bundle, drift, history, source};
 use model::{Id, Pack};
 
 use super::files::MAX_SHOWN_BYTES;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
-
-/// Maximum number of files whose differences are returned.
-const MAX_FILES: usize = 500;
 
 impl Handler for ListPackRevisions {
     const SPEC: Spec = Spec::requires("List a pack's stored revisions.", Permission::PackView);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<PackRevision>>> {
         let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
-        let Some(current) = activation::desired_deployment(ctx.services(), &pack).await? else {
-            return Response::json(&Vec::new());
-        };
-        let former = history::of_pack(ctx.services(), &pack).await?;
-        let mut installations: Vec<_> = former.iter().map(|revision| revision.installed_at).collect();
-        let mut shown = vec![PackRevision {
-            id: current.content,
-            size: current.size,
-            source: current.source.clone(),
-            installed_at: current.installed_at,
-            changed: installations.contains(&current.installed_at),
-            active_since: history::active_since(&current, &former),
-            replaced_at: None,
-        }];
-        for revision in former {
-            // Only older ones are left.
-            installations.remove(0);
-            shown.push(PackRevision {
-                id: revision.content,
-                size: revision.size,
-                source: revision.source,
-                installed_at: revision.installed_at,
-                changed: installations.contains(&revision.installed_at),
-                active_since: revision.active_since,
-                replaced_at: Some(revision.replaced_at),
-            });
-        }
-        Response::json(&shown)
+        Response::json(&list(&ctx, &pack).await?)
     }
+}
+
+/// Returns the revisions of a pack, the current one first.
+pub(super) async fn list(ctx: &RequestContext, pack: &str) -> Result<Vec<PackRevision>> {
+    let Some(current) = activation::desired_deployment(ctx.services(), pack).await? else { return Ok(Vec::new()) };
+    let mut all = history::of_pack(ctx.services(), pack).await?;
+    all.insert(0, history::to_revision(current, &all, ctx.services().now()));
+    let shown = |(index, revision): (usize, &model::PackRevision)| {
+        let origin = revision.origin.clone();
+        let first = drift::first_of_installation(&all, revision.installed_at);
+        let published = origin.published.or(first);
+        // The first revision of a pack that came with the program counts as its installation.
+        let installed = if revision.source == activation::SHIPPED { first } else { published };
+        PackRevision {
+            id: revision.content,
+            size: revision.size,
+            source: revision.source.clone(),
+            installed_at: revision.installed_at,
+            changed: installed != Some(revision.content),
+            active_since: revision.active_since,
+            replaced_at: (index > 0).then_some(revision.replaced_at),
+            version: origin.version,
+            commit: origin.commit,
+            pin: origin.pin,
+            user: origin.user,
+            cause: origin.cause,
+            published,
+            can_update: source::can_fetch(&revision.source),
+        }
+    };
+    Ok(all.iter().enumerate().map(shown).collect())
+}
+
+/// Returns the bundle with this id, or else the current one; 404 unless it belongs to one of the `known` revisions.
+pub(super) async fn bundle(
+    ctx: &RequestContext,
+    pack: &str,
+    known: &[PackRevision],
+    id: Option<&str>,
+) -> Result<(Id, Vec<u8>)> {
+    let missing = || ApiError::not_found(format!("Pack \"{pack}\" has no revision \"{}\".", id.unwrap_or_default()));
+    let ids: Vec<Id> = known.iter().flat_map(|revision| [Some(revision.id), revision.published]).flatten().collect();
+    let found =
+        ids.into_iter().find(|known| id.is_none_or(|id| id.parse().ok() == Some(*known))).ok_or_else(missing)?;
+    Ok((found, ctx.services().store.get_blob(found).await?.ok_or_else(missing)?))
 }
 
 impl Handler for DiffPackRevision {
@@ -55,24 +72,25 @@ impl Handler for DiffPackRevision {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<FileDifference>>> {
         let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
-        let id = &self.id;
-        let missing = || ApiError::not_found(format!("Pack \"{pack}\" has no revision \"{id}\"."));
-        let current = activation::desired_deployment(ctx.services(), &pack).await?.ok_or_else(missing)?;
-        let mut known = history::of_pack(ctx.services(), &pack).await?.into_iter().map(|revision| revision.content);
-        let wanted: Id = id.parse().map_err(|_| missing())?;
-        if wanted != current.content && known.all(|content| content != wanted) {
-            return Err(missing());
-        }
-        let store = &ctx.services().store;
-        let before = store.get_blob(wanted).await?.ok_or_else(missing)?;
-        let after = store.get_blob(current.content).await?.ok_or_else(missing)?;
-        Response::json(&differences(&bundle::files(&before)?, &bundle::files(&after)?))
+        let (to, known) = (Self::query(&ctx)?.to, list(&ctx, &pack).await?);
+        let (_, before) = bundle(&ctx, &pack, &known, Some(&self.id)).await?;
+        let (_, after) = bundle(&ctx, &pack, &known, to.as_deref()).await?;
+        Response::json(&compare(Some(before), after).await?)
     }
+}
+
+/// Returns the differences between two bundles. `None` stands for no files.
+pub(super) async fn compare(before: Option<Vec<u8>>, after: Vec<u8>) -> Result<Vec<FileDifference>> {
+    let work = move || {
+        let before = before.as_deref().map(bundle::files).transpose()?.unwrap_or_default();
+        Ok(differences(&before, &bundle::files(&after)?))
+    };
+    tokio::task::spawn_blocking(work).await.map_err(ApiError::internal)?
 }
 
 fn differences(before: &BTreeMap<&str, &[u8]>, after: &BTreeMap<&str, &[u8]>) -> Vec<FileDifference> {
     let paths: BTreeSet<&str> = before.keys().chain(after.keys()).copied().collect();
-    let changed = paths.into_iter().filter(|path| !path.starts_with(".git/") && before.get(path) != after.get(path));
+    let changed = paths.into_iter().filter(|path| !is_generated_file(path) && before.get(path) != after.get(path));
     let difference = |path: &str| {
         // The outer `None` stands for a file that can't be shown, the inner one for a file that doesn't exist.
         let side = |files: &BTreeMap<&str, &[u8]>| match files.get(path) {
@@ -84,7 +102,7 @@ fn differences(before: &BTreeMap<&str, &[u8]>, after: &BTreeMap<&str, &[u8]>) ->
         let (before, after) = texts.unwrap_or_default();
         FileDifference { path: path.to_owned(), text, before, after }
     };
-    changed.take(MAX_FILES).map(difference).collect()
+    changed.take(MAX_DIFFERENCES).map(difference).collect()
 }
 
 /// Returns the text of a file; `None` if it is binary or too long to show.

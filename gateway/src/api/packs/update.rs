@@ -5,8 +5,10 @@ use std::path::Path;
 
 use api::packs::{UpdatePackFiles, UpdatedPack};
 use auth::Permission;
-use content::install::edit;
-use content::{Kind, PackDir, RegisterRequest, register};
+use content::install::edit::{self, PackEdit};
+use content::install::{drift, plan};
+use content::register::FileChanges;
+use content::{Kind, PackDir, RegisterOptions, RegisterRequest, register};
 use http::header::{ETAG, IF_MATCH};
 use model::{Id, Object, Pack};
 use serde_json::Value;
@@ -18,7 +20,7 @@ use crate::api::refuse_system_pack;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, etag};
 
 /// Changes the files if that makes none of them invalid, then registers what they define. Resources of deleted files
-/// stay, as after a registration.
+/// are removed.
 impl Handler for UpdatePackFiles {
     const SPEC: Spec =
         Spec::requires("Change a pack's files, or restore a previous revision.", Permission::PackInstall).versioned();
@@ -31,52 +33,87 @@ impl Handler for UpdatePackFiles {
         let changes = parse(body.files.unwrap_or_default())?;
         let revision = body.revision.map(|text| text.parse::<Id>()).transpose();
         let revision = revision.map_err(|error| ApiError::bad_request(error).field("revision"))?;
-        let mut kinds = Some(Kind::of_files(changes.iter().map(|change| change.path.as_str())));
-        match edit::begin(ctx.services(), name).await? {
-            Some(mut draft) => {
-                check_version(&ctx, name).await?;
-                let known = problems(&ctx, name, draft.directory()).await;
-                if let Some(revision) = revision {
-                    draft.restore(ctx.services(), revision).await?;
-                    kinds = None;
-                }
-                changes::apply(draft.directory(), &changes).await?;
-                refuse_new(&known, problems(&ctx, name, draft.directory()).await)?;
-                authors::record(&ctx, name, draft.directory(), &changes).await?;
-                let mut batch = Batch::new();
-                draft.stage(ctx.services(), &mut batch).await?;
-                draft.commit(ctx.services(), batch).await?;
-                draft.activate(ctx.services()).await?;
-            }
-            None if revision.is_some() => {
+        let draft = edit::begin(ctx.services(), name).await?;
+        check_version(&ctx, name).await?;
+        let mut warnings = Vec::new();
+        let changed = match (draft, revision) {
+            (Some(draft), _) => Box::pin(change_revision(&ctx, name, draft, revision, &changes, &mut warnings)).await?,
+            (None, None) => Box::pin(change_in_place(&ctx, name, &changes)).await?,
+            (None, Some(_)) => {
                 let fault = format!("Pack \"{name}\" is in a directory of this node and has no revisions.");
                 return Err(ApiError::bad_request(fault).field("revision"));
             }
-            None => {
-                check_version(&ctx, name).await?;
-                let missing = || ApiError::not_found(format!("The files of pack \"{name}\" are not on this node."));
-                let directory = files::directory(&ctx, name).await?.ok_or_else(missing)?;
-                let known = problems(&ctx, name, &directory).await;
-                let copy = edit::copy(ctx.services(), name, directory).await?;
-                changes::apply(copy.path(), &changes).await?;
-                refuse_new(&known, problems(&ctx, name, copy.path()).await)?;
-                changes::commit(&ctx, name, &changes, Batch::new()).await?;
-            }
-        }
-        let request = RegisterRequest { packs: Some(vec![name.to_owned()]), kinds, fail_on_failure: false };
-        let counts = if request.kinds.is_some() {
-            let files: BTreeSet<String> = changes.iter().map(|change| change.path.clone()).collect();
-            register::register_files(ctx.services(), &request, &files).await?
-        } else {
-            register(ctx.services(), &request).await?
         };
+        let kinds = changed.only.as_ref().map(|paths| Kind::of_files(paths.iter().map(String::as_str)));
+        let request = RegisterRequest { packs: Some(vec![name.to_owned()]), kinds, fail_on_failure: false };
+        let options = RegisterOptions { keep_removed: body.keep_removed == Some(true), ..RegisterOptions::default() };
+        let counts = register::register_changes(ctx.services(), &request, &options, &changed).await?;
         // Sensors check their code.
         ctx.publish_change::<Pack>(pack.id);
         tracing::info!(pack = name, user = ctx.identity.user, files = changes.len(), "files of the pack were changed");
-        let version = files::version(&files::listing(&ctx, name).await?);
-        let updated = UpdatedPack { pack: name.to_owned(), registered: counts.processed, skipped: counts.skipped };
+        if let Some(pack) = ctx.services().catalog.pack(name).await? {
+            ctx.audit.set_version(&pack.version);
+        }
+        warnings.extend(counts.warnings);
+        let version = format!("\"{}\"", files::version(&ctx, name).await?);
+        let updated = UpdatedPack {
+            pack: name.to_owned(),
+            registered: counts.processed,
+            skipped: counts.skipped,
+            changes: counts.changes,
+            warnings,
+        };
         Ok(Response::json(&updated)?.header(ETAG, &version))
     }
+}
+
+/// Activates a new revision: the current one, or else `former`, with the changes.
+async fn change_revision(
+    ctx: &RequestContext,
+    pack: &str,
+    mut draft: PackEdit,
+    former: Option<Id>,
+    changes: &[FileChange],
+    warnings: &mut Vec<String>,
+) -> Result<FileChanges> {
+    let (services, replaced) = (ctx.services(), draft.replaces());
+    let mut paths = changes::real_paths(draft.directory(), changes).await?;
+    let only = former.is_none().then(|| with_named(paths.clone(), changes));
+    let known = problems(ctx, pack, draft.directory(), only.as_ref()).await;
+    if let Some(former) = former {
+        draft.restore(services, former).await?;
+        paths = changes::real_paths(draft.directory(), changes).await?;
+    }
+    if let Some((replaced, former)) = replaced.zip(former) {
+        let (edits, differing) =
+            (drift::of_pack(services, pack).await?, drift::between(services, replaced, former).await?);
+        warnings.extend(plan::overwritten_edits(pack, replaced, &edits, &differing));
+    }
+    changes::apply(draft.directory(), changes).await?;
+    refuse_new(&known, problems(ctx, pack, draft.directory(), only.as_ref()).await)?;
+    authors::record(ctx, pack, draft.directory(), changes).await?;
+    let mut batch = Batch::new();
+    draft.stage(services, &ctx.identity.user, paths, &mut batch).await?;
+    draft.commit(services, batch).await?;
+    draft.activate(services).await?;
+    Ok(FileChanges { only, replaced: replaced.map(|revision| (pack.to_owned(), revision)).into_iter().collect() })
+}
+
+/// Changes the files of a pack in a directory of this node, after trying the changes on a copy.
+async fn change_in_place(ctx: &RequestContext, pack: &str, changes: &[FileChange]) -> Result<FileChanges> {
+    let copy = edit::copy(ctx.services(), pack, files::existing_directory(ctx, pack).await?).await?;
+    let only = Some(with_named(changes::real_paths(copy.path(), changes).await?, changes));
+    let known = problems(ctx, pack, copy.path(), only.as_ref()).await;
+    changes::apply(copy.path(), changes).await?;
+    refuse_new(&known, problems(ctx, pack, copy.path(), only.as_ref()).await)?;
+    changes::write(ctx, pack, changes, Batch::new()).await?;
+    Ok(FileChanges { only, ..FileChanges::default() })
+}
+
+/// Adds the paths by which the request names the files: a directory of metadata may be a link.
+fn with_named(mut real_paths: BTreeSet<String>, changes: &[FileChange]) -> BTreeSet<String> {
+    real_paths.extend(changes.iter().map(|change| change.path.clone()));
+    real_paths
 }
 
 fn parse(files: Object) -> Result<Vec<FileChange>> {
@@ -94,15 +131,20 @@ fn parse(files: Object) -> Result<Vec<FileChange>> {
 /// Returns 412 if `If-Match` names another version of the files than the current one.
 async fn check_version(ctx: &RequestContext, pack: &str) -> Result<()> {
     let Some(wanted) = ctx.header(IF_MATCH.as_str()) else { return Ok(()) };
-    let version = files::version(&files::listing(ctx, pack).await?);
-    if etag::names(wanted, version.trim_matches('"')) { Ok(()) } else { Err(etag::precondition_failed()) }
+    let version = files::version(ctx, pack).await?;
+    if etag::names(wanted, &version.to_string()) { Ok(()) } else { Err(etag::precondition_failed()) }
 }
 
 /// Returns the reasons why files in a pack's directory can't be registered, without the path of the directory.
-async fn problems(ctx: &RequestContext, pack: &str, directory: &Path) -> BTreeSet<String> {
+async fn problems(
+    ctx: &RequestContext,
+    pack: &str,
+    directory: &Path,
+    only: Option<&BTreeSet<String>>,
+) -> BTreeSet<String> {
     let dir = PackDir { name: pack.to_owned(), path: directory.to_owned() };
     // Boxed, because it is large and awaited several times.
-    let problems = match Box::pin(register::check(ctx.services(), dir)).await {
+    let problems = match Box::pin(register::check(ctx.services(), dir, only)).await {
         Ok((_, problems)) => problems,
         Err(error) => vec![error.to_string()],
     };

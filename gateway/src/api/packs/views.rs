@@ -9,7 +9,7 @@ use auth::Permission;
 use http::header::{ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED};
 use model::{Pack, Timestamp};
 
-use super::files::{MAX_SHOWN_BYTES, listing, locate, read, version};
+use super::files::{MAX_SHOWN_BYTES, listing, locate, read};
 use crate::http::{ApiError, Handler, Reply, RequestContext, Response, Result, Spec};
 
 impl Handler for GetPackFile {
@@ -79,7 +79,7 @@ impl Handler for GetPackTree {
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackTree>> {
         let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
         let listing = listing(&ctx, &pack).await?;
-        let version = version(&listing);
+        let version = format!("\"{}\"", listing.version);
         Ok(Response::json(&PackTree { pack, files: listing.files })?.header(ETAG, &version))
     }
 }

@@ -254,6 +254,7 @@ fn audit_entry(suspension: &RuleSuspension) -> AuditEntry {
         address: None,
         method: "SUSPEND".to_owned(),
         route: "/rules/{ref}".to_owned(),
+        version: None,
         resource_type: "rule".to_owned(),
         resource: Some(suspension.rule.clone()),
         status: 200,

@@ -169,7 +169,7 @@ async fn local_override_is_replaced_only_by_successful_install() {
     node.put_by_hand("p", "mine");
     // The registration must not seem lost, however slow this machine is.
     let since = node.context.services.now().saturating_add(Duration::from_secs(3600));
-    let registering = RegistrationLease { kinds: None, renewed_at: since };
+    let registering = RegistrationLease { kinds: None, renewed_at: since, ..RegistrationLease::default() };
     let begun = |deployment: &mut PackDeployment| deployment.registering = Some(registering.clone());
     node.publish("one", begun).await;
     node.sync_once().await;
@@ -195,7 +195,8 @@ async fn renewed_registration_lease_is_not_taken_over() {
     let dir = tempfile::tempdir().unwrap();
     let node = Node::new(&store(dir.path()).await, "a");
     let services = &node.context.services;
-    let registering = Some(RegistrationLease { kinds: None, renewed_at: services.now() });
+    let registering =
+        Some(RegistrationLease { kinds: None, renewed_at: services.now(), ..RegistrationLease::default() });
     let deployment = node.publish("one", |deployment| deployment.registering = registering).await;
     let now = async || services.store.find_first::<PackDeployment>(&Query::eq("pack", "p")).await.unwrap().unwrap();
     let is_lost = async || registration_lease::is_lease_expired(&now().await.doc, services.now());

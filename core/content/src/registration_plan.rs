@@ -1,0 +1,262 @@
+//! Comparison of a pack's files with the store: what a registration adds, changes and removes.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use api::packs::{ChangedResource, ResourceChanges};
+use domain::{DomainError, Result, Services, rules};
+use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, Trigger};
+use store::{Query, StoreExt};
+
+use crate::install::SYSTEM_PACKS;
+use crate::kind::Kind;
+use crate::pack_registration::{PackRegistration, resource_name};
+use crate::pack_resource::{PackResource, ResourceKey};
+use crate::register::RegisterOptions;
+use crate::resource_origins;
+
+#[derive(Debug, Default)]
+pub struct RegistrationPlan {
+    pub pack: String,
+    pub changes: ResourceChanges,
+    /// Reasons why files can't be registered, by path.
+    pub problems: BTreeMap<String, String>,
+    pub warnings: Vec<String>,
+    /// Valid definitions of resources that don't exist yet.
+    pub added: Vec<PackResource>,
+    /// Stored resources to remove.
+    pub dropped: Vec<PackResource>,
+    pub dropped_schema: Option<Id>,
+    pub kept_disabled: BTreeSet<ResourceKey>,
+    /// A resource is defined by another file than before, or by none.
+    pub has_moves: bool,
+    /// The last valid definition of each resource.
+    defined: BTreeMap<ResourceKey, PackResource>,
+    /// Kinds and names of the resources that invalid files are meant to define.
+    invalid: HashSet<(Kind, String)>,
+    /// Messages about duplicate keys, by path.
+    duplicates: HashMap<String, String>,
+    stored: BTreeMap<ResourceKey, PackResource>,
+    origins: HashMap<Id, ResourceOrigin>,
+}
+
+/// Plans the registration of packs that may use each other's triggers. Changes nothing.
+pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) -> Result<Vec<RegistrationPlan>> {
+    let mut plans = Vec::new();
+    for run in runs {
+        plans.push(RegistrationPlan::read(run).await?);
+    }
+    let defined = plans.iter().flat_map(|plan| plan.defined.values());
+    let triggers = defined.filter(|resource| resource.kind() == PackResourceKind::Trigger);
+    let triggers: HashSet<String> = triggers.map(|trigger| trigger.reference().to_owned()).collect();
+    for (plan, run) in plans.iter_mut().zip(runs) {
+        plan.compare(run, options, &triggers).await?;
+        plan.find_dropped(run, options).await?;
+    }
+    Ok(plans)
+}
+
+impl RegistrationPlan {
+    async fn read(run: &PackRegistration<'_>) -> Result<Self> {
+        let mut plan = Self { pack: run.name().to_owned(), ..Self::default() };
+        for kind in Kind::IN_PACKS {
+            for file in run.files.resources.get(&kind).into_iter().flatten() {
+                tokio::task::consume_budget().await;
+                plan.duplicates.extend(file.duplicate.clone().map(|text| (file.path.clone(), text)));
+                match run.define(kind, file) {
+                    Ok(resources) => plan.defined.extend(resources.into_iter().map(|one| (one.key(), one))),
+                    Err(error) => {
+                        plan.invalid.extend(resource_name(kind, file).map(|name| (kind, name.to_owned())));
+                        if run.includes_kind(kind) {
+                            plan.reject(kind, &file.path, &file.explain(error));
+                        }
+                    }
+                }
+            }
+        }
+        plan.origins = resource_origins::read(run.services, run.name(), run.only).await?;
+        let stored = PackResource::stored(run.services, run.name(), run.only.map(|_| plan.names())).await?;
+        plan.stored = stored.into_iter().map(|resource| (resource.key(), resource)).collect();
+        Ok(plan)
+    }
+
+    fn names(&self) -> Vec<Key> {
+        let names = self.defined.keys().map(|(_, name)| name).chain(self.origins.values().map(|origin| &origin.name));
+        names.map(|name| name.as_str().into()).collect()
+    }
+
+    fn reject(&mut self, kind: Kind, path: &str, error: &DomainError) {
+        let text = format!("Failed to register {} \"{path}\" from pack \"{}\": {error}", kind.name(), self.pack);
+        self.problems.insert(path.to_owned(), text);
+    }
+
+    async fn compare(
+        &mut self,
+        run: &PackRegistration<'_>,
+        options: &RegisterOptions,
+        triggers: &HashSet<String>,
+    ) -> Result<()> {
+        let mut rejected = Vec::new();
+        for (key, new) in &self.defined {
+            let Some(kind) = Kind::of_file(new.file()).filter(|_| run.includes(new.file())) else { continue };
+            tokio::task::consume_budget().await;
+            let old = self.stored.get(key);
+            let differs = old.is_none_or(|old| old.definition() != new.definition());
+            let checked = match self.duplicates.get(new.file()) {
+                Some(duplicate) if old.is_none() => Err(DomainError::Invalid(duplicate.clone())),
+                _ if differs => check_rule(run.services, new, old, triggers).await,
+                _ => Ok(()),
+            };
+            match (checked, old) {
+                (Err(error @ DomainError::Store(_)), _) => return Err(error),
+                (Err(error), _) => rejected.push((kind, new.file().to_owned(), error)),
+                (Ok(()), None) => {
+                    self.changes.added.push(new.to_changed());
+                    self.added.push(new.clone());
+                }
+                (Ok(()), Some(old)) => {
+                    self.has_moves |= old.file() != new.file();
+                    let was_enabled = self.origins.get(&old.id()).is_none_or(|origin| origin.enabled);
+                    let is_switched_off = was_enabled && new.is_enabled() && !old.is_enabled();
+                    if is_switched_off && options.keep_disabled {
+                        self.kept_disabled.insert(key.clone());
+                        self.changes.kept_disabled.push(new.to_changed());
+                    } else if is_switched_off {
+                        self.changes.enabled_again.push(new.to_changed());
+                    }
+                    let has_new_code = new.code_file().is_some_and(|file| run.changed_files.contains(&file));
+                    if differs || has_new_code || (!is_switched_off && old.is_enabled() != new.is_enabled()) {
+                        self.changes.changed.push(new.to_changed());
+                    }
+                }
+            }
+        }
+        for (kind, path, error) in rejected {
+            self.reject(kind, &path, &error);
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if a stored resource came from a file, and no file defines it any more. A mistake in a file
+    /// removes nothing.
+    fn is_dropped(&self, run: &PackRegistration<'_>, stored: &PackResource) -> bool {
+        let origin = self.origins.get(&stored.id()).filter(|origin| origin.name == stored.name());
+        let Some((origin, kind)) = origin.and_then(|origin| Some((origin, Kind::of_file(&origin.file)?))) else {
+            return false;
+        };
+        run.includes(&origin.file)
+            && !self.defined.contains_key(&stored.key())
+            && !self.problems.contains_key(&origin.file)
+            && !self.problems.contains_key(kind.plural())
+            && !self.invalid.contains(&(kind, origin.name.clone()))
+    }
+
+    async fn find_dropped(&mut self, run: &PackRegistration<'_>, options: &RegisterOptions) -> Result<()> {
+        // A local directory may add files to a system pack without having the pack's own.
+        if SYSTEM_PACKS.contains(&run.name()) {
+            return Ok(());
+        }
+        let dropped: Vec<PackResource> =
+            self.stored.values().filter(|one| self.is_dropped(run, one)).cloned().collect();
+        self.has_moves |= !dropped.is_empty();
+        if options.keep_removed {
+            self.changes.kept = dropped.iter().map(PackResource::to_changed).collect();
+            return Ok(());
+        }
+        for resource in dropped {
+            let (rules, reference) = (self.remaining_rules(run, &resource).await?.join(", "), resource.reference());
+            if !rules.is_empty() && resource.kind() == PackResourceKind::Trigger {
+                self.warnings.push(format!("Trigger {reference} has no file, but stays because rules use it: {rules}"));
+                self.changes.kept.push(resource.to_changed());
+                continue;
+            }
+            if !rules.is_empty() {
+                self.warnings.push(format!("Action {reference} is removed, but rules still use it: {rules}"));
+            }
+            self.changes.removed.push(resource.to_changed());
+            self.dropped.push(resource);
+        }
+        let (store, of_pack) = (&run.services.store, Query::eq("pack", run.name()));
+        // The schema of a stored configuration stays, because it tells which values are secret.
+        if run.files.config_schema.is_none()
+            && run.files.config.is_none()
+            && let Some(schema) = store.find_first::<ConfigSchema>(&of_pack).await?
+            && store.find_first::<Config>(&of_pack).await?.is_none()
+        {
+            self.dropped_schema = Some(schema.id);
+            let (kind, reference) = (PackResourceKind::ConfigSchema, self.pack.clone());
+            self.changes.removed.push(ChangedResource { kind, reference });
+        }
+        Ok(())
+    }
+
+    /// Returns the refs of the rules that use an action or a trigger type after the registration.
+    async fn remaining_rules(&self, run: &PackRegistration<'_>, used: &PackResource) -> Result<Vec<String>> {
+        let (store, reference) = (&run.services.store, used.reference());
+        let mut rules = Vec::new();
+        match used {
+            PackResource::Action(_) => rules = store.find_all::<Rule>(&Query::eq("action", reference)).await?,
+            PackResource::Trigger(_) => {
+                for trigger in store.find_all::<Trigger>(&Query::eq("type", reference)).await? {
+                    rules.extend(store.find_all::<Rule>(&Query::eq("trigger", trigger.reference.as_str())).await?);
+                }
+            }
+            _ => return Ok(Vec::new()),
+        }
+        let is_registered = |new: &PackResource| run.includes(new.file()) && !self.problems.contains_key(new.file());
+        rules.retain(|rule| {
+            let key = (PackResourceKind::Rule, rule.name.clone());
+            let is_replaced = self.defined.get(&key).is_some_and(is_registered);
+            rule.pack != self.pack
+                || !(is_replaced || self.stored.get(&key).is_some_and(|old| self.is_dropped(run, old)))
+        });
+        let uses = |new: &&PackResource| match (new, used) {
+            (PackResource::Rule(input), PackResource::Action(_)) => input.rule.action.reference == reference,
+            (PackResource::Rule(input), _) => input.trigger_type == reference,
+            _ => false,
+        };
+        let own = self.defined.values().filter(uses).filter(|new| is_registered(new));
+        Ok(rules.into_iter().map(|rule| rule.doc.reference).chain(own.map(|new| new.reference().to_owned())).collect())
+    }
+
+    /// Removes nothing after all.
+    pub fn keep_dropped(&mut self) {
+        self.dropped.clear();
+        self.dropped_schema = None;
+        self.changes.kept.append(&mut self.changes.removed);
+    }
+
+    /// Records the origins of the resources that are registered now, and forgets those of resources that are gone.
+    /// Takes resources that were skipped after all out of [`changes`](Self::changes).
+    pub async fn record(&mut self, run: &PackRegistration<'_>) -> Result<()> {
+        let stored = PackResource::stored(run.services, &self.pack, run.only.map(|_| self.names())).await?;
+        let origin = |stored: &PackResource| {
+            let defined = self.defined.get(&stored.key())?;
+            let is_registered = run.includes(defined.file()) && defined.file() == stored.file();
+            is_registered.then(|| resource_origins::new(&self.pack, stored.id(), defined))
+        };
+        let new: Vec<_> =
+            stored.iter().filter_map(origin).filter(|new| self.origins.get(&new.id) != Some(new)).collect();
+        let ids: HashSet<Id> = stored.iter().map(PackResource::id).collect();
+        let gone: Vec<Id> = self.origins.keys().copied().filter(|id| !ids.contains(id)).collect();
+        let refs: HashSet<_> = stored.iter().map(|one| (one.kind(), one.reference().to_owned())).collect();
+        self.changes.added.retain(|added| refs.contains(&(added.kind, added.reference.clone())));
+        resource_origins::write(run.services, &new, &gone).await
+    }
+}
+
+/// Checks the criteria and the trigger of a rule. `triggers` are the trigger types that are registered before it.
+async fn check_rule(
+    services: &Services,
+    new: &PackResource,
+    old: Option<&PackResource>,
+    triggers: &HashSet<String>,
+) -> Result<()> {
+    match (new, old) {
+        (PackResource::Rule(new), _) if triggers.contains(&new.trigger_type) => rules::check_criteria(&new.rule),
+        (PackResource::Rule(new), Some(PackResource::Rule(old))) => {
+            rules::draft(services, new, Some(&old.rule)).await.map(drop)
+        }
+        (PackResource::Rule(new), _) => rules::draft(services, new, None).await.map(drop),
+        _ => Ok(()),
+    }
+}

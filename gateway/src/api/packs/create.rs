@@ -1,0 +1,44 @@
+//! Creation of an empty pack, which reaches every node like an installed one.
+
+use api::packs::CreatePack;
+use auth::Permission;
+use content::InstallRequest;
+use content::install::bundle::{Entry, Tree};
+use content::install::{installer, uploads};
+use content::pack_dir::is_pack_ref;
+use http::StatusCode;
+use model::Pack;
+use serde_json::json;
+use tokio_util::sync::CancellationToken;
+
+use super::{files, plan};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
+
+const FIRST_VERSION: &str = "0.1.0";
+
+impl Handler for CreatePack {
+    const SPEC: Spec = Spec::requires("Create an empty pack.", Permission::PackInstall);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Pack>> {
+        let body = Self::body(&ctx)?;
+        let (name, user) = (&body.reference, &ctx.identity.user);
+        ctx.audit.set_resource(name);
+        if !is_pack_ref(name) {
+            let fault = "The ref of a pack consists of lower-case letters, digits and underscores.";
+            return Err(ApiError::bad_request(fault).field("ref"));
+        }
+        if super::find(&ctx, name).await?.is_some() || files::directory(&ctx, name).await?.is_some() {
+            return Err(ApiError::new(StatusCode::CONFLICT, format!("Pack \"{name}\" already exists.")).field("ref"));
+        }
+        let description = body.description.as_ref().filter(|text| !text.is_empty()).unwrap_or(name);
+        let manifest =
+            json!({"ref": name, "name": name, "description": description, "version": FIRST_VERSION, "author": user});
+        let manifest = pycompat::yaml::dump(&manifest);
+        let mut tree = Tree::default();
+        tree.insert("pack.yaml", Entry::File(manifest.as_bytes()))?;
+        let source = uploads::store(ctx.services(), tree.to_bundle()?, None).await?;
+        let request = InstallRequest { packs: vec![source], user: Some(user.clone()), ..InstallRequest::default() };
+        installer::install(&plan::install_context(&ctx).await?, &request, &CancellationToken::new()).await?;
+        Response::created(&super::find(&ctx, name).await?.ok_or_else(|| ApiError::unknown_ref(name))?.doc)
+    }
+}

@@ -1,0 +1,201 @@
+//! Deployment of packs with `st2`: uploads, pins, history, rollback and export, and workflows that outlast a revision.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use e2e::repo::{Repo, echo_action, manifest};
+use e2e::{Api, Node, binary, eventually};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+const DEADLINE: Duration = Duration::from_secs(120);
+
+/// A node, and a repository with the pack `shop` in a folder.
+struct Bed {
+    node: Node,
+    api: Api,
+    repo: Repo,
+    _dir: tempfile::TempDir,
+}
+
+impl Bed {
+    async fn new() -> Result<Self> {
+        let (node, dir) = (Node::start().await?, tempfile::tempdir()?);
+        let bed = Self { api: node.admin().await?, node, repo: Repo::new(dir.path().join("repo"))?, _dir: dir };
+        bed.repo.write("shop/pack.yaml", &manifest("shop", "1.0.0", ""))?;
+        bed.repo.write("shop/actions/say.yaml", &echo_action("one"))?;
+        bed.repo.write("shop/rules/order.yaml", &rule("old"))?;
+        Ok(bed)
+    }
+
+    /// Runs `st2 pack` in the repository. Returns its output with single spaces, as an error if it fails.
+    async fn pack(&self, arguments: &str) -> Result<String> {
+        let mut command = tokio::process::Command::new(binary("st2"));
+        for (name, path) in [("API", "api/v1"), ("STREAM", "stream/v1"), ("AUTH", "auth")] {
+            command.env(format!("ST2_{name}_URL"), format!("{}/{path}", self.node.base));
+        }
+        command.env("ST2_AUTH_TOKEN", &self.api.token).env("HOME", &self.node.data_dir).current_dir(&self.repo.path);
+        let done = command.arg("pack").args(arguments.split(' ')).output().await?;
+        let text = Vec::from_iter(String::from_utf8([done.stdout, done.stderr].concat())?.split_whitespace()).join(" ");
+        ensure!(done.status.success(), "{text}");
+        Ok(text)
+    }
+
+    async fn prints(&self, arguments: &str, expected: &[&str]) -> Result<()> {
+        let text = self.pack(arguments).await?;
+        ensure!(expected.iter().all(|part| text.contains(part)), "{arguments}: {text}");
+        Ok(())
+    }
+
+    async fn fails(&self, arguments: &str, expected: &str) {
+        let text = self.pack(arguments).await.unwrap_err().to_string();
+        assert!(text.contains(expected), "{arguments}: {text}");
+    }
+
+    async fn column(&self, path: &str, field: &str) -> Result<Value> {
+        Ok(self.api.get(path).await?.as_array().into_iter().flatten().map(|row| row[field].clone()).collect())
+    }
+
+    async fn edit(&self, files: Value) -> Result<()> {
+        let reply = self.api.call(Method::PUT, "/v1/packs/shop/files", Some(&json!({"files": files}))).await?;
+        ensure!(reply.status == 200, "{}", reply.text);
+        Ok(())
+    }
+
+    fn workflow(&self, name: &str, tasks: &str) -> Result<()> {
+        let metadata = format!("name: {name}\nrunner_type: orquesta\nentry_point: workflows/{name}.yaml\n");
+        self.repo.write(&format!("shop/actions/{name}.yaml"), &metadata)?;
+        let definition = format!("version: 1.0\noutput: [said: <% ctx().said %>]\ntasks:\n{tasks}");
+        self.repo.write(&format!("shop/actions/workflows/{name}.yaml"), &definition)
+    }
+}
+
+fn rule(name: &str) -> String {
+    format!(
+        "name: {name}\nenabled: true\naction: {{ref: shop.say}}\ntrigger: {{type: core.st2.webhook, parameters: {{url: o}}}}\n"
+    )
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pinned_folder_is_updated_and_rolled_back() -> Result<()> {
+    let bed = Bed::new().await?;
+    bed.repo.commit("one")?;
+    bed.repo.git(&["tag", "v1"])?;
+    let commit = bed.repo.git(&["rev-parse", "HEAD"])?;
+    bed.repo.write("shop/pack.yaml", &manifest("shop", "2.0.0", ""))?;
+    bed.repo.write("shop/rules/order.yaml", &rule("new"))?;
+    bed.repo.commit("two")?;
+    let rules = async || bed.column("/v1/rules?pack=shop", "name").await;
+
+    bed.fails(&format!("install --dry-run {}//shoq", bed.repo.source()), "has no folder").await;
+    bed.prints(&format!("install {}//shop=v1", bed.repo.source()), &["added rule shop.old"]).await?;
+    bed.fails("rollback shop", "no previous revision").await;
+    bed.prints("update shop", &["pinned to v1: no changes"]).await?;
+    let changes = ["shop 1.0.0 -> 2.0.0", "added rule shop.new", "removed rule shop.old", "no longer pinned"];
+    bed.prints("update shop --latest --dry-run", &changes).await?;
+    assert_eq!(rules().await?, json!(["old"]));
+    bed.prints("update shop --latest", &changes).await?;
+    assert_eq!(rules().await?, json!(["new"]));
+    bed.prints("diff shop", &["+++ b/rules/order.yaml", "-name: old +name: new"]).await?;
+    bed.prints("rollback shop", &["removed rule shop.new", "pinned to v1"]).await?;
+    assert_eq!(rules().await?, json!(["old"]));
+    bed.prints("history shop", &[&format!("| 1.0.0 | {} | rollback | st2admin |", &commit[..8])]).await?;
+
+    bed.repo.write("shop/pack.yaml", &manifest("shop", "3.0.0", ""))?;
+    bed.repo.write("shop/rules/bad.yaml", "name: [")?;
+    bed.fails("install ./shop", "rules/bad.yaml").await;
+    assert_eq!(bed.column("/v1/audit?resource=shop&outcome=failed", "version").await?, json!(["3.0.0"]));
+    let succeeded = bed.column("/v1/audit?resource=shop&outcome=succeeded", "version").await?;
+    assert_eq!(succeeded, json!(["1.0.0", "2.0.0", "1.0.0", "1.0.0"]));
+
+    for status in [201, 409] {
+        let reply = bed.api.call(Method::POST, "/v1/packs", Some(&json!({"ref": "fresh"}))).await?;
+        assert_eq!(reply.status, status, "{}", reply.text);
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
+    let bed = Bed::new().await?;
+    bed.repo.write(".gitignore", ".env\n")?;
+    bed.repo.write("shop/.env", "TOKEN=1")?;
+    bed.fails("install .", "no pack.yaml").await;
+    bed.pack("install ./shop").await?;
+    assert_eq!(
+        bed.api.get("/v1/packs/shop").await?["files"],
+        json!(["actions/say.yaml", "pack.yaml", "rules/order.yaml"])
+    );
+    bed.pack("diff shop ./shop --exit-code").await?;
+    let (edited, added) = (echo_action("edited"), echo_action("added").replace("say", "mine"));
+    bed.edit(json!({"actions/say.yaml": edited, "actions/mine.yaml": added, "rules/order.yaml": null})).await?;
+    assert_eq!(bed.column("/v1/rules?pack=shop", "name").await?, json!([]));
+    let drift = async || bed.column("/v1/packs/shop/drift", "change").await;
+    assert_eq!(drift().await?, json!(["added", "changed", "removed"]));
+
+    let warnings = ["actions/say.yaml, rules/order.yaml. To get them back", "API: actions/mine.yaml. To add"];
+    bed.prints("install ./shop", &warnings).await?;
+    assert_eq!(drift().await?, json!(["added"]));
+    bed.api.get("/v1/actions/shop.mine").await?;
+    bed.pack("rollback shop").await?;
+
+    bed.repo.write("shop/actions/say.yaml", &echo_action("local"))?;
+    bed.fails("export shop shop", "doesn't have: actions/say.yaml.").await;
+    bed.repo.write("shop/actions/say.yaml", &echo_action("one"))?;
+    bed.repo.write("shop/pack.yaml", &manifest("shop", "1.1.0", ""))?;
+    bed.prints("export shop shop", &["added actions/mine.yaml changed actions/say.yaml removed rules/order.yaml"])
+        .await?;
+    bed.pack("export shop copy").await?;
+    bed.pack("diff shop ./copy --exit-code").await?;
+    let text = bed.pack("install ./shop").await?;
+    assert!(text.ends_with("shop 1.0.0 -> 1.1.0 changed file pack.yaml"), "{text}");
+    assert_eq!(drift().await?, json!([]));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_workflow_finishes_with_its_revision() -> Result<()> {
+    let mut bed = Bed::new().await?;
+    bed.repo.write("other/pack.yaml", &manifest("other", "1.0.0", ""))?;
+    for pack in ["shop", "other"] {
+        let metadata = "name: gone\nrunner_type: local-shell-script\nentry_point: gone.sh\n";
+        bed.repo.write(&format!("{pack}/actions/gone.yaml"), metadata)?;
+        bed.repo.write(&format!("{pack}/actions/gone.sh"), &format!("#!/bin/sh\necho {pack}\n"))?;
+    }
+    let outer = "  a: {action: core.ask, next: [do: b]}
+  b: {action: shop.inner, next: [publish: [said: <% result().output.said %>]]}";
+    bed.workflow("outer", outer)?;
+    let inner = "  a: {action: shop.say, next: [do: b]}
+  b: {action: shop.gone, next: [do: c]}
+  c:
+    action: other.gone
+    next: [publish: [said: <% task(a).result.stdout %> <% task(b).result.stdout %> <% result().stdout %>]]";
+    bed.workflow("inner", inner)?;
+    bed.pack("install ./shop ./other").await?;
+    let id = bed.api.run("shop.outer", json!({})).await?;
+    let asked = || async { Some(bed.api.get("/v1/inquiries").await.ok()?[0]["id"].as_str()?.to_owned()) };
+    let inquiry = eventually("the inquiry", DEADLINE, asked).await;
+
+    for pack in ["shop", "other"] {
+        std::fs::remove_dir_all(bed.repo.path.join(pack).join("actions"))?;
+    }
+    bed.repo.write("shop/actions/say.yaml", &echo_action("two"))?;
+    bed.prints("install ./shop ./other", &["removed action shop.inner", "removed action other.gone"]).await?;
+    assert!(bed.api.run("shop.gone", json!({})).await.is_err());
+    // More revisions than the history keeps follow, and the node has to fetch the first one again.
+    let first = bed.column("/v1/packs/shop/revisions", "id").await?[1].as_str().unwrap().to_owned();
+    for number in 0..12 {
+        bed.edit(json!({"README.md": number.to_string()})).await?;
+    }
+    bed.node.stop(DEADLINE).await?;
+    std::fs::remove_dir_all(bed.node.data_dir.join("packs/.content/shop").join(first))?;
+    bed.node.restart().await?;
+    let api = bed.node.admin().await?;
+    let response = json!({"id": inquiry, "response": {"continue": true}});
+    assert_eq!(api.call(Method::PUT, &format!("/v1/inquiries/{inquiry}"), Some(&response)).await?.status, 200);
+    let done = api.finished(&id, DEADLINE).await;
+    assert_eq!(done["result"]["output"]["said"], "one shop other", "{done}");
+    let later = api.run("shop.say", json!({})).await?;
+    assert_eq!(api.finished(&later, DEADLINE).await["result"]["stdout"], "two");
+    Ok(())
+}
