@@ -1,10 +1,4 @@
-import {
-  createRootRoute,
-  createRoute,
-  createRouter,
-  lazyRouteComponent,
-  redirect,
-} from "@tanstack/react-router";
+import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from "@tanstack/react-router";
 import { ActionPage } from "./actions/ActionPage.tsx";
 import { ActionsPage } from "./actions/ActionsPage.tsx";
 import { parseAuditSearch } from "./audit/search.ts";
@@ -25,6 +19,7 @@ import { App } from "./frame/App.tsx";
 import { NotFound } from "./frame/NotFound.tsx";
 import { InquiriesPage } from "./inquiries/InquiriesPage.tsx";
 import { InquiryPage } from "./inquiries/InquiryPage.tsx";
+import { OverviewPage } from "./overview/OverviewPage.tsx";
 import { InstallationPage } from "./packs/InstallationPage.tsx";
 import { PackPage } from "./packs/PackPage.tsx";
 import { PacksPage } from "./packs/PacksPage.tsx";
@@ -39,6 +34,7 @@ import { RulesPage } from "./rules/RulesPage.tsx";
 import { parseNewRuleSearch, parseRuleSearch, parseRulesSearch } from "./rules/search.ts";
 import { SensorPage } from "./sensors/SensorPage.tsx";
 import { SensorsPage } from "./sensors/SensorsPage.tsx";
+import { WebhooksPage } from "./webhooks/WebhooksPage.tsx";
 import { WorkflowsPage } from "./workflows/WorkflowsPage.tsx";
 
 const root = createRootRoute({ component: App, notFoundComponent: NotFound });
@@ -46,9 +42,7 @@ const root = createRootRoute({ component: App, notFoundComponent: NotFound });
 const home = createRoute({
   getParentRoute: () => root,
   path: "/",
-  beforeLoad: () => {
-    throw redirect({ to: "/executions", replace: true });
-  },
+  component: OverviewPage,
 });
 
 const executionsRoute = createRoute({
@@ -151,6 +145,13 @@ const triggerRoute = createRoute({
   getParentRoute: () => root,
   path: "/triggers/$ref",
   component: TriggerPage,
+});
+
+const webhooksRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/webhooks",
+  validateSearch: parseText,
+  component: WebhooksPage,
 });
 
 const packsRoute = createRoute({
@@ -328,6 +329,7 @@ export function createAppRouter() {
       eventRoute,
       triggersRoute,
       triggerRoute,
+      webhooksRoute,
       packsRoute,
       installationRoute,
       packRoute,

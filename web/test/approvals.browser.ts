@@ -71,3 +71,51 @@ it("decides approvals in the list and by a link on a phone, and keeps the decisi
   await phone.context.close();
   await context.close();
 });
+
+it("links the approvals of items from every workflow above them", async () => {
+  const api = await login(inject("base"), inject("password"));
+  const define = (name: string, task: object) =>
+    createWorkflow(
+      api,
+      `acme.${name}`,
+      "orquesta",
+      JSON.stringify({ version: "1.0", tasks: { [name]: task } }),
+    );
+  await define("each_host", {
+    with: "<% list(db1, db2) %>",
+    action: "core.approve",
+    input: { title: "Reboot <% item() %>?" },
+  });
+  await define("each_zone", { action: "acme.each_host" });
+  await define("patch_all", { action: "acme.each_zone" });
+  const root = await start(api, "acme.patch_all", {});
+  const { context, page, faults } = await visit(
+    browser,
+    `/executions/${root.id}`,
+    await asAdministrator(browser),
+  );
+  const links = page.getByRole("region", { name: "Pending inquiries" });
+  const form = page.getByRole("region", { name: "Reason" });
+  const titles = async () =>
+    (
+      await links
+        .or(form)
+        .getByText(/^Reboot/)
+        .allTextContents()
+    ).sort();
+  await expect.poll(titles).toEqual(["Reboot db1?", "Reboot db2?"]);
+  await picture(page, "nested-approvals");
+  for (const action of ["acme.each_host", "acme.each_zone"]) {
+    const [nested] = await call<{ id: string }[]>(api, "GET", `/executions?action=${action}`);
+    await page.goto(`/executions/${nested?.id}`);
+    await expect.poll(titles).toEqual(["Reboot db1?", "Reboot db2?"]);
+  }
+  await links.getByRole("link").first().click();
+  await page.getByRole("article").getByRole("button", { name: "Approve" }).click();
+  await page.getByText("Approved by st2admin").waitFor();
+  await page.goto(`/executions/${root.id}`);
+  await form.getByRole("button", { name: "Approve" }).click();
+  expect((await finished(api, root.id)).status).toBe("succeeded");
+  expect(faults).toEqual([]);
+  await context.close();
+});

@@ -200,7 +200,7 @@ it("requests nothing that is missing for a user without saved settings", async (
   page.on("response", response => {
     if (response.status() === 404) missing.push(response.url());
   });
-  for (const path of ["/executions", "/rules", "/packs"]) await openWhole(page, path);
+  for (const path of ["/", "/executions", "/webhooks", "/rules", "/packs"]) await openWhole(page, path);
   expect(missing).toEqual([]);
   await context.close();
 });

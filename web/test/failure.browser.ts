@@ -72,7 +72,7 @@ describe("a session", () => {
 
 describe("from a failure to its cause", () => {
   it("takes two clicks, three levels deep", async () => {
-    const { context, page, faults } = await visit(browser, "/", signedIn);
+    const { context, page, faults } = await visit(browser, "/executions", signedIn);
     await page.getByRole("navigation", { name: "Status" }).getByRole("link", { name: "Failed" }).click();
     await page
       .getByRole("row", { name: /acme\.release.*1\.4\.2/ })

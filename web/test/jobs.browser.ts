@@ -183,9 +183,10 @@ it("8: change a workflow and try it", async () => {
   await clone(api, "release", "tried");
   const { id } = await start(api, "acme.tried", { version: "7.8", health: "fine" });
   await finished(api, id);
-  await within(4, `/executions/${id}`, async (user, page) => {
+  await within(5, `/executions/${id}`, async (user, page) => {
     await user.click(page.getByRole("link", { name: "Edit", exact: true }));
     await page.getByText("No problems").waitFor();
+    await user.click(page.getByRole("link", { name: "YAML", exact: true }));
     await page.getByRole("textbox", { name: "Source of acme.tried" }).click();
     await page.keyboard.press("Control+End");
     await page.keyboard.type("  # tried");
@@ -223,7 +224,7 @@ it("10: install and set up a pack", async () => {
     await user.write(page.getByLabel("Search packs"), "lamp");
     await user.click(button(page, "Install lamp"));
     await user.write(page.getByLabel("brightness"), "low");
-    await page.getByRole("list", { name: "Nodes" }).getByText("Ready").waitFor();
+    await page.getByRole("list", { name: "Nodes" }).getByText("Deployed").waitFor();
     await user.click(button(page, "Save configuration"));
     await page.getByText("Saved.").waitFor();
   });

@@ -241,6 +241,9 @@ it("configures a pack and keeps its secret", async () => {
   await context.close();
 });
 
+const ONE_PIXEL_PNG =
+  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
+
 it("installs a pack, changes a file and takes the change back", async () => {
   const pack = join(mkdtempSync(join(tmpdir(), "squall-pack-")), "tidy");
   mkdirSync(join(pack, "aliases"), { recursive: true });
@@ -248,15 +251,22 @@ it("installs a pack, changes a file and takes the change back", async () => {
   writeFileSync(join(pack, "pack.yaml"), manifest);
   writeFileSync(join(pack, "README.md"), "First\n");
   writeFileSync(join(pack, "config.schema.yaml"), "room: {type: string, required: true}\n");
+  writeFileSync(join(pack, "icon.png"), ONE_PIXEL_PNG, "base64");
   const { context, page, faults } = await visit(browser, "/packs?q=tidy", signedIn);
   // No installed pack matches, so the page offers others.
   await page.getByLabel("Pack name or repository URL").fill(`file://${pack}`);
   await page.getByRole("button", { name: "Install", exact: true }).click();
   await page.waitForURL(/\/packs\/installation\//);
-  await page.getByLabel("room").fill("kitchen");
+  await page.getByLabel("room").waitFor();
   await picture(page, "installation");
+  await page.goto("/packs?q=tidy");
+  const icon = page.getByRole("link", { name: "tidy" }).locator("img");
+  await expect.poll(() => icon.evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(1);
+  await page.getByRole("link", { name: "Needs configuration" }).click();
+  await page.getByText("Required options aren't set: room.").waitFor();
+  await page.getByLabel("room").fill("kitchen");
   await page.getByRole("button", { name: "Save configuration" }).click();
-  await page.getByText("Saved.").waitFor();
+  await page.getByText("Needs configuration").waitFor({ state: "detached" });
 
   await page.goto("/packs/tidy?show=files&file=README.md");
   await write(page, "Contents of README.md", "Second\n");
@@ -270,22 +280,59 @@ it("installs a pack, changes a file and takes the change back", async () => {
     .getByText(/aliases\/bad\.yaml/)
     .waitFor();
 
-  await page.getByRole("link", { name: "Revisions" }).click();
+  await page.getByText("1 file was edited since").click();
+  await page.getByRole("list", { name: "Edited files" }).getByText("README.md (changed)").waitFor();
+  await page.getByRole("link", { name: "History" }).click();
+  await page.getByRole("row", { name: /1\.0\.0.*st2admin Files edited Current/ }).waitFor();
   await page.getByRole("link", { name: "Compare with current" }).click();
   await page.getByRole("region", { name: "Changes" }).getByText("Second").waitFor();
   await checkAccessibility(page);
   await picture(page, "pack-revisions");
-  await page.getByRole("button", { name: "Roll back to this revision" }).click();
-  await page.getByText("No differences from the current revision.").waitFor();
+  await page.getByRole("button", { name: "Roll back tidy" }).click();
+  const plan = page.getByRole("dialog");
+  await plan.getByRole("deletion").getByText("Second").waitFor();
+  await plan.getByRole("button", { name: "Roll back" }).click();
+  await page.getByRole("link", { name: "Succeeded" }).waitFor();
   await page.goto("/packs/tidy?show=files&file=README.md");
   expect(await page.getByLabel("Contents of README.md").inputValue()).toBe("First\n");
 
   writeFileSync(join(pack, "pack.yaml"), manifest.replace("1.0.0", "1.1.0"));
-  await page.getByRole("button", { name: "Update", exact: true }).click();
+  mkdirSync(join(pack, "actions"));
+  writeFileSync(join(pack, "actions/sweep.yaml"), "name: [");
+  await page.getByRole("button", { name: "Update tidy" }).click();
+  await plan.getByRole("alert").getByText("sweep.yaml").waitFor();
+  expect(await plan.getByRole("button", { name: "Update" }).isDisabled()).toBe(true);
+  writeFileSync(join(pack, "actions/sweep.yaml"), "name: sweep\nrunner_type: noop\n");
+  await plan.getByRole("button", { name: "Try again" }).click();
+  await plan.getByText("tidy 1.0.0 → 1.1.0").waitFor();
+  await plan.getByText("Add action tidy.sweep").waitFor();
+  await checkAccessibility(page);
+  await picture(page, "pack-plan");
+  expect(await call(api, "GET", "/packs/tidy")).toMatchObject({ version: "1.0.0" });
+  await plan.getByRole("button", { name: "Update" }).click();
   await page.waitForURL(/\/packs\/installation\//);
   await page.getByLabel("room").waitFor();
   await page.getByRole("link", { name: "tidy", exact: true }).click();
   await page.getByText("1.1.0 by Squall").waitFor();
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
+it("creates a pack, which then can hold rules", async () => {
+  const { context, page, faults } = await visit(browser, "/packs", signedIn);
+  await page.getByRole("button", { name: "New pack" }).click();
+  const dialog = page.getByRole("dialog");
+  const create = async (name: string): Promise<void> => {
+    await dialog.getByLabel("Name").fill(name);
+    await dialog.getByRole("button", { name: "Create" }).click();
+  };
+  await create("acme");
+  await dialog.getByRole("alert").getByText("exists").waitFor();
+  await create("fresh");
+  await page.getByText("No actions or rules yet").waitFor();
+  await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Rules" }).click();
+  await page.getByRole("link", { name: "New rule" }).first().click();
+  await page.getByRole("combobox", { name: "Pack" }).selectOption("fresh");
   expect(faults).toEqual([]);
   await context.close();
 });

@@ -63,7 +63,7 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   });
 
   /** Signs a user in. `refused` gets the paths that the server refuses from then on. */
-  async function enter(user: string, path = "/") {
+  async function enter(user: string, path = "/executions") {
     const visited = await visit(browser, path, { baseURL: pages?.base ?? "" });
     const refused: string[] = [];
     visited.page.on("response", response => {
@@ -86,11 +86,11 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   const linksOf = (page: Page) =>
     page.getByRole("navigation", { name: "Pages" }).getByRole("listitem").getByRole("link");
 
-  const seenByAll = ["Executions", "Datastore", "Cluster"];
+  const seenByAll = ["Overview", "Executions", "Datastore", "Cluster"];
   const seenByObservers = ["Inquiries", "Rules", "Events", "Packs", "Policies", "Sensors", "Access"];
 
   it.each([
-    ["olga", [...seenByAll, ...seenByObservers, "Actions", "Workflows"]],
+    ["olga", [...seenByAll, ...seenByObservers, "Actions", "Workflows", "Webhooks"]],
     ["oscar", [...seenByAll, "Actions", "Workflows"]],
   ])("%s sees the pages that the roles allow, and none asks for more", async (user, expected) => {
     const { context, page, faults, refused } = await enter(user);
@@ -142,6 +142,9 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     await page.getByText("execution_list").waitFor();
     await checkAccessibility(page);
     await picture(page, "not-allowed");
+    await page.getByRole("link", { name: "Overview" }).click();
+    await page.getByRole("region", { name: "Needs approval" }).getByText("inquiry_list").waitFor();
+    await page.getByText("The cluster is healthy.").waitFor();
     await context.close();
   });
 

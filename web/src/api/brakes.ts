@@ -1,5 +1,6 @@
 /** Mutes and suspensions, which keep enabled rules from firing. */
 import type * as api from "./generated.ts";
+import { orMissing } from "./missing.ts";
 import { request } from "./request.ts";
 import type { Body } from "./routes.ts";
 
@@ -13,10 +14,11 @@ export interface Brakes {
 
 export async function getBrakes(signal?: AbortSignal): Promise<Brakes> {
   const [mutes, suspensions] = await Promise.all([
-    request("GET /api/v1/rulemutes", { signal }),
-    request("GET /api/v1/rulesuspensions", { signal }),
+    orMissing(request("GET /api/v1/rulemutes", { signal })),
+    orMissing(request("GET /api/v1/rulesuspensions", { signal })),
   ]);
-  return { mutes, suspensions };
+  // Older nodes have neither.
+  return { mutes: mutes ?? [], suspensions: suspensions ?? [] };
 }
 
 export function createMute(body: Body<"POST /api/v1/rulemutes">): Promise<Mute> {

@@ -69,3 +69,9 @@ export async function transferLeadership(to: string): Promise<void> {
 export async function removeNode(name: string): Promise<void> {
   await request("DELETE /api/v1/cluster/members/{name}", { path: { name } });
 }
+
+/** Keeps new work from a node, or lets it accept work again. */
+export async function setCordon(name: string, isCordoned: boolean): Promise<void> {
+  if (isCordoned) await request("PUT /api/v1/cluster/members/{name}/cordon", { path: { name }, body: {} });
+  else await request("DELETE /api/v1/cluster/members/{name}/cordon", { path: { name } });
+}

@@ -69,6 +69,8 @@ export interface EventFilter {
   onlyFailed?: boolean | undefined;
   /** Only events before this time. */
   before?: number | undefined;
+  /** Only so many of the latest events, instead of a page. */
+  limit?: number;
 }
 
 export interface EventPage {
@@ -83,7 +85,7 @@ const PAGE_SIZE = 100;
 function queryOf(filter: EventFilter, after?: string): Query<typeof LIST> {
   return {
     view: "row",
-    limit: PAGE_SIZE,
+    limit: filter.limit ?? PAGE_SIZE,
     trigger: filter.trigger,
     trigger_type: filter.type,
     contains: filter.text,

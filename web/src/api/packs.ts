@@ -42,22 +42,43 @@ export async function readIndex(signal?: AbortSignal): Promise<Record<string, In
   return (await request("GET /api/v1/packs/index", { signal })).index;
 }
 
-async function begin(
-  route: `POST /api/v1/packs/${"install" | "uninstall"}`,
-  pack: string,
-  key: string,
-): Promise<string> {
-  return (await request(route, { body: { packs: [pack] }, headers: { "Idempotency-Key": key } }))
-    .execution_id;
+/** Each of its `packs` is a name, an address or `name=version`. */
+export type Installation = Body<"POST /api/v1/packs/install">;
+
+/** Returns the installation from a pack's stored source, which keeps a pinned version. */
+export function updateOf(ref: string): Installation {
+  return { packs: [`squall://packs/${ref}`] };
 }
 
-/** Installs a pack: a name, an address or `name=version`. Returns the id of the execution that does it. */
-export function installPack(pack: string, key: string): Promise<string> {
-  return begin("POST /api/v1/packs/install", pack, key);
+export function rollbackOf(ref: string, revision: string): Installation {
+  return { packs: [`squall://packs/${ref}/${revision}`], skip_dependencies: true };
 }
 
-export function removePack(ref: string, key: string): Promise<string> {
-  return begin("POST /api/v1/packs/uninstall", ref, key);
+export type PackPlan = api.PackPlan;
+
+/** Returns what an installation would change in each pack, including dependencies. */
+export function planInstallation(body: Installation, signal?: AbortSignal): Promise<PackPlan[]> {
+  return request("POST /api/v1/packs/plan", { query: { diff: true }, body, signal });
+}
+
+/** Starts an installation, and returns the id of its execution. */
+export async function installPacks(body: Installation, key: string): Promise<string> {
+  const headers = { "Idempotency-Key": key };
+  return (await request("POST /api/v1/packs/install", { body, headers })).execution_id;
+}
+
+export async function removePack(ref: string, key: string): Promise<string> {
+  const headers = { "Idempotency-Key": key };
+  return (await request("POST /api/v1/packs/uninstall", { body: { packs: [ref] }, headers })).execution_id;
+}
+
+export function createPack(ref: string, description: string | undefined): Promise<Pack> {
+  return request("POST /api/v1/packs", { body: { ref, description } });
+}
+
+/** Returns the files that were edited since the installation; `null` if the node is older. */
+export function getDrift(ref: string, signal?: AbortSignal): Promise<api.ChangedFile[] | null> {
+  return orMissing(request("GET /api/v1/packs/{ref}/drift", { path: { ref }, signal }));
 }
 
 export type PackFile = api.ListedFile;
@@ -142,4 +163,12 @@ export type Dependents = api.PackDependents;
 /** Returns what would fail without a pack; `null` if the node is older. */
 export function getDependents(ref: string, signal?: AbortSignal): Promise<Dependents | null> {
   return orMissing(request("GET /api/v1/packs/{ref}/dependents", { path: { ref }, signal }));
+}
+
+export type PackSetup = api.PackSetup;
+
+/** Returns the icon and missing configuration of each pack, by ref. Older nodes don't tell. */
+export async function listPackSetups(signal?: AbortSignal): Promise<Map<string, PackSetup>> {
+  const setups = await orMissing(request("GET /api/v1/packs/views/setup", { signal }));
+  return new Map(setups?.map(setup => [setup.pack, setup]));
 }

@@ -15,6 +15,7 @@ interface Props {
 
 const OUTCOMES = {
   succeeded: ["done", "Succeeded"],
+  accepted: ["active", "Accepted"],
   refused: ["stopped", "Denied"],
   failed: ["failed", "Failed"],
 } as const;
@@ -55,12 +56,13 @@ export function AuditTable({ entries, scroller, onEnd }: Props): ReactNode {
               </td>
               <td title={`${entry.method} ${entry.route}, request ${entry.request_id ?? "unknown"}`}>
                 {describeEntry(entry)} <Resource entry={entry} />
+                {entry.version && ` ${entry.version}`}
                 {entry.count > 1 && ` (${entry.count} times)`}
               </td>
               <td className="outcome">
                 <span className="state" data-group={group}>
                   {word}
-                  {entry.outcome !== "succeeded" && ` (${entry.status})`}
+                  {entry.status >= 400 && ` (${entry.status})`}
                 </span>
               </td>
               <td className="from">{entry.address}</td>

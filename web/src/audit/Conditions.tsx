@@ -8,7 +8,7 @@ import type { AuditSearch } from "./search.ts";
 const route = getRouteApi("/audit");
 
 const EVENTS = { change: "Changes", sign_in: "Sign-ins", read: "Secret reads" };
-const OUTCOMES = { succeeded: "Succeeded", refused: "Denied", failed: "Failed" };
+const OUTCOMES = { succeeded: "Succeeded", accepted: "Accepted", refused: "Denied", failed: "Failed" };
 const RANGES = { "1h": "Last hour", "1d": "Last 24 hours", "7d": "Last 7 days", "30d": "Last 30 days" };
 
 /** What the list is limited to. */

@@ -8,6 +8,8 @@ const WORDS: Record<string, string> = {
   "DELETE /session": "signed out",
   "DELETE /users/{name}/sessions/{id}": "revoked a session of",
   "DELETE /users/{name}/tokens": "revoked all sessions of",
+  "PUT /cluster/members/{name}/cordon": "cordoned node",
+  "DELETE /cluster/members/{name}/cordon": "uncordoned node",
   "POST /cluster/transfer": "transferred cluster leadership",
   "POST /executions": "ran",
   "POST /executions/bulk": "started bulk operation",

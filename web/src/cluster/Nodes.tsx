@@ -2,13 +2,19 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { type ClusterNode, removeNode, transferLeadership } from "../api/cluster.ts";
 import { useSession } from "../session.ts";
-import type { Group } from "../status/status.ts";
 import { Time } from "../time/Time.tsx";
 import { Confirm } from "../ui/Confirm.tsx";
+import { CordonButton } from "./CordonButton.tsx";
+import { type Assignments, acceptsWork, statusOf } from "./nodeStatus.ts";
 import { groupQuery } from "./queries.ts";
 
+interface Props {
+  nodes: ClusterNode[];
+  assignments: Assignments;
+}
+
 /** The nodes, each with what it depends on. */
-export function Nodes({ nodes }: { nodes: ClusterNode[] }): ReactNode {
+export function Nodes({ nodes, assignments }: Props): ReactNode {
   return (
     <section aria-label="Nodes">
       <h2>Nodes</h2>
@@ -28,7 +34,7 @@ export function Nodes({ nodes }: { nodes: ClusterNode[] }): ReactNode {
         </thead>
         <tbody>
           {nodes.map(node => (
-            <Row key={node.name} node={node} isOnly={nodes.length === 1} />
+            <Row key={node.name} node={node} nodes={nodes} assignments={assignments} />
           ))}
         </tbody>
       </table>
@@ -36,18 +42,12 @@ export function Nodes({ nodes }: { nodes: ClusterNode[] }): ReactNode {
   );
 }
 
-function stateOf(node: ClusterNode): [Group, string] {
-  if (!node.is_up) return ["failed", "Down"];
-  if (node.is_draining) return ["active", "Draining"];
-  const missing = node.state?.dependencies.filter(dependency => !dependency.ready) ?? [];
-  if (missing.length > 0) return ["failed", `Unavailable: ${missing.map(({ name }) => name).join(", ")}`];
-  return ["done", node.is_leader ? "Ready (leader)" : "Ready"];
-}
-
-function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNode {
+function Row({ node, nodes, assignments }: Props & { node: ClusterNode }): ReactNode {
   const { user } = useSession();
   const { state } = node;
-  const [group, word] = stateOf(node);
+  const [group, word, detail] = statusOf(node, assignments);
+  const isOnly = nodes.length === 1;
+  const isLastRunner = !nodes.some(other => other !== node && acceptsWork(other));
   return (
     <tr>
       <td>
@@ -66,6 +66,12 @@ function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNod
         )}
         {!isOnly && node.lag !== null && node.lag > 0 && (
           <small className="quiet-text"> ({node.lag.toLocaleString("en")} entries behind)</small>
+        )}
+        {detail && <small className="node-detail">{detail}</small>}
+        {node.cordon && (
+          <small className="node-detail">
+            Cordoned by {node.cordon.user} <Time at={Date.parse(node.cordon.at)} />
+          </small>
         )}
       </td>
       <td data-label="Version">{state?.version}</td>
@@ -90,7 +96,14 @@ function Row({ node, isOnly }: { node: ClusterNode; isOnly: boolean }): ReactNod
           </details>
         )}
       </td>
-      <td>{user.isAdmin && !isOnly && <Changes node={node} />}</td>
+      <td>
+        {user.isAdmin && (
+          <div className="buttons">
+            {(node.is_up || node.cordon) && <CordonButton node={node} isLastRunner={isLastRunner} />}
+            {!isOnly && <Changes node={node} />}
+          </div>
+        )}
+      </td>
     </tr>
   );
 }
@@ -114,14 +127,14 @@ function Changes({ node }: { node: ClusterNode }): ReactNode {
       {node.is_up ? (
         <button
           type="button"
-          className="button quiet"
+          className="button"
           disabled={leading.isPending}
           onClick={() => leading.mutate()}
         >
           Make leader
         </button>
       ) : (
-        <button type="button" className="button quiet" onClick={() => setRemoving(true)}>
+        <button type="button" className="button" onClick={() => setRemoving(true)}>
           Remove
         </button>
       )}

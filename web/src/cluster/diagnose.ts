@@ -1,6 +1,7 @@
 import { type ClusterNode, type ClusterStatus, lacksMajority, type Work } from "../api/cluster.ts";
 import type { Health } from "../api/health.ts";
 import { duration } from "../time/format.ts";
+import { acceptsWork } from "./nodeStatus.ts";
 
 /** Something that is wrong, with what helps. */
 export interface Problem {
@@ -8,6 +9,8 @@ export interface Problem {
   help: string;
   /** Executions were lost with a node. */
   hasAbandoned?: boolean;
+  /** Work is unaffected. */
+  isWarning?: boolean;
 }
 
 export interface Findings {
@@ -72,6 +75,7 @@ export function diagnose(
     ...missingDependencies(health?.dependencies ?? [], status?.node, nodes),
     ...(status ? groupProblems(status) : []),
     ...nodes.flatMap(node => nodeProblems(node, now)),
+    ...cordonProblems(nodes),
     ...workProblems(work, now),
   ];
 }
@@ -156,6 +160,21 @@ function nodeProblems(node: ClusterNode, now: number): Problem[] {
     });
   }
   return problems;
+}
+
+function cordonProblems(nodes: ClusterNode[]): Problem[] {
+  const names = nodes.filter(node => node.cordon).map(node => node.name);
+  if (names.length === 0) return [];
+  const title = `${names.join(", ")} ${names.length === 1 ? "is" : "are"} cordoned`;
+  return nodes.some(acceptsWork)
+    ? [
+        {
+          title,
+          help: "Other nodes run new executions. Uncordon when maintenance is complete.",
+          isWarning: true,
+        },
+      ]
+    : [{ title, help: "No node accepts new executions. They wait until you uncordon one." }];
 }
 
 function workProblems(work: Work | null | undefined, now: number): Problem[] {

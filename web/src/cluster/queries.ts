@@ -1,7 +1,8 @@
-import { queryOptions } from "@tanstack/react-query";
+import { queryOptions, useQuery } from "@tanstack/react-query";
 import { getClusterStatus, getWork, listNodes, STATUS_KEY } from "../api/cluster.ts";
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
+import { useCan } from "../permissions.ts";
 
 /** How often the state of the cluster is read while somebody looks at it. */
 const INTERVAL = 5000;
@@ -16,11 +17,13 @@ export const groupQuery = queryOptions({
   refetchInterval: INTERVAL,
 });
 
-export const workQuery = queryOptions({
-  queryKey: ["cluster work"],
-  queryFn: ({ signal }) => getWork(signal),
-  refetchInterval: every(INTERVAL),
-});
+export const useWork = () =>
+  useQuery({
+    queryKey: ["cluster work"],
+    queryFn: ({ signal }) => getWork(signal),
+    refetchInterval: every(INTERVAL),
+    enabled: useCan("execution_list") === true,
+  });
 
 /** Of the node that answers; works while the API doesn't. */
 export const ownHealthQuery = queryOptions({

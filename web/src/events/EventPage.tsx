@@ -15,6 +15,7 @@ import { JsonTree } from "../ui/JsonTree.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { NewRuleLink } from "./NewRuleLink.tsx";
+import { useTriggerNames } from "./triggerNames.ts";
 import "./events.css";
 
 const route = getRouteApi("/events/$id");
@@ -29,6 +30,7 @@ export function EventPage(): ReactNode {
     // The rules engine is done within a moment.
     refetchInterval: ({ state }) => (/^(pending|processing)$/.test(state.data?.status ?? "") ? 1000 : false),
   });
+  const nameOf = useTriggerNames();
   const fault = blockingError(event);
   if (fault) return <Failure error={fault} retry={event.refetch} />;
   if (!event.data) return <Skeleton />;
@@ -39,7 +41,7 @@ export function EventPage(): ReactNode {
         <nav aria-label="Breadcrumb">
           <Link to="/events">Events</Link>
         </nav>
-        <h1>{trigger}</h1>
+        <h1 title={trigger}>{nameOf(trigger)}</h1>
         <p>
           Received <Time at={Date.parse(occurrence_time)} />
         </p>

@@ -5,6 +5,7 @@ import { Time } from "../time/Time.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { VirtualRows } from "../ui/VirtualRows.tsx";
 import { outcomeOf } from "./outcome.ts";
+import { useTriggerNames } from "./triggerNames.ts";
 
 interface Props {
   rows: EventRow[];
@@ -15,6 +16,7 @@ interface Props {
 
 export function EventTable({ rows, scroller, onEnd }: Props): ReactNode {
   useRowKeys(scroller);
+  const nameOf = useTriggerNames();
   return (
     <table aria-label="Events" aria-rowcount={-1}>
       <thead>
@@ -33,7 +35,7 @@ export function EventTable({ rows, scroller, onEnd }: Props): ReactNode {
             </td>
             <td className="trigger">
               <Link className="row-link" to="/events/$id" params={{ id: event.id }}>
-                {event.trigger}
+                {nameOf(event.trigger)}
               </Link>
             </td>
             <td title={event.about}>{event.about}</td>

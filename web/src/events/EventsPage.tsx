@@ -14,6 +14,7 @@ import { SearchField } from "../ui/SearchField.tsx";
 import { usePointerRest } from "../ui/usePointerRest.ts";
 import { EventTable } from "./EventTable.tsx";
 import { type EventsSearch, toFilter } from "./search.ts";
+import { useTriggerNames } from "./triggerNames.ts";
 import "./events.css";
 
 const route = getRouteApi("/events");
@@ -105,6 +106,7 @@ function commandFor(search: EventsSearch): string {
 function Conditions({ search }: { search: EventsSearch }): ReactNode {
   const navigate = route.useNavigate();
   const { data: types = [] } = useQuery(triggerTypesQuery);
+  const nameOf = useTriggerNames();
   const change = (changed: { [Name in keyof EventsSearch]: EventsSearch[Name] | undefined }): void =>
     void navigate({ search: old => ({ ...old, ...changed }), replace: true });
   return (
@@ -118,10 +120,11 @@ function Conditions({ search }: { search: EventsSearch }): ReactNode {
       <select
         className="input"
         aria-label="Trigger"
-        value={search.type ?? ""}
-        onChange={event => change({ type: event.target.value || undefined })}
+        value={search.trigger ?? search.type ?? ""}
+        onChange={event => change({ type: event.target.value || undefined, trigger: undefined })}
       >
         <option value="">All triggers</option>
+        {search.trigger && <option value={search.trigger}>{nameOf(search.trigger)}</option>}
         {types.map(type => (
           <option key={type.ref}>{type.ref}</option>
         ))}

@@ -1,17 +1,11 @@
-import { queryOptions, useMutation, useQuery } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import {
-  countEvents,
-  latestEvent,
-  listTriggers,
-  sendEvent,
-  TIMERS,
-  type TriggerType,
-} from "../api/events.ts";
+import { countEvents, latestEvent, sendEvent, TIMERS, type TriggerType } from "../api/events.ts";
 import { useCan } from "../permissions.ts";
 import { randomName } from "../platform.ts";
 import { triggerTypesQuery, useRules } from "../rules/queries.ts";
+import { scheduleOf } from "../rules/schedule.ts";
 import { useSensors } from "../sensors/queries.ts";
 import { useSession } from "../session.ts";
 import { Time } from "../time/Time.tsx";
@@ -19,6 +13,7 @@ import { blockingError } from "../ui/blockingError.ts";
 import { Failure, NotAllowed, Notice, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { NewRuleLink } from "./NewRuleLink.tsx";
+import { triggersQuery, useTriggerNames } from "./triggerNames.ts";
 import { useNextTimes } from "./useNextTimes.ts";
 import "./events.css";
 
@@ -116,11 +111,6 @@ function Rules({ type }: { type: string }): ReactNode {
   );
 }
 
-const triggersQuery = queryOptions({
-  queryKey: ["triggers"],
-  queryFn: ({ signal }) => listTriggers(signal),
-});
-
 /** The parameters with which rules use the type: addresses of webhooks, schedules of timers. */
 function Triggers({ type }: { type: TriggerType }): ReactNode {
   const { data } = useQuery(triggersQuery);
@@ -133,7 +123,9 @@ function Triggers({ type }: { type: TriggerType }): ReactNode {
       <ul>
         {triggers.map(({ ref, parameters }) => (
           <li key={ref}>
-            <code>{JSON.stringify(parameters)}</code>
+            <Link to="/events" search={{ trigger: ref }} title={JSON.stringify(parameters)}>
+              {scheduleOf({ type: type.ref, parameters }) || JSON.stringify(parameters)}
+            </Link>
             <NextTime at={nextTimes.get(ref)} />
           </li>
         ))}
@@ -197,6 +189,7 @@ function Test({ type }: { type: string }): ReactNode {
 
 function TestForm({ refs, first, payload }: { refs: string[]; first: string; payload: unknown }): ReactNode {
   const navigate = route.useNavigate();
+  const nameOf = useTriggerNames();
   const [ref, setRef] = useState(first);
   const [text, setText] = useState(() => JSON.stringify(payload, null, 2));
   const [key, setKey] = useState(randomName);
@@ -221,7 +214,9 @@ function TestForm({ refs, first, payload }: { refs: string[]; first: string; pay
           onChange={event => setRef(event.target.value)}
         >
           {refs.map(ref => (
-            <option key={ref}>{ref}</option>
+            <option key={ref} value={ref}>
+              {nameOf(ref)}
+            </option>
           ))}
         </select>
       )}

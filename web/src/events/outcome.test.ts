@@ -3,7 +3,7 @@ import type { EventRow } from "../api/events.ts";
 import { outcomeOf } from "./outcome.ts";
 
 it.each([
-  ["processed", 2, 1, "2 rules fired, 1 failure"],
+  ["processed", 2, 1, "2 executions, 1 failure"],
   ["processed", 0, 2, "2 failures"],
   ["processed", 0, 0, "No rules fired"],
   ["processed", null, null, ""],

@@ -8,7 +8,7 @@ export function outcomeOf({ status, fired, failed }: EventRow): string {
   if (status !== "processed") return "Waiting for the rules engine";
   if (fired === null || failed === null) return "";
   const parts = [
-    ...(fired > 0 ? [count(fired, "rule fired", "rules fired")] : []),
+    ...(fired > 0 ? [count(fired, "execution", "executions")] : []),
     ...(failed > 0 ? [count(failed, "failure", "failures")] : []),
   ];
   return parts.join(", ") || "No rules fired";

@@ -5,6 +5,8 @@ import { timeOf } from "../time/format.ts";
 export interface EventsSearch {
   /** Ref of a trigger type. */
   type?: string;
+  /** Ref of one trigger, such as a webhook or a timer. */
+  trigger?: string;
   /** Text in the payload. */
   q?: string;
   /** Only events that the rules engine couldn't work on. */
@@ -13,18 +15,20 @@ export interface EventsSearch {
   until?: string;
 }
 
-export function parseEventsSearch({ type, q, only, until }: Record<string, unknown>): EventsSearch {
+export function parseEventsSearch({ type, trigger, q, only, until }: Record<string, unknown>): EventsSearch {
   return {
     ...(type ? { type: String(type) } : {}),
+    ...(trigger ? { trigger: String(trigger) } : {}),
     ...(q ? { q: String(q) } : {}),
     ...(only === "failed" ? { only } : {}),
     ...(timeOf(String(until ?? ""), 0) === null ? {} : { until: String(until) }),
   };
 }
 
-export function toFilter({ type, q, only, until }: EventsSearch, now: number): EventFilter {
+export function toFilter({ type, trigger, q, only, until }: EventsSearch, now: number): EventFilter {
   return {
     type,
+    trigger,
     text: q,
     onlyFailed: only === "failed",
     before: timeOf(until, now) ?? undefined,

@@ -11,6 +11,7 @@ import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
 import { changedParameters } from "./changes.ts";
 import { DefinitionChange } from "./Definition.tsx";
+import { PendingInquiries } from "./PendingInquiries.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
 import { useItems } from "./timeline/useItems.ts";
@@ -27,7 +28,14 @@ interface Props {
 export function Cause(props: Props): ReactNode {
   if (isFailed(props.row.status)) return <Failed {...props} />;
   const waiting = ["waiting", "asking"].includes(groupOf(props.row.status));
-  return waiting && <Waiting {...props} />;
+  const decisive = props.path.at(-1);
+  const shown = waiting && decisive?.status === "pending" ? decisive.id : undefined;
+  return (
+    <>
+      {waiting && <Waiting {...props} />}
+      <PendingInquiries workflow={props.row.id} except={shown} />
+    </>
+  );
 }
 
 function Failed({ raw, row, path }: Props): ReactNode {

@@ -37,7 +37,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
         Skip to content
       </button>
       <nav className="bar" aria-label="Pages">
-        <Link to="/executions" className="brand" aria-label="Squall">
+        <Link to="/" className="brand" aria-label="Squall">
           <Logo />
           <span>Squall</span>
         </Link>

@@ -38,6 +38,8 @@ export function Health(): ReactNode {
     if (missing.length > 0) return ["failed", `${missing.map(({ name }) => name).join(", ")} unavailable`];
     if (status && lacksMajority(status)) return ["failed", "No leader"];
     if (down) return ["failed", `${down.name} is down`];
+    const draining = status?.sessions.find(session => session.draining);
+    if (draining) return ["waiting", `${draining.node} is in maintenance`];
     return ["done", "Healthy"];
   };
   const [group, word] = describe();

@@ -3,11 +3,13 @@ import type { IconName } from "../ui/Icon.tsx";
 
 interface Entry {
   to:
+    | "/"
     | "/executions"
     | "/actions"
     | "/inquiries"
     | "/rules"
     | "/events"
+    | "/webhooks"
     | "/workflows"
     | "/packs"
     | "/datastore"
@@ -29,11 +31,13 @@ interface Entry {
 }
 
 const ENTRIES: Entry[] = [
+  { to: "/", icon: "overview", name: "Overview", key: "h" },
   { to: "/executions", icon: "executions", name: "Executions", key: "e" },
   { to: "/actions", icon: "actions", name: "Actions", key: "a", permission: "action_list" },
   { to: "/inquiries", icon: "inquiries", name: "Inquiries", key: "i", permission: "inquiry_list" },
   { to: "/rules", icon: "rules", name: "Rules", key: "r", permission: "rule_list", startsGroup: true },
   { to: "/events", icon: "events", name: "Events", key: "v", permission: "trigger_list", holds: "/triggers" },
+  { to: "/webhooks", icon: "link", name: "Webhooks", key: "b", permission: "webhook_list" },
   { to: "/workflows", icon: "workflows", name: "Workflows", key: "w", permission: "action_list" },
   { to: "/packs", icon: "packs", name: "Packs", key: "p", permission: "pack_list" },
   { to: "/datastore", icon: "datastore", name: "Datastore", key: "d", startsGroup: true },

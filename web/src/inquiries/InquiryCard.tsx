@@ -35,7 +35,7 @@ export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
 const MINUTE = 60_000;
 
 /** Empty once the time has passed: an inquiry that wasn't given a time to live may outlast it. */
-function TimeLeft({ until }: { until: string }): ReactNode {
+export function TimeLeft({ until }: { until: string }): ReactNode {
   const text = useTimeText(now => {
     const left = Date.parse(until) - now;
     if (left <= 0) return "";

@@ -61,9 +61,12 @@ const named =
 export function useLiveLists(): void {
   useLiveList("actions", named("actions"));
   useLiveList("keys", named("keys"));
-  useLiveList("packs", named("packs", "pack states", "pack nodes"));
+  useLiveList(
+    "packs",
+    named("packs", "pack setups", "pack states", "pack nodes", "pack drift", "pack revisions"),
+  );
   useLiveList("policies", named("policies"));
-  useLiveList("rules", named("rules"));
+  useLiveList("rules", named("rules", "triggers", "webhooks"));
   useLiveList("sensortypes", named("sensors"));
   useLiveList("sensor_states", named("sensor reports"));
   useLiveList("triggertypes", named("trigger types"));

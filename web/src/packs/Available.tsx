@@ -8,6 +8,7 @@ import { CopyButton } from "../ui/CopyButton.tsx";
 import { quote } from "../ui/commands.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { hasWords } from "../ui/words.ts";
+import { PlanButton } from "./PlanButton.tsx";
 import { indexQuery, packsQuery } from "./queries.ts";
 import { useInstallation } from "./useInstallation.ts";
 import { isNewer } from "./versions.ts";
@@ -31,7 +32,7 @@ function OtherPack(): ReactNode {
   const installing = useInstallation();
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (address.trim()) installing.mutate(address.trim());
+    if (address.trim()) installing.mutate({ packs: [address.trim()] });
   };
   return (
     <form className="install" onSubmit={submit}>
@@ -131,15 +132,18 @@ function IndexRow({ name, pack, installed, canInstall }: RowProps): ReactNode {
             Installed
           </Link>
         )}
-        {!isCurrent && canInstall && (
+        {installed && !isCurrent && canInstall && (
+          <PlanButton action="Update" pack={name} installation={{ packs: [name] }} />
+        )}
+        {!installed && canInstall && (
           <button
             type="button"
             className="button"
             disabled={installing.isPending}
-            aria-label={`${installed ? "Update" : "Install"} ${name}`}
-            onClick={() => installing.mutate(name)}
+            aria-label={`Install ${name}`}
+            onClick={() => installing.mutate({ packs: [name] })}
           >
-            {installed ? "Update" : "Install"}
+            Install
           </button>
         )}
         {installing.error && <p role="alert">{installing.error.message}</p>}

@@ -15,7 +15,7 @@ import { textOfValues } from "../ui/diff.ts";
 import { JsonTree } from "../ui/JsonTree.tsx";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { keptValues } from "./config.ts";
-import { configQuery } from "./queries.ts";
+import { configQuery, packSetupsQuery } from "./queries.ts";
 
 /** The form for a pack's configuration, made from its schema. */
 export function Configuration({ pack }: { pack: string }): ReactNode {
@@ -57,6 +57,7 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
       changeConfig(pack, { ...kept, ...values }, version),
     onSuccess: () => {
       onSaved();
+      void client.invalidateQueries(packSetupsQuery);
       return reload();
     },
   });

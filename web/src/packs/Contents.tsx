@@ -6,7 +6,7 @@ import { type GeneralPermission, useCan } from "../permissions.ts";
 import { usePolicies } from "../policies/queries.ts";
 import { triggerTypesQuery, useRules } from "../rules/queries.ts";
 import { useSensors } from "../sensors/queries.ts";
-import { Failure, NotAllowed } from "../ui/Notice.tsx";
+import { Failure, NotAllowed, Notice } from "../ui/Notice.tsx";
 
 /** What a pack defines, with links. */
 export function Contents({ pack }: { pack: string }): ReactNode {
@@ -16,6 +16,19 @@ export function Contents({ pack }: { pack: string }): ReactNode {
   const triggers = useQuery(triggerTypesQuery);
   const policies = usePolicies();
   const isOwn = (item: { pack: string }): boolean => item.pack === pack;
+  if ([actions, rules, sensors, triggers, policies].every(list => list.data && !list.data.some(isOwn))) {
+    return (
+      <Notice title="No actions or rules yet">
+        <p>
+          Create a <Link to="/workflows">workflow</Link> or a <Link to="/rules">rule</Link> in this pack, or{" "}
+          <Link to="/packs/$ref" params={{ ref: pack }} search={{ show: "files" }}>
+            add files
+          </Link>
+          .
+        </p>
+      </Notice>
+    );
+  }
   return (
     <>
       <Part name="Actions" permission="action_list" error={actions.error}>

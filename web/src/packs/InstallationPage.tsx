@@ -12,7 +12,7 @@ import { withoutAnsi } from "../ui/ansi.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { Configuration } from "./Configuration.tsx";
-import { installedPacks, installWarnings } from "./installed.ts";
+import { installedPacks, installWarnings, titleOf } from "./installed.ts";
 import { PackNodes } from "./PackNodes.tsx";
 import { reloadPack } from "./queries.ts";
 import "./packs.css";
@@ -47,7 +47,7 @@ export function InstallationPage(): ReactNode {
         <nav aria-label="Breadcrumb">
           <Link to="/packs">Packs</Link>
         </nav>
-        <h1>Install {Array.isArray(asked) ? asked.join(", ") : "packs"}</h1>
+        <h1>{titleOf(asked)}</h1>
         <Link to="/executions/$id" params={{ id }}>
           <StatusText status={status} />
         </Link>

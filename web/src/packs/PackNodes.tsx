@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { Lasting } from "../time/Time.tsx";
+import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure } from "../ui/Notice.tsx";
 import { packNodesQuery } from "./queries.ts";
@@ -19,13 +19,13 @@ export function PackNodes({ pack }: { pack: string }): ReactNode {
         return (
           <li key={node}>
             <span className="state" data-group={group}>
-              {word}
+              {group === "done" ? "Deployed" : word}
             </span>{" "}
             on {node || "this node"}
             {since && (
               <span className="quiet-text">
                 {" "}
-                <Lasting since={Date.parse(since)} />
+                <Time at={Date.parse(since)} />
               </span>
             )}
             {error && <p role="alert">{error}</p>}

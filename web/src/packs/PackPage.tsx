@@ -7,9 +7,11 @@ import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { Configuration } from "./Configuration.tsx";
 import { Contents } from "./Contents.tsx";
+import { Drift } from "./Drift.tsx";
 import { Files } from "./Files.tsx";
+import { PackIcon } from "./PackIcon.tsx";
 import { PackNodes } from "./PackNodes.tsx";
-import { packQuery } from "./queries.ts";
+import { packQuery, usePackSetup } from "./queries.ts";
 import { RemoveButton } from "./RemoveButton.tsx";
 import { Revisions } from "./Revisions.tsx";
 import { type PackView, VIEWS } from "./search.ts";
@@ -25,6 +27,7 @@ export function PackPage(): ReactNode {
   const { show = "contents", file, revision } = route.useSearch();
   const { isOlder } = useSession();
   const pack = useQuery(packQuery(ref));
+  const missing = usePackSetup(ref)?.missing_config ?? [];
   const fault = blockingError(pack);
   if (fault) return <Failure error={fault} retry={pack.refetch} />;
   if (!pack.data) return <Skeleton />;
@@ -38,6 +41,7 @@ export function PackPage(): ReactNode {
         <nav aria-label="Breadcrumb">
           <Link to="/packs">Packs</Link>
         </nav>
+        <PackIcon pack={ref} />
         <h1>{ref}</h1>
         <span className="quiet-text">
           {version}
@@ -60,6 +64,17 @@ export function PackPage(): ReactNode {
         <RemoveButton pack={ref} />
         <p>{description}</p>
       </header>
+      {missing.length > 0 && (
+        <p className="callout">
+          <b>Needs configuration.</b> Required options aren't set: {missing.join(", ")}.{" "}
+          {show !== "config" && (
+            <Link to="/packs/$ref" params={{ ref }} search={{ show: "config" }}>
+              Configure
+            </Link>
+          )}
+        </p>
+      )}
+      <Drift pack={ref} />
       {show === "contents" && (
         <>
           <PackNodes pack={ref} />

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useRef } from "react";
-import type { PackSummary } from "../api/packs.ts";
+import type { PackSetup, PackState, PackSummary } from "../api/packs.ts";
 import { useCan } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -11,7 +11,9 @@ import { SearchField } from "../ui/SearchField.tsx";
 import { useRowKeys } from "../ui/useRowKeys.ts";
 import { hasWords } from "../ui/words.ts";
 import { Available } from "./Available.tsx";
-import { indexQuery, packStatesQuery, packsQuery } from "./queries.ts";
+import { NewPackButton } from "./NewPack.tsx";
+import { PackIcon } from "./PackIcon.tsx";
+import { indexQuery, packSetupsQuery, packStatesQuery, packsQuery } from "./queries.ts";
 import { PACK_STATES } from "./state.ts";
 import { isNewer } from "./versions.ts";
 
@@ -47,6 +49,7 @@ export function PacksPage(): ReactNode {
           text={q}
           onChange={q => void navigate({ search: old => ({ ...old, q }), replace: true })}
         />
+        <NewPackButton onCreated={ref => void navigate({ to: "/packs/$ref", params: { ref } })} />
       </header>
       {show === "available" ? <Available text={text} /> : <Installed text={text} />}
     </div>
@@ -57,7 +60,9 @@ function Installed({ text }: { text: string }): ReactNode {
   const table = useRef<HTMLTableElement>(null);
   useRowKeys(table);
   const packs = useQuery(packsQuery);
-  const states = useQuery(packStatesQuery).data ?? {};
+  const states = useQuery(packStatesQuery);
+  const setups = useQuery({ ...packSetupsQuery, refetchOnMount: "always" });
+  const statusError = states.error ?? setups.error;
   const index = useQuery({ ...indexQuery, enabled: false });
   const canSearch = useCan("pack_search");
   const fault = blockingError(packs);
@@ -75,6 +80,7 @@ function Installed({ text }: { text: string }): ReactNode {
   }
   return (
     <>
+      {statusError && <p role="alert">Can't load the status of packs: {statusError.message}</p>}
       <ListLimit list={packs.data} name="packs" />
       <table className="rows" aria-label="Installed packs" ref={table}>
         <thead>
@@ -90,7 +96,12 @@ function Installed({ text }: { text: string }): ReactNode {
             <InstalledRow
               key={pack.ref}
               pack={pack}
-              state={states[pack.ref]}
+              status={
+                states.isSuccess &&
+                setups.isSuccess && (
+                  <Status state={states.data?.[pack.ref]} setup={setups.data.get(pack.ref)} />
+                )
+              }
               latest={index.data?.[pack.ref]?.version}
             />
           ))}
@@ -115,18 +126,17 @@ function Installed({ text }: { text: string }): ReactNode {
 
 interface RowProps {
   pack: PackSummary;
-  state: keyof typeof PACK_STATES | undefined;
+  status: ReactNode;
   /** Version in the index, if it is known. */
   latest: string | undefined;
 }
 
-function InstalledRow({ pack, state, latest }: RowProps): ReactNode {
-  // Packs that came with the program, or that somebody has put there, are on the node that has them.
-  const [group, word] = PACK_STATES[state ?? "ready"];
+function InstalledRow({ pack, status, latest }: RowProps): ReactNode {
   return (
     <tr>
       <td>
-        <Link to="/packs/$ref" params={{ ref: pack.ref }}>
+        <Link to="/packs/$ref" params={{ ref: pack.ref }} className="pack-name">
+          <PackIcon pack={pack.ref} />
           {pack.ref}
         </Link>
       </td>
@@ -139,12 +149,27 @@ function InstalledRow({ pack, state, latest }: RowProps): ReactNode {
           </Link>
         )}
       </td>
-      <td data-label="Status">
-        <span className="state" data-group={group}>
-          {word}
-        </span>
-      </td>
+      <td data-label="Status">{status} </td>
       <td data-label="Description">{pack.description}</td>
     </tr>
+  );
+}
+
+function Status({ state, setup }: { state: PackState | undefined; setup: PackSetup | undefined }): ReactNode {
+  // Packs that came with the program, or that somebody has put there, are on the node that has them.
+  const [group, word] = PACK_STATES[state ?? "ready"];
+  if (group === "done" && setup?.missing_config.length) {
+    return (
+      <Link to="/packs/$ref" params={{ ref: setup.pack }} search={{ show: "config" }}>
+        <span className="state" data-group="waiting">
+          Needs configuration
+        </span>
+      </Link>
+    );
+  }
+  return (
+    <span className="state" data-group={group}>
+      {word}
+    </span>
   );
 }

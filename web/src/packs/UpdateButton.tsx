@@ -1,30 +1,17 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
+import { updateOf } from "../api/packs.ts";
 import { useCan } from "../permissions.ts";
-import { MASK } from "../ui/commands.ts";
-import { packNodesQuery } from "./queries.ts";
-import { SYSTEM_PACKS } from "./state.ts";
-import { useInstallation } from "./useInstallation.ts";
+import { PlanButton } from "./PlanButton.tsx";
+import { revisionsQuery } from "./queries.ts";
 
-/** Installs a pack again from where it came, which has its latest state. */
+/** Updates a pack from its source, if it has one that the node can fetch again. */
 export function UpdateButton({ pack }: { pack: string }): ReactNode {
-  const source = useQuery(packNodesQuery(pack)).data?.source;
-  const canInstall = useCan("pack_install");
-  const installing = useInstallation();
-  // Credentials in an address have to be typed again.
-  if (!canInstall || !source || source.includes(MASK) || SYSTEM_PACKS.has(pack)) return null;
+  const canInstall = useCan("pack_install") === true;
+  const { data } = useQuery({ ...revisionsQuery(pack), enabled: canInstall });
+  const current = data?.find(revision => !revision.replaced_at);
   return (
-    <>
-      <button
-        type="button"
-        className="button"
-        disabled={installing.isPending}
-        title={`Installs the latest version from ${source}. Edited files are replaced, but remain available under Revisions.`}
-        onClick={() => installing.mutate(source)}
-      >
-        Update
-      </button>
-      {installing.error && <p role="alert">{installing.error.message}</p>}
-    </>
+    canInstall &&
+    current?.can_update && <PlanButton action="Update" pack={pack} installation={updateOf(pack)} />
   );
 }

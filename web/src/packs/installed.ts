@@ -19,3 +19,10 @@ export function installedPacks(result: unknown): string[] {
 export function installWarnings(result: unknown): string[] {
   return textsOf(outputOf(result).warning_list);
 }
+
+/** Returns the heading for an installation from these sources. */
+export function titleOf(sources: unknown): string {
+  const text = textsOf(sources).join(", ");
+  const [, pack, revision] = /^squall:\/\/packs\/([\w-]+)(\/\w+)?$/.exec(text) ?? [];
+  return pack ? `${revision ? "Roll back" : "Update"} ${pack}` : `Install ${text || "packs"}`;
+}

@@ -1,22 +1,27 @@
-import { type QueryClient, queryOptions } from "@tanstack/react-query";
+import { type QueryClient, queryOptions, useQuery } from "@tanstack/react-query";
 import { every } from "../api/every.ts";
 import {
   getConfig,
   getConfigSchema,
   getDifferences,
+  getDrift,
   getPack,
   getPackNodes,
   getTree,
+  listPackSetups,
   listPackStates,
   listPacks,
   listRevisions,
+  type PackSetup,
   readFile,
   readIndex,
 } from "../api/packs.ts";
+import { useCan } from "../permissions.ts";
 
 /** Names of the queries for what packs define. */
 const CONTENTS: ReadonlySet<unknown> = new Set([
   "packs",
+  "pack setups",
   "actions",
   "action",
   "rules",
@@ -47,6 +52,17 @@ export const packStatesQuery = queryOptions({
   queryFn: ({ signal }) => listPackStates(signal),
   refetchInterval: every(10_000),
 });
+
+export const packSetupsQuery = queryOptions({
+  queryKey: ["pack setups"],
+  queryFn: ({ signal }) => listPackSetups(signal),
+});
+
+/** Returns a pack's icon and missing configuration. All packs share one request. */
+export function usePackSetup(pack: string): PackSetup | undefined {
+  const enabled = useCan("pack_list") === true;
+  return useQuery({ ...packSetupsQuery, enabled, select: setups => setups.get(pack) }).data;
+}
 
 /** What can be installed. The server asks the index, which may be out of reach. */
 export const indexQuery = queryOptions({
@@ -97,3 +113,6 @@ export const differencesQuery = (ref: string, revision: string) =>
     queryKey: ["pack differences", ref, revision],
     queryFn: ({ signal }) => getDifferences(ref, revision, signal),
   });
+
+export const driftQuery = (ref: string) =>
+  queryOptions({ queryKey: ["pack drift", ref], queryFn: ({ signal }) => getDrift(ref, signal) });

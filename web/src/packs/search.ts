@@ -3,7 +3,7 @@ export const VIEWS = {
   contents: "Contents",
   config: "Configuration",
   files: "Files",
-  revisions: "Revisions",
+  revisions: "History",
 };
 
 export type PackView = keyof typeof VIEWS;

@@ -1,7 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
-import { installPack } from "../api/packs.ts";
+import { type Installation, installPacks } from "../api/packs.ts";
 import { randomName } from "../platform.ts";
 
 /** Returns the mutation that installs a pack and shows how that goes on. */
@@ -10,7 +10,7 @@ export function useInstallation() {
   // A double click installs it once.
   const [key, setKey] = useState(randomName);
   return useMutation({
-    mutationFn: (pack: string) => installPack(pack, key),
+    mutationFn: (installation: Installation) => installPacks(installation, key),
     onSuccess: id => navigate({ to: "/packs/installation/$id", params: { id } }),
     onError: () => setKey(randomName()),
   });

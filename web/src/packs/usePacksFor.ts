@@ -1,11 +1,17 @@
+import { useQuery } from "@tanstack/react-query";
 import { useActions } from "../actions/queries.ts";
-import { usePermissions } from "../permissions.ts";
+import { useCan, usePermissions } from "../permissions.ts";
+import { packSetupsQuery } from "./queries.ts";
 import { READ_ONLY_PACK } from "./state.ts";
 
 /** Returns the packs in which the user may make actions or rules; none until the server has told. */
 export function usePacksFor(kind: "action" | "rule"): string[] {
   const { data: actions = [] } = useActions();
-  const packs = [...new Set(["default", ...actions.map(action => action.pack)])].sort();
+  // A new pack has no actions yet.
+  const { data: installed } = useQuery({ ...packSetupsQuery, enabled: useCan("pack_list") === true });
+  const packs = [
+    ...new Set(["default", ...(installed?.keys() ?? []), ...actions.map(action => action.pack)]),
+  ].sort();
   const allowed = usePermissions(
     packs.map(pack => ({ permission: `${kind}_create`, uid: `${kind}:${pack}:new` })),
   );

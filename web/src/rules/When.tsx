@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useMemo } from "react";
 import type { TriggerType } from "../api/events.ts";
 import type { Rule } from "../api/rules.ts";
+import { webhookAddress, webhookUrlOf } from "../api/webhooks.ts";
 import { fieldsOf } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
 import { clock, date } from "../time/format.ts";
@@ -17,8 +18,6 @@ interface Props {
   nextTimes: string[];
 }
 
-const WEBHOOK = "core.st2.webhook";
-
 /** The first step: the events that the rule waits for. */
 export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
   const { data: types = [] } = useQuery(triggerTypesQuery);
@@ -27,7 +26,7 @@ export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
     const schemas = type?.parameters_schema.properties ?? {};
     return fieldsOf(schemas, Object.keys(schemas));
   }, [type]);
-  const url = trigger.parameters?.url;
+  const url = webhookUrlOf(trigger);
   return (
     <section className="step" aria-label="When">
       <h2>When</h2>
@@ -65,7 +64,7 @@ export function When({ trigger, onChange, nextTimes }: Props): ReactNode {
           onChange={parameters => onChange({ type: trigger.type, parameters })}
         />
       )}
-      {trigger.type === WEBHOOK && typeof url === "string" && <Webhook url={url} />}
+      {url && <Webhook url={url} />}
       <NextTimes times={nextTimes} />
     </section>
   );
@@ -79,7 +78,7 @@ function byPack(types: TriggerType[]): [string, TriggerType[]][] {
 
 /** Where to send the events of a webhook. */
 function Webhook({ url }: { url: string }): ReactNode {
-  const address = `${location.origin}/api/v1/webhooks/${url.replace(/^\/+|\/+$/g, "")}`;
+  const address = webhookAddress(url);
   return (
     <div className="webhook">
       <code>{address}</code>

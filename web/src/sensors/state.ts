@@ -18,3 +18,8 @@ export function stateOf(sensor: Sensor, report: SensorReport | undefined): [Grou
   if (!sensor.enabled) return ["stopped", "Disabled"];
   return report ? WORDS[report.state] : ["waiting", "Waiting for a node"];
 }
+
+/** Returns `true` if a sensor should run, but has failed, has exited or has no node. */
+export function isDown(sensor: Sensor, report: SensorReport | undefined): boolean {
+  return sensor.enabled && (!report || ["backing-off", "exited", "stopped"].includes(report.state));
+}

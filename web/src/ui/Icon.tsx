@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 
 const PATHS = {
+  overview: "M2 2h5v6H2zM9 2h5v3.5H9zM9 8h5v6H9zM2 10.5h5V14H2z",
   executions: "M2.5 4h11M2.5 8h7M2.5 12h4M11 10v4l3-2z",
   actions: "M9 1.5 3 9h4.5L7 14.5 13 7H8.5z",
   inquiries: "M2 3h12v8H8l-3.5 3v-3H2zM5 7h.1M8 7h.1M11 7h.1",

@@ -13,7 +13,7 @@ interface Props {
 export function ListLimit({ list, name, limit = MAX_ENTRIES }: Props): ReactNode {
   if (!list || list.length < limit) return null;
   return (
-    <p role="status" className="list-limit">
+    <p role="status" className="callout">
       Only the first {limit.toLocaleString("en")} {name} are loaded. Use the CLI or the API to find any
       others.
     </p>

@@ -42,7 +42,7 @@ it("loads the list into an empty browser", async () => {
   let bytes = 0;
   const times: number[] = [];
   for (let number = 0; number < VISITS; number++) {
-    const { context, page } = await visit(browser, "/", signedIn, page =>
+    const { context, page } = await visit(browser, "/executions", signedIn, page =>
       page.addInitScript(() => {
         const look = (): void => {
           if (document.querySelector("tr[data-index] a")) performance.mark("usable");
@@ -79,7 +79,7 @@ it("loads the list into an empty browser", async () => {
 
 it("leads from a failure to the line that failed", async () => {
   await finished(api, (await start(api, "acme.release", { version: "9.8.7" })).id);
-  const { context, page } = await visit(browser, "/", signedIn);
+  const { context, page } = await visit(browser, "/executions", signedIn);
   let clicks = 0;
   const click = async (target: Locator): Promise<void> => {
     await target.click();

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { type Api, call, type Execution, login, run } from "../api.ts";
+import { type Api, call, type Execution, finished, login, run, start } from "../api.ts";
 import { launch, openWhole, signIn, visit } from "../browser.ts";
 import { PASSWORD, removeData, startNode } from "../node.ts";
 import { servePages } from "../pages.ts";
@@ -42,6 +42,12 @@ async function sendAlerts(api: Api): Promise<Execution | undefined> {
   return (await paused())[0];
 }
 
+async function runFailingActions(api: Api): Promise<void> {
+  for (const error of ["Connection to db1 refused", "Connection to db2 refused", "No space left on device"]) {
+    await finished(api, (await start(api, "core.local", { cmd: `echo ${error} >&2; exit 1` })).id);
+  }
+}
+
 it("takes the pictures of the manual", async () => {
   const data = createTutorialData();
   onTestFinished(() => removeData(data));
@@ -59,6 +65,13 @@ it("takes the pictures of the manual", async () => {
   await signIn(page, "st2admin", PASSWORD);
   await openWhole(page, `/executions/${workflow?.id}`);
   await page.screenshot({ path: join(DOCS, "images/workflow.png"), clip: BANNER, animations: "disabled" });
+  await runFailingActions(api);
+  await openWhole(page, "/");
+  await page.screenshot({
+    path: join(DOCS, "images/overview.png"),
+    clip: { ...BANNER, height: 660 },
+    animations: "disabled",
+  });
   await openWhole(page, "/rules/alerts.disk_full");
   await page.getByRole("region", { name: "Recent events" }).getByText("HighLoad").first().waitFor();
   await page.screenshot({ path: join(DOCS, "images/rule.png"), animations: "disabled" });

@@ -27,7 +27,7 @@ export const Chart = memo(function Chart({ search, histogram }: Props): ReactNod
 });
 
 function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch }): ReactNode {
-  const navigate = useNavigate({ from: "/executions" });
+  const navigate = useNavigate();
   const zone = useZone();
   const [pointed, setPointed] = useState<number | null>(null);
   const [pressed, setPressed] = useState<number | null>(null);
@@ -42,7 +42,7 @@ function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch 
   };
   const zoom = (from: number, to: number): void => {
     const range = zoomTo(histogram, from, to);
-    void navigate({ search: old => ({ ...old, ...range }) });
+    void navigate({ to: "/executions", search: { ...search, ...range } });
   };
   const length = histogram.seconds < 60 ? 8 : 5;
   const time = (at: number): string => `${date(at, zone)} ${clock(at, zone).slice(0, length)}`;
@@ -78,7 +78,9 @@ function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch 
           <button
             type="button"
             className="button quiet"
-            onClick={() => void navigate({ search: ({ since: _, until: __, ...others }) => others })}
+            onClick={() =>
+              void navigate({ to: "/executions", search: { ...search, since: undefined, until: undefined } })
+            }
           >
             <Icon name="close" /> Until {time(Date.parse(histogram.end))}
           </button>

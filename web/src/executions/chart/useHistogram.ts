@@ -1,10 +1,17 @@
-import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { keepPreviousData, queryOptions, useQuery } from "@tanstack/react-query";
 import { every } from "../../api/every.ts";
 import { getHistogram, type Histogram } from "../../api/executions.ts";
 import { useSession } from "../../session.ts";
 import { type ListSearch, toFilter } from "../search.ts";
 
 const INTERVAL = 10_000;
+
+export const histogramQuery = (conditions: ListSearch) =>
+  queryOptions({
+    queryKey: ["histogram", conditions],
+    queryFn: ({ signal }) => getHistogram(toFilter(conditions, Date.now()), signal),
+    refetchInterval: every(INTERVAL),
+  });
 
 /**
  * Returns the counts for a list, of all statuses; `undefined` if the server can't count it, or before `isWanted`. Counting
@@ -15,10 +22,8 @@ export function useHistogram(search: ListSearch, isWanted: boolean): Histogram |
   const { status: _, ...conditions } = search;
   const isCountable = !isOlder && !search.text && !search.over;
   const { data } = useQuery({
-    queryKey: ["histogram", conditions],
-    queryFn: ({ signal }) => getHistogram(toFilter(conditions, Date.now()), signal),
+    ...histogramQuery(conditions),
     enabled: isCountable && isWanted,
-    refetchInterval: every(INTERVAL),
     placeholderData: keepPreviousData,
   });
   return isCountable ? data : undefined;

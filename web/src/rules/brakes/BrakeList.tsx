@@ -2,7 +2,6 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { deleteMute, type Mute, resumeRule, type Suspension } from "../../api/brakes.ts";
-import { ApiError } from "../../api/request.ts";
 import { uidOf, usePermissions } from "../../permissions.ts";
 import { useSession } from "../../session.ts";
 import { Time } from "../../time/Time.tsx";
@@ -12,8 +11,6 @@ import "./brakes.css";
 /** The suspensions and mutes of one rule or of all, each with a button that ends it. */
 export function BrakeList({ rule }: { rule?: RuleName }): ReactNode {
   const { data, error } = useBrakes();
-  // Older nodes have neither.
-  if (error instanceof ApiError && error.status === 404) return null;
   if (!data) return error && <p className="quiet-text">Can't load mutes and suspensions: {error.message}</p>;
   const { mutes, suspensions } = rule ? brakesOf(data, rule) : data;
   if (mutes.length + suspensions.length === 0) return null;

@@ -29,10 +29,9 @@ export function FlowFields(props: Props): ReactNode {
       {isOpen && (
         <div className="steps">
           <Grouping {...props} />
-          <Limits {...props} />
           <section className="step" aria-label="Cancel">
             <h2>Cancel if all conditions match</h2>
-            <p>Such an event cancels the key's execution and ends its window.</p>
+            <p>A matching event cancels the key's execution and ends its window.</p>
             <CriteriaRows
               criteria={rule.cancel_when ?? {}}
               onChange={criteria =>
@@ -42,6 +41,7 @@ export function FlowFields(props: Props): ReactNode {
               root={rule.for_each ? "item" : "trigger"}
             />
           </section>
+          <Limits {...props} />
         </div>
       )}
     </details>
@@ -95,7 +95,7 @@ function Limits({ rule: { throttle, while_running, max_rate }, onChange }: Props
       <h2>Limit</h2>
       <ThrottleFields throttle={throttle ?? {}} onChange={throttle => onChange({ throttle })} />
       <label className="field">
-        <span>While an execution of the key runs</span>
+        <span>While an execution is running</span>
         <select
           className="input"
           value={while_running ?? "run"}

@@ -14,19 +14,19 @@ interface Kind {
 const KINDS: Kind[] = [
   {
     name: "once_within",
-    words: "For the first event of a window",
+    words: "Once per window",
     initial: { once_within: "15m" },
     window: ["once_within", "Window"],
   },
   {
     name: "once_after",
-    words: "With the last event, after a quiet time",
+    words: "After a quiet period (debounce)",
     initial: { once_after: "30s" },
-    window: ["once_after", "Quiet time"],
+    window: ["once_after", "Quiet period"],
   },
   {
     name: "threshold",
-    words: "At a number of events in a window",
+    words: "When a threshold is reached",
     initial: { threshold: 5, within: "10m" },
     window: ["within", "Window"],
   },
@@ -82,7 +82,7 @@ export function ThrottleFields({ throttle, onChange }: Props): ReactNode {
       )}
       {kind?.name === "once_after" && (
         <TextField
-          label="Longest wait"
+          label="Maximum wait"
           placeholder="No limit"
           value={throttle.max_wait ?? ""}
           onChange={text => onChange({ ...throttle, max_wait: text || undefined })}

@@ -1,0 +1,63 @@
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import { Activity } from "./Activity.tsx";
+import { Failures, RECENT_FAILURES } from "./Failures.tsx";
+import { Panel } from "./Panel.tsx";
+import { Approvals, BrakedRules, ClusterHealth, DownSensors, Workload } from "./summaries.tsx";
+import "./overview.css";
+
+/** The start page: what needs a person now, and the last 24 hours. */
+export function OverviewPage(): ReactNode {
+  return (
+    <div className="page overview">
+      <header>
+        <h1>Overview</h1>
+      </header>
+      <Panel
+        title="Last 24 hours"
+        permission="execution_list"
+        link={
+          <Link to="/executions" search={{ since: "1d" }}>
+            View executions
+          </Link>
+        }
+      >
+        <Activity />
+      </Panel>
+      <div>
+        <Panel
+          title="Needs approval"
+          permission="inquiry_list"
+          link={<Link to="/inquiries">View inquiries</Link>}
+        >
+          <Approvals />
+        </Panel>
+        <Panel
+          title="Failures by cause"
+          permission="execution_list"
+          link={
+            <Link to="/executions" search={RECENT_FAILURES}>
+              View failures
+            </Link>
+          }
+        >
+          <Failures />
+        </Panel>
+      </div>
+      <div>
+        <Panel title="Cluster" link={<Link to="/cluster">View nodes</Link>}>
+          <ClusterHealth />
+        </Panel>
+        <Panel title="Workload" permission="execution_list" link={null}>
+          <Workload />
+        </Panel>
+        <Panel title="Rules" permission="rule_list" link={<Link to="/rules">View rules</Link>}>
+          <BrakedRules />
+        </Panel>
+        <Panel title="Sensors" permission="sensor_type_list" link={<Link to="/sensors">View sensors</Link>}>
+          <DownSensors />
+        </Panel>
+      </div>
+    </div>
+  );
+}
