@@ -8,7 +8,7 @@ const ACTIONS = ["aws.reboot", "core.ask", "core.approve", "ops.drain", "ops.ret
 
 it("offers core.approve first, unless another action is named exactly", () => {
   const refs = (search: string): string[] => offeredActions(ACTIONS, search, "ops").map(action => action.ref);
-  expect(refs("")).toEqual(["core.approve", "ops.drain", "aws.reboot", "core.ask"]);
+  expect(refs("")).toEqual(["core.approve", "ops.drain", "core.ask", "aws.reboot"]);
   expect(refs("ask")).toEqual(["core.approve", "core.ask"]);
   expect(refs("core.ask")).toEqual(["core.ask", "core.approve"]);
 });
