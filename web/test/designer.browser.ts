@@ -61,7 +61,9 @@ it("changes the text where the graph is changed, and nowhere else", async () => 
   await panel(page, "core_noop").getByLabel("Name", { exact: true }).fill("look");
   await page.keyboard.press("Enter");
   await node(page, "look").waitFor();
-  await page.getByText("No problems").waitFor();
+  const problems = page.getByRole("region", { name: "Problems" });
+  await problems.and(page.locator('[aria-busy="false"]')).waitFor();
+  expect(await problems.getByRole("button", { name: /^(Error|Couldn't)/ }).count()).toBe(0);
   await checkAccessibility(page);
   await picture(page, "designer");
   const changed = before
