@@ -140,7 +140,7 @@ function Editor({ pack, path, isNew, version, canChange, stored }: Props & { sto
           onConfirm={deleting.mutate}
           onClose={() => setDeleting(false)}
         >
-          <p>Resources that it defines, such as actions, remain registered.</p>
+          <p>Resources that it defines, such as actions, are removed too.</p>
         </Confirm>
       )}
     </section>

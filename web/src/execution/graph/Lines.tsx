@@ -5,12 +5,10 @@ import "./graph.css";
 interface Props {
   layout: Layout;
   isStrong: (line: Line) => boolean;
-  /** Lines that are taken after failures are dashed. */
-  isAfterFailure?: (line: Line) => boolean;
 }
 
 /** The ways between the tasks of a workflow, behind their boxes. */
-export function Lines({ layout, isStrong, isAfterFailure = () => false }: Props): ReactNode {
+export function Lines({ layout, isStrong }: Props): ReactNode {
   return (
     <svg width={layout.width} height={layout.height} aria-hidden="true">
       <defs>
@@ -23,7 +21,6 @@ export function Lines({ layout, isStrong, isAfterFailure = () => false }: Props)
           key={`${line.from} ${line.to} ${line.path}`}
           d={line.path}
           data-taken={isStrong(line)}
-          data-failure={isAfterFailure(line)}
           markerEnd="url(#arrow)"
         />
       ))}
