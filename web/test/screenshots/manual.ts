@@ -14,7 +14,7 @@ const DOCS = resolve("../docs");
 const PACK_FILE = /^```\w+\n# (pack\.yaml|(?:actions|rules)\/\S+)\n(.*?)^```$/gms;
 const VIEWPORT = { width: 1360, height: 900 };
 /** The upper part of the page, so that the README's first screen has room for text. */
-const BANNER = { x: 0, y: 0, width: VIEWPORT.width, height: 424 };
+const BANNER = { x: 0, y: 0, width: VIEWPORT.width, height: 484 };
 
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
@@ -72,6 +72,7 @@ it("takes the pictures of the manual", async () => {
     clip: { ...BANNER, height: 660 },
     animations: "disabled",
   });
+  await page.setViewportSize({ ...VIEWPORT, height: 1320 });
   await openWhole(page, "/rules/alerts.disk_full");
   await page.getByRole("region", { name: "Recent events" }).getByText("HighLoad").first().waitFor();
   await page.screenshot({ path: join(DOCS, "images/rule.png"), animations: "disabled" });
