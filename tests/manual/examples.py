@@ -48,7 +48,7 @@ DEMO_PAGES = WALKTHROUGHS[:2]
 DEMO_RULE = "packs/demo/rules/disk_full.yaml"
 # The walkthroughs run after this, which must not switch the demo off.
 REGISTER_EXAMPLES = "$ st2 pack register examples"
-COPY_PACK = "$ cp -r ~/squall-tutorial/alerts ~/alerts && cd ~/alerts && rm -rf .git"
+COPY_PACK = "$ cp -r ~/squall-tutorial/alerts ~/alerts && cd ~/alerts"
 CHECK_ADDITIONS = """\
 $ squall pack validate .
 The pack alerts is valid
