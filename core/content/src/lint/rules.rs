@@ -14,7 +14,7 @@ use super::templates::{self, PARAMETER_VARIABLES, Scope};
 use super::{code, criteria, fields, suggest};
 
 const WEBHOOK: &str = "core.st2.webhook";
-const WEBHOOK_FIELDS: [&str; 3] = ["body", "headers", "headers_lower"];
+const WEBHOOK_FIELDS: [&str; 4] = ["body", "headers", "headers_lower", "cloudevent"];
 
 /// Returns `None` if the rule names no action.
 pub fn call(rule: &Metadata) -> Option<Call> {
