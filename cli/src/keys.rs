@@ -17,7 +17,7 @@ use crate::terminal::{self, print_line, print_now};
 
 pub fn commands() -> Vec<Command> {
     let scope = || option("-s --scope", "Scope of the key: system or user [default: system]");
-    let user = || option("-u --user", "User whose key it is (administrators only)");
+    let user = || option("-u --user", "Owner of the key (administrators only)");
     let name = || argument("name", "Name of the key").value_parser(resource_name);
     let get_args = [attributes(), flag("-d --decrypt", "Decrypt encrypted values"), scope(), name().num_args(1..)];
     let set_args = [
@@ -27,7 +27,7 @@ pub fn commands() -> Vec<Command> {
         scope(),
         user(),
         name(),
-        argument("value", "Value; without it, it is prompted for").required(false),
+        argument("value", "Value; prompted for if omitted").required(false),
     ];
     let load_args = [
         flag("-c --convert", "Convert values that aren't strings to JSON"),

@@ -35,7 +35,7 @@ pub fn whoami_command() -> Command {
 
 fn token_args(own: Arg) -> impl Iterator<Item = Arg> {
     let common = [
-        option("-p --password", "Password; without it, it is prompted for"),
+        option("-p --password", "Password; prompted for if omitted"),
         option("-l --ttl", "Lifetime of the token in seconds").value_parser(integer),
         own,
         argument("username", "Name of the user"),

@@ -46,7 +46,7 @@ impl DataDir {
             .recursive(true)
             .mode(0o700)
             .create(&raft)
-            .with_context(|| format!("can't make {}", raft.display()))?;
+            .with_context(|| format!("can't create {}", raft.display()))?;
         Ok(data)
     }
 

@@ -26,7 +26,7 @@ pub async fn run_with_timeout<T: Send + 'static>(
         };
         spawn_blocking(work).await?
     };
-    let late = || io::Error::new(io::ErrorKind::TimedOut, "the disk does not answer");
+    let late = || io::Error::new(io::ErrorKind::TimedOut, "the disk is not responding");
     timeout(patience, looking).await.unwrap_or_else(|_| Err(late()))
 }
 

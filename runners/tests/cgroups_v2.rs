@@ -142,7 +142,7 @@ fn group_that_is_shared_is_reported_and_left_unchanged() {
     let other = Command::new("sh").args(["-c", "sleep 600 > /dev/null 2>&1 & echo $!"]).output().unwrap();
     let groups = CgroupParent::prepare(BOTH);
     let text = groups.unenforced().unwrap();
-    assert!(!groups.is_limiting() && text.matches("it contains other processes").count() == 2, "{text}");
+    assert!(!groups.is_limiting() && text.matches("contains processes other than").count() == 2, "{text}");
     assert_eq!(read(&unit, "cgroup.procs"), String::from_utf8(other.stdout).unwrap().trim());
     assert_eq!((read(&unit, "cgroup.type").as_str(), read(&unit, "cgroup.subtree_control").as_str()), ("domain", ""));
 }

@@ -62,7 +62,7 @@ async fn with_source(context: &Context, source: &str) -> Result<Vec<FileDifferen
     let input = PackInstallInput { packs, force: Some(true), skip_dependencies: Some(true), ..Default::default() };
     let plans = context.client.call(PlanPacks.query(&PackPlanQuery { diff: Some(true) }).body(&input)).await?;
     let diff = plans.into_iter().find(|plan| plan.pack == pack).and_then(|plan| plan.diff);
-    diff.ok_or_else(|| Error::failed(format!("The source has another pack than \"{pack}\".")))
+    diff.ok_or_else(|| Error::failed(format!("The source contains a pack other than \"{pack}\".")))
 }
 
 async fn between_revisions(context: &Context, from: Option<&str>) -> Result<Vec<FileDifference>> {

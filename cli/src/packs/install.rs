@@ -17,7 +17,7 @@ use crate::terminal::print_line;
 
 fn with_common(own: impl IntoIterator<Item = Arg>) -> impl Iterator<Item = Arg> {
     let common = [
-        flag("--force", "Install packs that don't support this version of StackStorm, too"),
+        flag("--force", "Install packs even if they don't support this version of StackStorm"),
         flag("--skip-dependencies", "Don't install the packs that they depend on"),
         flag("--dry-run", "Show what would change, and change nothing"),
     ];
@@ -48,7 +48,7 @@ pub fn update_command() -> Command {
 pub fn rollback_command() -> Command {
     let revision = argument("revision", "Revision, version or commit in the history [default: the previous revision]");
     let args = with_common([installed_pack(), revision.required(false)]);
-    Command::new("rollback", "Return a pack to a former revision", args, rollback)
+    Command::new("rollback", "Roll a pack back to an earlier revision", args, rollback)
 }
 
 async fn install(context: &Context) -> Result<()> {

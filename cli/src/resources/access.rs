@@ -21,7 +21,7 @@ pub static API_KEY: Resource = Resource {
     listing: Listing {
         whole: true,
         options: &[
-            ListOption::value("-u --user", "List only those of this user"),
+            ListOption::value("-u --user", "Filter by user"),
             ListOption::flag("--show-secrets", "Show complete hashes"),
             ListOption::flag("-d --detail", "Show every attribute"),
         ],
@@ -58,7 +58,7 @@ pub static KEY: Resource = Resource {
         slash: true,
         options: &[
             ListOption::value("--prefix", "List only keys with this prefix"),
-            ListOption::value("-u --user", "List only those of this user (administrators only)"),
+            ListOption::value("-u --user", "Filter by user (administrators only)"),
             ListOption::flag("-d --decrypt", "Decrypt encrypted values"),
             ListOption::value("-s --scope", "List this scope: system, user or all [default: all]"),
         ],
@@ -114,7 +114,7 @@ pub static ROLE_ASSIGNMENT: Resource = Resource {
         slash: true,
         options: &[
             ListOption::value("-r --role", "List only assignments of this role"),
-            ListOption::value("-u --user", "List only those of this user"),
+            ListOption::value("-u --user", "Filter by user"),
             ListOption::value("-s --source", "List only assignments from this source"),
             ListOption::flag("--remote", "List only assignments made from the groups of a directory service"),
         ],

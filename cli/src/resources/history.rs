@@ -27,7 +27,7 @@ pub static AUDIT: Resource = Resource {
             ListOption::value("-u --user", "List only what this user did"),
             ListOption::value("--address", "List only requests from this address"),
             ListOption::value("--event", "List only these events: change, sign_in or read"),
-            ListOption::value("--outcome", "List only those with this outcome: succeeded, accepted, refused or failed"),
+            ListOption::value("--outcome", "Filter by outcome: succeeded, accepted, refused or failed"),
             ListOption::value("--resource-type", "List only entries about this kind of resource, such as rule"),
             ListOption::value("-r --resource", "List only entries about this resource, such as acme.deploy or acme.*"),
             AFTER,
@@ -68,8 +68,8 @@ pub static EXECUTION: Resource = Resource {
         slash: true,
         options: &[
             ListOption::value("--action", "List only executions of this action"),
-            ListOption::value("--status", "List only those with this status"),
-            ListOption::value("--user", "List only those of this user"),
+            ListOption::value("--status", "Filter by status"),
+            ListOption::value("--user", "Filter by user"),
             ListOption::value("--trigger_instance", "List only executions triggered by this trigger instance"),
             AFTER,
             BEFORE,
@@ -177,7 +177,7 @@ pub static TRIGGER_INSTANCE: Resource = Resource {
             ListOption::value("--trigger", "List only instances of this trigger"),
             AFTER,
             BEFORE,
-            ListOption::value("--status", "List only those with this status"),
+            ListOption::value("--status", "Filter by status"),
         ],
         ..Listing::new(|ListArguments { list, matches }| {
             let (list, attributes) = split(list);

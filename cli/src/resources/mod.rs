@@ -147,7 +147,7 @@ impl ListOption {
     }
 }
 
-const OF_PACK: ListOption = ListOption::value("-p --pack", "List only those of this pack");
+const OF_PACK: ListOption = ListOption::value("-p --pack", "Filter by pack");
 const AFTER: ListOption =
     ListOption::value("-tg --timestamp-gt", "List only those after this time, such as 2000-01-01T12:00:00.000Z");
 const BEFORE: ListOption =

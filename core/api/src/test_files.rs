@@ -60,7 +60,7 @@ pub struct TestContext {
     pub parent: Option<Object>,
 }
 
-/// Values of datastore keys, by scope and name. Secrets are in plaintext. Other values than strings are stored as JSON.
+/// Values of datastore keys, by scope and name. Secrets are in plaintext. Values other than strings are stored as JSON.
 #[skip_serializing_none]
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

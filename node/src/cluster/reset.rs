@@ -24,7 +24,7 @@ pub fn reset(node: &LocalNode, bootstrap: bool) -> Result<()> {
     let former = dir.with_extension(format!("before-{}", SystemClock.now().as_micros() / 1_000));
     let metadata = std::fs::metadata(&dir).with_context(|| dir.display().to_string())?;
     std::fs::rename(&dir, &former).with_context(|| format!("can't move {}", dir.display()))?;
-    print(&format!("The former Raft state is in {}. Don't move it back.", former.display()))?;
+    print(&format!("The previous Raft state is in {}. Don't move it back.", former.display()))?;
     // The command may run as root, and the node as another user.
     std::fs::create_dir(&dir)?;
     std::fs::set_permissions(&dir, metadata.permissions())?;
@@ -34,7 +34,7 @@ pub fn reset(node: &LocalNode, bootstrap: bool) -> Result<()> {
     }
     std::fs::write(dir.join(BOOTSTRAP), "")?;
     print(
-        "At its next start, the node bootstraps a new group, unless it finds one among its peers. Stop all former nodes first.",
+        "At its next start, the node bootstraps a new group, unless it finds one among its peers. Stop the nodes of the old group first.",
     )
 }
 

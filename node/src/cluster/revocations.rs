@@ -26,7 +26,7 @@ pub async fn run(store: Arc<dyn Store>, group: RaftGroup) {
     loop {
         let known = group.refused_certificates();
         if let Err(error) = merge(&*store, &group, &known).await {
-            tracing::debug!(%error, "the revoked certificates aren't in step yet");
+            tracing::debug!(%error, "the revoked certificates aren't in sync yet");
         }
         for _ in 0..CHECKS_PER_READ {
             tokio::time::sleep(CHECK_INTERVAL).await;

@@ -17,7 +17,7 @@ pub fn status(status: &ClusterStatus) -> String {
     }
     if lacks_majority(status) {
         let node = &status.node;
-        out.push_str(&format!("Trouble: {node} reaches no leader with a majority, and shows what it knew last\n"));
+        out.push_str(&format!("Trouble: {node} can't reach a leader with a majority; showing its last known state\n"));
     }
     out.push('\n');
     out += &table("Members", ["name", "voter", "address", "lag", "id"], &status.members, |row| {
@@ -94,7 +94,7 @@ mod tests {
         let warns = |leader: Option<&str>, lost: &[&str]| {
             let member = |name| json!({"name": name, "voter": true, "reachable": !lost.contains(&name)});
             let members = ["n1", "n2", "n3"].map(member);
-            status(&json!({"node": "n1", "leader": leader, "members": members})).contains("n1 reaches no leader")
+            status(&json!({"node": "n1", "leader": leader, "members": members})).contains("n1 can't reach a leader")
         };
         assert!(warns(None, &[]) && warns(Some("n1"), &["n2", "n3"]) && warns(Some("n2"), &["n2"]));
         assert!(!warns(Some("n1"), &["n2"]) && !warns(Some("n2"), &["n3"]));

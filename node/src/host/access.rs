@@ -66,7 +66,7 @@ pub fn data_dir(node: &LocalNode) -> Result<PathBuf> {
 /// Creates the error for a command that names no node where no package has installed one. `dev_data` is the directory
 /// that `squall dev` uses by default.
 fn unnamed_node(dev_data: Option<PathBuf>) -> Error {
-    let question = "which node? Give --config or --data-dir";
+    let question = "which node? Specify --config or --data-dir";
     match dev_data.filter(|dir| dir.is_dir()) {
         Some(dir) => anyhow!("{question}. For the node of `squall dev`: --data-dir {}", dir.display()),
         None => anyhow!(question),
@@ -90,7 +90,7 @@ mod tests {
         let suggested = format!("--data-dir {}", dir.path().display());
         assert!(unnamed_node(Some(dir.path().to_owned())).to_string().ends_with(&suggested));
         for missing in [None, Some(dir.path().join("none"))] {
-            assert!(unnamed_node(missing).to_string().ends_with("Give --config or --data-dir"));
+            assert!(unnamed_node(missing).to_string().ends_with("Specify --config or --data-dir"));
         }
     }
 }

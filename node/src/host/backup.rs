@@ -61,7 +61,7 @@ pub async fn backup(arguments: &BackupArguments) -> Result<()> {
     let elsewhere = [&config.content.base_path, &config.auth.htpasswd_file].into_iter().flatten();
     let elsewhere = elsewhere.chain(&config.content.packs_dirs).filter(|path| !path.starts_with(&config.node.data_dir));
     for path in elsewhere.chain(&created.links) {
-        warn(&format!("{} leads out of the data directory, so the archive doesn't have its content", path.display()));
+        warn(&format!("{} points outside the data directory, so the archive doesn't have its content", path.display()));
     }
     for path in &created.keys {
         warn(&format!("{} is a key, and was left out", path.display()));
@@ -168,7 +168,7 @@ fn load(node: &LocalNode) -> Result<Config> {
     if let Some(config) = installed.filter(|config| config.node.data_dir == dir) {
         return Ok(config);
     }
-    let config = config::load_local(Some(&dir), None)?.context("which node? Give --config or --data-dir")?;
+    let config = config::load_local(Some(&dir), None)?.context("which node? Specify --config or --data-dir")?;
     let is_of_cluster = dir.join("cluster.json").exists() && !dir.join("squall.db").exists();
     ensure!(config.cluster.is_on() || !is_of_cluster, "{} belongs to a node of a cluster: use --config", dir.display());
     Ok(config)

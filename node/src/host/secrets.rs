@@ -26,7 +26,7 @@ pub async fn rotate(node: &LocalNode) -> Result<()> {
             last_progress = Instant::now();
         } else if last_progress.elapsed() > NODES_TIMEOUT {
             let late = rotation.waits_for.join(", ");
-            bail!("these nodes don't take over the new key: {late}. Start or remove them, and run this command again");
+            bail!("these nodes haven't adopted the new key: {late}. Start or remove them, and run this command again");
         } else {
             tokio::time::sleep(NODES_CHECK_INTERVAL).await;
         }

@@ -65,5 +65,5 @@ async fn use_datastore(api: &ApiClient) -> Result<()> {
     api.call(SetKey { name: name.clone() }.body(&input)).await?;
     let key = api.call(GetKey { name: name.clone() }).await?;
     api.send(DeleteKey { name: name.clone() }).await?;
-    if key.value == input.value { Ok(()) } else { Err(anyhow!("the key {name} has another value than it was given")) }
+    if key.value == input.value { Ok(()) } else { Err(anyhow!("the key {name} was read back with a different value")) }
 }

@@ -24,7 +24,7 @@ pub fn has_tests(pack: &Path) -> bool {
 /// Runs the tests and passes their output through.
 pub fn run(pack: &Path, arguments: &PackTestArguments) -> Result<PythonOutcome> {
     let cache = xdg_dir("XDG_CACHE_HOME", ".cache")?;
-    std::fs::create_dir_all(&cache).with_context(|| format!("can't make {}", cache.display()))?;
+    std::fs::create_dir_all(&cache).with_context(|| format!("can't create {}", cache.display()))?;
     let sdk = runners::sdk::unpack(&cache).context("can't unpack the Python SDK")?;
     let mut command = Command::new(&arguments.python);
     command.arg(sdk.join("squall_host/pack_tests.py")).arg(pack);

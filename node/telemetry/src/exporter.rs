@@ -144,10 +144,10 @@ impl Exporter {
                     return count_dropped("refused", count);
                 }
                 Err(ExportError::Transient(error)) if attempt == MAX_ATTEMPTS || cancel.is_cancelled() => {
-                    tracing::warn!(%error, spans = count, "the trace collector is away: spans are dropped");
+                    tracing::warn!(%error, spans = count, "the trace collector is unreachable: spans are dropped");
                     return count_dropped("away", count);
                 }
-                Err(ExportError::Transient(error)) => tracing::debug!(%error, "the trace collector is away"),
+                Err(ExportError::Transient(error)) => tracing::debug!(%error, "the trace collector is unreachable"),
             }
             tokio::select! {
                 () = tokio::time::sleep(backoff.next_delay()) => {}

@@ -43,7 +43,7 @@ const METRICS: &[Metric] = &[
     counter(
         "squall_bus_dead_letters_total",
         &["queue"],
-        "Jobs that were given up, because they failed too often or couldn't be read.",
+        "Jobs that were dead-lettered because they failed too often or couldn't be read.",
     ),
     counter(
         "squall_bus_events_dropped_total",
@@ -72,7 +72,7 @@ const METRICS: &[Metric] = &[
     counter(
         "squall_crash_loops_total",
         &[],
-        "Pieces of work that were given up because nodes kept stopping during them.",
+        "Jobs that were abandoned because nodes kept crashing while running them.",
     ),
     gauge("squall_dependency_up", &["dependency"], "1 while the dependency works, else 0."),
     gauge(
@@ -141,7 +141,7 @@ const METRICS: &[Metric] = &[
         &[],
         "Executions in the whole cluster that wait for a concurrency policy, among the 1,000 oldest delayed ones.",
     ),
-    counter("squall_process_cpu_seconds_total", &[], "Processor time that the node has used."),
+    counter("squall_process_cpu_seconds_total", &[], "CPU time that the node has used."),
     gauge("squall_process_open_files", &[], "Open file descriptors of the node."),
     gauge("squall_process_resident_bytes", &[], "Resident memory of the node."),
     gauge("squall_process_threads", &[], "Threads of the node."),
@@ -174,7 +174,7 @@ const METRICS: &[Metric] = &[
     ),
     histogram("squall_rule_seconds", &[], "Time from an event's occurrence until its rules were processed."),
     gauge("squall_rules_suspended", &[], "Rules that exceeded their rate and have to be resumed."),
-    gauge("squall_runner_free_slots", &[], "Further actions that this node would start now; 0 while it is cordoned."),
+    gauge("squall_runner_free_slots", &[], "Additional actions that this node can start now; 0 while it is cordoned."),
     counter("squall_sensor_failures_total", &["sensor"], "Failures of sensors on this node."),
     gauge("squall_sensors", &["state"], "Sensors assigned to this node, by state."),
     counter("squall_spans_dropped_total", &["reason"], "Spans that were dropped, by reason (full, refused, away)."),

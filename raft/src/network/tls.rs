@@ -293,7 +293,7 @@ impl ServerCertVerifier for NodeVerifier {
             return Ok(ServerCertVerified::assertion());
         }
         Err(rustls::Error::General(format!(
-            "the certificate belongs to node '{}', not of '{}'",
+            "the certificate belongs to node '{}', not '{}'",
             name.as_deref().unwrap_or("?"),
             self.expected.as_deref().unwrap_or("?"),
         )))

@@ -89,7 +89,7 @@ fn check_owner(database: &Database, path: &Path, owner: &Identity) -> Result<(),
     if owner.has_log {
         let [found] = read_values(database, [KEY_OWNER]).map_err(storage)?;
         if found.as_deref() != Some(mine.as_bytes()) {
-            let reason = "the log belongs to another node or cluster than identity.json says".to_owned();
+            let reason = "the log belongs to another node or cluster: it doesn't match identity.json".to_owned();
             return Err(RaftError::Identity { path: path.to_owned(), reason });
         }
         return Ok(());

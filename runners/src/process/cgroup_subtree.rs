@@ -47,7 +47,7 @@ pub fn vacate(own: &Path) -> io::Result<()> {
         }
         std::thread::sleep(MOVE_INTERVAL);
     }
-    Err(io::Error::other("it contains other processes than the node's; give the node a control group of its own"))
+    Err(io::Error::other("it contains processes other than the node's; give the node a control group of its own"))
 }
 
 /// Makes a group an ordinary one again that is "domain threaded" because the node was started in it while the

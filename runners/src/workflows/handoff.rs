@@ -119,7 +119,7 @@ impl Workflows {
         }
         for warning in &warnings {
             let warning = describe(warning.spec_path.as_deref(), &warning.message);
-            tracing::warn!(action = %run.execution.action, warning, "the workflow has a fault");
+            tracing::warn!(action = %run.execution.action, warning, "the workflow is invalid");
         }
         let parameters = &run.parameters.runner;
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));

@@ -27,7 +27,7 @@ fn judge(nodes: &[ClusterNode], status: &ClusterStatus, now: Timestamp) -> Vec<F
     if lacks_majority(status) {
         let advice = "Start the nodes that are down; `squall cluster status` lists the members. If they are lost for good, \
                       see \"Replace a lost majority\" in docs/operations/recovery.md.";
-        return vec![Finding::failure("group", "this node reaches no leader with a majority", advice)];
+        return vec![Finding::failure("group", "this node can't reach a leader with a majority", advice)];
     }
     let mut findings: Vec<Finding> = nodes.iter().flat_map(|node| judge_node(node, now)).collect();
     let voters = nodes.iter().filter(|node| node.is_voter).count();
@@ -126,7 +126,7 @@ mod tests {
                 |nodes, _| (0..3).for_each(|node| nodes[node]["state"]["slots"] = json!(0)),
                 "FAIL  nodes: no node takes new executions",
             ),
-            (|_, status| status["leader"] = Value::Null, "FAIL  group: this node reaches no leader"),
+            (|_, status| status["leader"] = Value::Null, "FAIL  group: this node can't reach a leader"),
             (|nodes, _| nodes[1]["is_up"] = json!(false), "FAIL  nodes: b is down"),
             (|nodes, _| nodes[1]["is_voter"] = json!(false), "WARN  group: 2 voters"),
             (|nodes, _| nodes[1]["state"]["version"] = json!("2"), "WARN  versions"),

@@ -15,7 +15,7 @@ const MAX_KEYS: i64 = 1000;
 
 pub(super) async fn check(api: &ApiClient, key_file: &Path) -> Finding {
     match unreadable(api, key_file).await {
-        Ok(names) if names.is_empty() => Finding::ok("secrets", "the datastore's key can read them"),
+        Ok(names) if names.is_empty() => Finding::ok("secrets", "the datastore key can decrypt them"),
         Ok(names) => Finding::failure(
             "secrets",
             format!("{} can't decrypt {}", key_file.display(), names.join(", ")),

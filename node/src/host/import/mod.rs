@@ -48,7 +48,7 @@ pub struct ImportArguments {
 
 pub async fn run(arguments: &ImportArguments) -> Result<()> {
     let config = config::load_local(arguments.data_dir.as_deref(), arguments.node_config.as_deref())?
-        .context("which node takes it over? Give --node-config or --data-dir")?;
+        .context("which node should receive the import? Specify --node-config or --data-dir")?;
     let installation = Installation::read(&arguments.config)?;
     let password = installation.database_password();
     let source = Source::open(&arguments.mongodb, installation.database(), password).await?;
