@@ -53,7 +53,13 @@ impl Client {
             .header("Content-Type", "application/json")
             .header("Accept-Encoding", self.encoding)
             .body(Full::new(body))?;
-        self.sender.ready().await?;
+        // The node closes idle connections.
+        if self.sender.ready().await.is_err() {
+            let encoding = self.encoding;
+            *self = Self::connect(&self.access).await?;
+            self.encoding = encoding;
+            self.sender.ready().await?;
+        }
         let answer = self.sender.send_request(request).await?;
         let status = answer.status();
         if !status.is_success() {

@@ -20,6 +20,8 @@ const MANY_HOSTS: usize = 100_000 / SCALE;
 const STORM_ALERTS: usize = 10_000 / SCALE;
 /// Number of events in each measurement of a cost.
 const EVENTS: usize = 20_000 / SCALE;
+/// Number of comparisons of few and many keys.
+const ROUNDS: usize = if cfg!(debug_assertions) { 1 } else { 7 };
 /// Number of alerts in each event that only adds keys.
 const GROUP: usize = 50;
 /// Distance between the hosts of consecutive events. It is a prime, so that the events are spread over all hosts.
@@ -67,12 +69,29 @@ pub async fn run(bench: &Bench) -> Result<()> {
         client.call(Method::POST, WEBHOOK, notification(first..MANY_HOSTS.min(first + GROUP))).await?;
     }
     wait_until_idle(&mut client, MANY_HOSTS).await?;
-    let many = measure(&server, &mut client, EVENTS, 0..MANY_HOSTS).await?;
-    let percent = 100.0 * many.per_second / few.per_second;
+    compare_with_few_keys(bench, &server, &mut client).await
+}
+
+/// Measures the node with many keys and a new one with few in turns, so that changes of the machine's speed affect both.
+async fn compare_with_few_keys(bench: &Bench, server: &Server, client: &mut Client) -> Result<()> {
+    wait_until_quiet(server).await?;
+    let (other_server, mut other_client) = bench.start().await?;
+    other_client.post("/api/v1/rules", &rule()).await?;
+    measure(&other_server, &mut other_client, STORM_ALERTS, 0..FEW_HOSTS).await?;
+
+    let mut percents = Vec::new();
+    for _ in 0..ROUNDS {
+        let few = measure(&other_server, &mut other_client, EVENTS, 0..FEW_HOSTS).await?;
+        let many = measure(server, client, EVENTS, 0..MANY_HOSTS).await?;
+        println!("suppressed alerts, {FEW_HOSTS} live keys: {few}; {MANY_HOSTS} live keys: {many}");
+        percents.push(100.0 * many.per_second / few.per_second);
+    }
+    percents.sort_by(f64::total_cmp);
+    let (lowest, median, highest) = (percents[0], percents[ROUNDS / 2], percents[ROUNDS - 1]);
     println!(
-        "suppressed alerts, {MANY_HOSTS} live keys: {many}; {percent:.0} % of the rate with {FEW_HOSTS} keys (at least \
-         {MIN_MANY_KEYS_RATE_PERCENT} %: {})",
-        describe(percent >= MIN_MANY_KEYS_RATE_PERCENT),
+        "rate with {MANY_HOSTS} live keys: median {median:.0} % of that with {FEW_HOSTS}, range {lowest:.0} to \
+         {highest:.0} % (at least {MIN_MANY_KEYS_RATE_PERCENT} %: {})",
+        describe(median >= MIN_MANY_KEYS_RATE_PERCENT),
     );
     Ok(())
 }
