@@ -75,7 +75,9 @@ pub async fn run(bench: &Bench) -> Result<()> {
 /// Measures the node with many keys and a new one with few in turns, so that changes of the machine's speed affect both.
 async fn compare_with_few_keys(bench: &Bench, server: &Server, client: &mut Client) -> Result<()> {
     wait_until_quiet(server).await?;
-    let (other_server, mut other_client) = bench.start().await?;
+    let data = tempfile::tempdir_in(bench.data.path())?;
+    let other = Bench { bin_dir: bench.bin_dir.clone(), data, limits: bench.limits };
+    let (other_server, mut other_client) = other.start().await?;
     other_client.post("/api/v1/rules", &rule()).await?;
     measure(&other_server, &mut other_client, STORM_ALERTS, 0..FEW_HOSTS).await?;
 
