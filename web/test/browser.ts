@@ -151,7 +151,7 @@ export async function checkAccessibility(page: Page): Promise<void> {
       );
     });
   // What is being read again is faded for a moment, and has less contrast.
-  await expect.poll(find, { timeout: 10_000 }).toEqual([]);
+  await expect.poll(find, { timeout: TIMEOUT }).toEqual([]);
 }
 
 /** Keeps a picture of the page, for people to look at. */

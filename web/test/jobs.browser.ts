@@ -185,7 +185,7 @@ it("8: change a workflow and try it", async () => {
   await finished(api, id);
   await within(5, `/executions/${id}`, async (user, page) => {
     await user.click(page.getByRole("link", { name: "Edit", exact: true }));
-    await page.getByText("No problems").waitFor();
+    await page.getByRole("region", { name: "Problems" }).waitFor();
     await user.click(page.getByRole("link", { name: "YAML", exact: true }));
     await page.getByRole("textbox", { name: "Source of acme.tried" }).click();
     await page.keyboard.press("Control+End");

@@ -357,6 +357,66 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/apply": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Apply a manifest.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_apply"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/apply/plan": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Plan the changes that a manifest would make.
+         * @description Needs: An administrator's login.
+         */
+        post: operations["post_apply_plan"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/apply/runs/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the plan and status of a manifest's run.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_apply_runs_id"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/audit": {
         parameters: {
             query?: never;
@@ -941,6 +1001,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/{id}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Export a workflow's execution as a test.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_test"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/{id}/wait": {
         parameters: {
             query?: never;
@@ -1166,7 +1246,11 @@ export interface paths {
          */
         get: operations["get_packs"];
         put?: never;
-        post?: never;
+        /**
+         * Create an empty pack.
+         * @description Needs: The permission `pack_install`.
+         */
+        post: operations["post_packs"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1253,6 +1337,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/packs/plan": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Show what installing packs would change.
+         * @description Needs: The permission `pack_install`.
+         */
+        post: operations["post_packs_plan"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/packs/register": {
         parameters: {
             query?: never;
@@ -1293,6 +1397,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/packs/uploads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Upload a pack's files for an installation.
+         * @description Needs: The permission `pack_install`.
+         */
+        post: operations["post_packs_uploads"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/packs/views/file/{ref}/{path}": {
         parameters: {
             query?: never;
@@ -1325,6 +1449,26 @@ export interface paths {
          * @description Needs: The permission `pack_view`.
          */
         get: operations["get_packs_views_files_ref"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/views/setup": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the icons and missing configuration of packs.
+         * @description Needs: The permission `pack_list`.
+         */
+        get: operations["get_packs_views_setup"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1385,6 +1529,46 @@ export interface paths {
          * @description Needs: The permission `pack_uninstall`.
          */
         get: operations["get_packs_ref_dependents"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/drift": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the files that were edited since a pack was installed.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_drift"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/packs/{ref}/export": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get all files of a pack or of one of its revisions.
+         * @description Needs: The permission `pack_view`.
+         */
+        get: operations["get_packs_ref_export"];
         put?: never;
         post?: never;
         delete?: never;
@@ -2169,6 +2353,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/schemas": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the kinds of files that have a JSON Schema.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_schemas"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/schemas/{kind}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the JSON Schema of a kind of file.
+         * @description Needs: No authentication required.
+         */
+        get: operations["get_schemas_kind"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/secrets/rotate": {
         parameters: {
             query?: never;
@@ -2837,6 +3061,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/workflows/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run a workflow's tests.
+         * @description Needs: The permission `action_view`.
+         */
+        post: operations["post_workflows_test"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/workflows/try": {
         parameters: {
             query?: never;
@@ -3258,6 +3502,40 @@ export interface components {
             version: string;
             docs_url: string;
         };
+        ApplyChange: {
+            operation: components["schemas"]["ApplyOperation"];
+            kind: components["schemas"]["ManagedKind"];
+            name: string;
+            /** @description Lines for people. They contain no values of configurations. */
+            details: string[];
+        };
+        /** @enum {string} */
+        ApplyOperation: "add" | "change" | "remove";
+        /** @description The differences between a manifest and the installation. */
+        ApplyPlan: {
+            /** @description Identifies the changes, and the state from which they start. */
+            digest: string;
+            changes: components["schemas"]["ApplyChange"][];
+            /** @description Changes that were made outside of the manifest. */
+            drift: string[];
+            warnings: string[];
+        };
+        /** @description A request to plan or apply a manifest, which a node carries out in the background. */
+        ApplyRun: {
+            id: string;
+            /** @description Name of the manifest. */
+            name: string;
+            user: string;
+            created_at: string;
+            status: components["schemas"]["ApplyStatus"];
+            /** @description The run ends with its plan, and changes nothing. */
+            dry_run: boolean;
+            /** @description Null until the packs are fetched and checked. */
+            plan: components["schemas"]["ApplyPlan"] | null;
+            error: string | null;
+        };
+        /** @enum {string} */
+        ApplyStatus: "queued" | "rolling_back" | "succeeded" | "failed" | "planning" | "applying" | "committed";
         /** @description The subject of an approval, and the decision once there is one. The execution's result has the same members. */
         Approval: {
             title: string;
@@ -3307,6 +3585,8 @@ export interface components {
             resource_type: string;
             /** @description Name, id or uid of the resource; null if the request names none. */
             resource: string | null;
+            /** @description Version of the pack that the entry is about. */
+            version?: string | null;
             /**
              * Format: uint16
              * @description HTTP status of the response.
@@ -3316,7 +3596,7 @@ export interface components {
         /** @enum {string} */
         AuditEvent: "sign_in" | "change" | "read";
         /** @enum {string} */
-        AuditOutcome: "succeeded" | "failed" | "refused";
+        AuditOutcome: "succeeded" | "failed" | "accepted" | "refused";
         Authentication: {
             method: components["schemas"]["AuthenticationMethod"];
             location: components["schemas"]["CredentialLocation"];
@@ -3380,6 +3660,15 @@ export interface components {
         };
         /** @enum {string} */
         ChangedCollection: "actions" | "keys" | "packs" | "policies" | "rules" | "sensor_states" | "sensortypes" | "triggerinstances" | "triggertypes";
+        ChangedFile: {
+            /** @description Relative to the pack. */
+            path: string;
+            change: components["schemas"]["FileChangeKind"];
+        };
+        ChangedResource: {
+            kind: components["schemas"]["PackResourceKind"];
+            ref: string;
+        };
         ClusterMember: {
             /** @default  */
             name: string;
@@ -3889,8 +4178,27 @@ export interface components {
              */
             item: number | null;
         };
+        ExportedPack: {
+            pack: string;
+            /** @description Without compiled Python and the files of git. */
+            files: components["schemas"]["TransferredFile"][];
+            /** @description Edits since the installation; null if the pack has no revisions. */
+            drift: components["schemas"]["ChangedFile"][] | null;
+        };
+        /** @description A test that repeats an execution. Secrets are masked. */
+        ExportedTest: {
+            pack: string;
+            /** @description Suggested path in the pack. */
+            path: string;
+            /** @description Text of the file. */
+            content: string;
+            /** @description Ways in which the test differs from the execution. */
+            warnings: string[];
+        };
         /** @enum {string} */
         ExpressionLanguage: "yaql" | "jinja";
+        /** @enum {string} */
+        FileChangeKind: "added" | "changed" | "removed";
         /** @description A file that differs between a revision and the current one. */
         FileDifference: {
             path: string;
@@ -4049,6 +4357,8 @@ export interface components {
             expires_at: string | null;
             asked_by: string | null;
             workflow: components["schemas"]["InquiringWorkflow"] | null;
+            /** @description Ids of all workflow executions above a pending inquiry, from its parent to the root. */
+            ancestors?: string[];
             /** @description `true` if the caller may respond. */
             may_answer: boolean;
         };
@@ -4150,6 +4460,11 @@ export interface components {
             /** @description The result as JSON text; of a large one only its beginning, as `preview`. */
             result: string;
         };
+        /**
+         * @description Kinds of resources that a manifest lists.
+         * @enum {string}
+         */
+        ManagedKind: "pack" | "config" | "overrides" | "key" | "role" | "assignment" | "mapping";
         MappingFile: {
             group: string;
             description: string | null;
@@ -4161,6 +4476,17 @@ export interface components {
              * @default
              */
             file_path: string;
+        };
+        MissedTransition: {
+            task: string;
+            /**
+             * Format: uint
+             * @description Position in the task's `next`, from 0.
+             */
+            transition: number;
+            when: string | null;
+            /** @description The tasks and commands in `do`. */
+            targets: string[];
         };
         NewLeader: {
             leader: string;
@@ -4351,6 +4677,35 @@ export interface components {
             installed_at?: string | null;
             nodes: components["schemas"]["PackNode"][];
         };
+        /** @description The changes that the installation of one pack makes. */
+        PackPlan: {
+            pack: string;
+            /** @description Where the pack comes from, without passwords. */
+            source: string;
+            version: string;
+            commit: string | null;
+            /** @description The version, tag, branch or commit that updates keep. */
+            pin: string | null;
+            /** @description Null if the pack is new. */
+            previous_version: string | null;
+            /** @description Null if the pack is new, or in a directory of the node. */
+            previous_revision: string | null;
+            /** @description The source or the pin differs from that of the installed pack. */
+            changes_source: boolean;
+            resources: components["schemas"]["ResourceChanges"];
+            /** @description Files that differ from the current ones. */
+            files: components["schemas"]["ChangedFile"][];
+            /** @description Files that were edited through the API since the last installation. Those also in `files` are overwritten. */
+            drift: components["schemas"]["ChangedFile"][];
+            warnings: string[];
+            /** @description Texts of `files`, if they were requested. */
+            diff?: components["schemas"]["FileDifference"][] | null;
+        };
+        /**
+         * @description Kind of a resource that a pack's file defines.
+         * @enum {string}
+         */
+        PackResourceKind: "pack" | "config_schema" | "trigger" | "sensor" | "action" | "rule" | "alias" | "policy" | "webhook";
         /** @description The current revision of a pack, or a former one that is still stored. */
         PackRevision: {
             /** @description Hash of the content. */
@@ -4368,9 +4723,32 @@ export interface components {
             active_since: string;
             /** @description Null for the current revision. */
             replaced_at: string | null;
+            /** @description Version in `pack.yaml`. This and the following fields are null for revisions that an earlier release stored. */
+            version: string | null;
+            commit: string | null;
+            /** @description The version, tag, branch or commit that updates keep. */
+            pin: string | null;
+            user: string | null;
+            cause: components["schemas"]["RevisionCause"] | null;
+            /** @description Id of the files without edits, which can be compared like a revision. */
+            published: string | null;
+            /**
+             * @description The node can fetch the source again.
+             * @default false
+             */
+            can_update: boolean;
         };
         /** @description For `query`, the packs that mention it, best first. For `pack`, that pack, or an empty list if there is none. */
         PackSearchResult: components["schemas"]["IndexedPack"][] | components["schemas"]["IndexedPack"];
+        /** @description Whether a pack has an icon, and the configuration that it lacks. */
+        PackSetup: {
+            /** @description Ref of the pack. */
+            pack: string;
+            /** @description The pack has the file `icon.png`, and the caller may read it. */
+            has_icon: boolean;
+            /** @description Names of the required options that have neither a value nor a default. */
+            missing_config: string[];
+        };
         /**
          * @description State of a pack's desired revision on a node: `behind` until the node reports on it, `failed` if it can't be used.
          * @enum {string}
@@ -4597,6 +4975,36 @@ export interface components {
              */
             webhooks?: number | null;
         };
+        /** @description Number of registered resources of each kind that was processed. */
+        RegisteredPacks: {
+            /** Format: uint */
+            runners?: number | null;
+            /** Format: uint */
+            rule_types?: number | null;
+            /** Format: uint */
+            policy_types?: number | null;
+            /** Format: uint */
+            triggers?: number | null;
+            /** Format: uint */
+            sensors?: number | null;
+            /** Format: uint */
+            actions?: number | null;
+            /** Format: uint */
+            rules?: number | null;
+            /** Format: uint */
+            aliases?: number | null;
+            /** Format: uint */
+            policies?: number | null;
+            /** Format: uint */
+            configs?: number | null;
+            /**
+             * Format: uint
+             * @description Settings of webhooks; absent if there are none.
+             */
+            webhooks?: number | null;
+            changes?: components["schemas"]["ResourceChanges"] | null;
+            warnings?: string[] | null;
+        };
         /** @description A node's own report. That of another node than the one that answers may be a minute old. */
         ReportedNodeState: {
             /** @description Release that the node runs. */
@@ -4616,6 +5024,22 @@ export interface components {
             dependencies: components["schemas"]["Dependency"][];
             reported_at: string;
         };
+        ResourceChanges: {
+            added: components["schemas"]["ChangedResource"][];
+            changed: components["schemas"]["ChangedResource"][];
+            removed: components["schemas"]["ChangedResource"][];
+            /** @description Resources that a user has disabled, and that their files enable. */
+            enabled_again: components["schemas"]["ChangedResource"][];
+            /** @description Resources that stay although no file defines them any more. */
+            kept: components["schemas"]["ChangedResource"][];
+            /** @description Resources that a user has disabled, and that stay so. */
+            kept_disabled: components["schemas"]["ChangedResource"][];
+        };
+        /**
+         * @description The operation that made a revision the desired one.
+         * @enum {string}
+         */
+        RevisionCause: "install" | "edit" | "rollback";
         RevokedTokens: {
             user: string;
             /**
@@ -5115,6 +5539,27 @@ export interface components {
             name: string;
             value: string;
         };
+        TestFailure: {
+            /** @description May have several lines. */
+            message: string;
+            /** @description Lines of YAML that start with `-` (expected), `+` (actual) or a space (both). */
+            diff: string | null;
+        };
+        TestResult: {
+            /** @description Path of the test in its pack. */
+            file: string;
+            description: string | null;
+            status: components["schemas"]["TestStatus"];
+            /** @description Empty if the test passed. */
+            failures: components["schemas"]["TestFailure"][];
+            /** Format: double */
+            elapsed_seconds: number;
+        };
+        /**
+         * @description `error` means that the test could not run, for example because its file is invalid.
+         * @enum {string}
+         */
+        TestStatus: "passed" | "failed" | "error";
         /** @description One of `once_within`; `once_after`, optionally with `max_wait`; `threshold` with `within`; or `missing_for`. */
         Throttle: {
             once_within?: string | null;
@@ -5186,6 +5631,14 @@ export interface components {
             ref: string;
             updated_at: string;
             caused_by: components["schemas"]["TraceCause"];
+        };
+        /** @description A file with `content`, or a symbolic link with `target`. */
+        TransferredFile: {
+            /** @description Relative to the pack. */
+            path: string;
+            /** @description In Base64. */
+            content?: string | null;
+            target?: string | null;
         };
         /** @description A decision of flow control in a dry run. */
         TrialDecision: {
@@ -5346,6 +5799,23 @@ export interface components {
             registered: components["schemas"]["RegisteredCounts"];
             /** @description Reasons why files weren't registered. */
             skipped: string[];
+            /**
+             * @default {
+             *       "added": [],
+             *       "changed": [],
+             *       "removed": [],
+             *       "enabled_again": [],
+             *       "kept": [],
+             *       "kept_disabled": []
+             *     }
+             */
+            changes: components["schemas"]["ResourceChanges"];
+            /** @default [] */
+            warnings: string[];
+        };
+        UploadedPack: {
+            /** @description Names the files in a plan or an installation. */
+            source: string;
         };
         /** @description A user who has logged in at least once, or has a role. */
         User: {
@@ -5441,6 +5911,21 @@ export interface components {
          * @enum {string}
          */
         WhileRunning: "run" | "skip" | "queue" | "replace";
+        /** @description The parts of a workflow that its tests reach. */
+        WorkflowCoverage: {
+            /**
+             * Format: uint
+             * @description Number of tasks in the workflow.
+             */
+            tasks: number;
+            /**
+             * Format: uint
+             * @description Number of entries of `next` in all tasks.
+             */
+            transitions: number;
+            missed_tasks: string[];
+            missed_transitions: components["schemas"]["MissedTransition"][];
+        };
         WorkflowEdge: {
             from: string;
             to: string;
@@ -5543,6 +6028,12 @@ export interface components {
             /** @description With `view=row`, the task's tries, oldest first. A task with items has the one that explains its status. */
             executions?: components["schemas"]["ExecutionRow"][] | null;
         };
+        WorkflowTestReport: {
+            /** @description The workflow's tests, and the pack's test files in which no workflow can be identified. */
+            tests: components["schemas"]["TestResult"][];
+            /** @description Null if the definition is invalid. */
+            coverage: components["schemas"]["WorkflowCoverage"] | null;
+        };
         /** @description A workflow's graph, and its task instances with their times. */
         WorkflowView: {
             id: string;
@@ -5583,6 +6074,11 @@ export type AliasMatch = components['schemas']['AliasMatch'];
 export type AnnouncementEvent = components['schemas']['AnnouncementEvent'];
 export type ApiKey = components['schemas']['ApiKey'];
 export type ApiVersion = components['schemas']['ApiVersion'];
+export type ApplyChange = components['schemas']['ApplyChange'];
+export type ApplyOperation = components['schemas']['ApplyOperation'];
+export type ApplyPlan = components['schemas']['ApplyPlan'];
+export type ApplyRun = components['schemas']['ApplyRun'];
+export type ApplyStatus = components['schemas']['ApplyStatus'];
 export type Approval = components['schemas']['Approval'];
 export type AssignmentFile = components['schemas']['AssignmentFile'];
 export type AuditEntry = components['schemas']['AuditEntry'];
@@ -5597,6 +6093,8 @@ export type BulkCount = components['schemas']['BulkCount'];
 export type BulkFailure = components['schemas']['BulkFailure'];
 export type BulkOperation = components['schemas']['BulkOperation'];
 export type ChangedCollection = components['schemas']['ChangedCollection'];
+export type ChangedFile = components['schemas']['ChangedFile'];
+export type ChangedResource = components['schemas']['ChangedResource'];
 export type ClusterMember = components['schemas']['ClusterMember'];
 export type ClusterNode = components['schemas']['ClusterNode'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
@@ -5633,7 +6131,10 @@ export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues
 export type ExecutionParameters = components['schemas']['ExecutionParameters'];
 export type ExecutionRow = components['schemas']['ExecutionRow'];
 export type ExecutionTask = components['schemas']['ExecutionTask'];
+export type ExportedPack = components['schemas']['ExportedPack'];
+export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
+export type FileChangeKind = components['schemas']['FileChangeKind'];
 export type FileDifference = components['schemas']['FileDifference'];
 export type FormatVersions = components['schemas']['FormatVersions'];
 export type Histogram = components['schemas']['Histogram'];
@@ -5655,7 +6156,9 @@ export type KeyValuePair = components['schemas']['KeyValuePair'];
 export type ListedFile = components['schemas']['ListedFile'];
 export type LiveAction = components['schemas']['LiveAction'];
 export type LiveActionEvent = components['schemas']['LiveActionEvent'];
+export type ManagedKind = components['schemas']['ManagedKind'];
 export type MappingFile = components['schemas']['MappingFile'];
+export type MissedTransition = components['schemas']['MissedTransition'];
 export type NewLeader = components['schemas']['NewLeader'];
 export type NodeCordon = components['schemas']['NodeCordon'];
 export type NodeLease = components['schemas']['NodeLease'];
@@ -5676,8 +6179,11 @@ export type PackIndex = components['schemas']['PackIndex'];
 export type PackIndexHealth = components['schemas']['PackIndexHealth'];
 export type PackNode = components['schemas']['PackNode'];
 export type PackNodes = components['schemas']['PackNodes'];
+export type PackPlan = components['schemas']['PackPlan'];
+export type PackResourceKind = components['schemas']['PackResourceKind'];
 export type PackRevision = components['schemas']['PackRevision'];
 export type PackSearchResult = components['schemas']['PackSearchResult'];
+export type PackSetup = components['schemas']['PackSetup'];
 export type PackState = components['schemas']['PackState'];
 export type PackStates = components['schemas']['PackStates'];
 export type PackTree = components['schemas']['PackTree'];
@@ -5698,7 +6204,10 @@ export type RbacDefinitions = components['schemas']['RbacDefinitions'];
 export type RbacPreview = components['schemas']['RbacPreview'];
 export type ReEmittedTriggerInstance = components['schemas']['ReEmittedTriggerInstance'];
 export type RegisteredCounts = components['schemas']['RegisteredCounts'];
+export type RegisteredPacks = components['schemas']['RegisteredPacks'];
 export type ReportedNodeState = components['schemas']['ReportedNodeState'];
+export type ResourceChanges = components['schemas']['ResourceChanges'];
+export type RevisionCause = components['schemas']['RevisionCause'];
 export type RevokedTokens = components['schemas']['RevokedTokens'];
 export type Role = components['schemas']['Role'];
 export type RoleAssignment = components['schemas']['RoleAssignment'];
@@ -5746,6 +6255,9 @@ export type SsoStatus = components['schemas']['SsoStatus'];
 export type Status = components['schemas']['Status'];
 export type StatusChange = components['schemas']['StatusChange'];
 export type Tag = components['schemas']['Tag'];
+export type TestFailure = components['schemas']['TestFailure'];
+export type TestResult = components['schemas']['TestResult'];
+export type TestStatus = components['schemas']['TestStatus'];
 export type Throttle = components['schemas']['Throttle'];
 export type Timer = components['schemas']['Timer'];
 export type Token = components['schemas']['Token'];
@@ -5754,6 +6266,7 @@ export type Trace = components['schemas']['Trace'];
 export type TraceCause = components['schemas']['TraceCause'];
 export type TraceCauseKind = components['schemas']['TraceCauseKind'];
 export type TraceComponent = components['schemas']['TraceComponent'];
+export type TransferredFile = components['schemas']['TransferredFile'];
 export type TrialDecision = components['schemas']['TrialDecision'];
 export type TrialResult = components['schemas']['TrialResult'];
 export type TriedCriterion = components['schemas']['TriedCriterion'];
@@ -5768,6 +6281,7 @@ export type TriggerTypeSnapshot = components['schemas']['TriggerTypeSnapshot'];
 export type UnreportedSensor = components['schemas']['UnreportedSensor'];
 export type UpdateOutcome = components['schemas']['UpdateOutcome'];
 export type UpdatedPack = components['schemas']['UpdatedPack'];
+export type UploadedPack = components['schemas']['UploadedPack'];
 export type User = components['schemas']['User'];
 export type UserFile = components['schemas']['UserFile'];
 export type UserSession = components['schemas']['UserSession'];
@@ -5776,6 +6290,7 @@ export type WaitReason = components['schemas']['WaitReason'];
 export type WebhookSender = components['schemas']['WebhookSender'];
 export type WebhookSettings = components['schemas']['WebhookSettings'];
 export type WhileRunning = components['schemas']['WhileRunning'];
+export type WorkflowCoverage = components['schemas']['WorkflowCoverage'];
 export type WorkflowEdge = components['schemas']['WorkflowEdge'];
 export type WorkflowEngine = components['schemas']['WorkflowEngine'];
 export type WorkflowFault = components['schemas']['WorkflowFault'];
@@ -5787,6 +6302,7 @@ export type WorkflowNode = components['schemas']['WorkflowNode'];
 export type WorkflowNodeKind = components['schemas']['WorkflowNodeKind'];
 export type WorkflowStatus = components['schemas']['WorkflowStatus'];
 export type WorkflowTask = components['schemas']['WorkflowTask'];
+export type WorkflowTestReport = components['schemas']['WorkflowTestReport'];
 export type WorkflowView = components['schemas']['WorkflowView'];
 export type $defs = Record<string, never>;
 export interface operations {
@@ -6698,6 +7214,316 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    post_apply: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Directories have to be uploaded first, and replaced by the sources of their uploads. */
+                    manifest: {
+                        /** @description Tells this manifest from others that are applied to the same installation; `default` if absent. */
+                        name?: string | null;
+                        /** @default [] */
+                        packs?: {
+                            /** @description A directory relative to the manifest, such as `./shop`; the URL of a Git repository; or a name in the index. */
+                            source: string;
+                            /** @description Tag, branch or commit; the latest version if absent. */
+                            version?: string | null;
+                        }[];
+                        /**
+                         * @description Configurations by the ref of their pack. Secrets refer to the datastore: `{{ st2kv.system.NAME }}`.
+                         * @default {}
+                         */
+                        configs?: {
+                            [key: string]: {
+                                [key: string]: unknown;
+                            };
+                        };
+                        /**
+                         * @description Overrides by the ref of their pack, or `_global` for all packs.
+                         * @default {}
+                         */
+                        overrides?: {
+                            [key: string]: {
+                                actions?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                aliases?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                rules?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                sensors?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                            };
+                        };
+                        /**
+                         * @description Values of unencrypted datastore keys in the system scope, by name.
+                         * @default {}
+                         */
+                        keys?: {
+                            [key: string]: string | number | boolean;
+                        };
+                        /** @default [] */
+                        roles?: {
+                            name: string;
+                            description?: string | null;
+                            /** @default [] */
+                            permission_grants?: {
+                                /** @description `pack:acme`, `action:acme:deploy`, …; absent for global permissions. */
+                                resource_uid?: string | null;
+                                permission_types: string[];
+                            }[];
+                        }[];
+                        /**
+                         * @description Names of roles by user.
+                         * @default {}
+                         */
+                        assignments?: {
+                            [key: string]: string[];
+                        };
+                        /**
+                         * @description Names of roles by group of the directory service or identity provider.
+                         * @default {}
+                         */
+                        mappings?: {
+                            [key: string]: string[];
+                        };
+                    };
+                    /**
+                     * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
+                     * @default false
+                     */
+                    prune?: boolean;
+                    /** @description Digest of an approved plan. The run fails without changes if its own plan differs. */
+                    expected_plan?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Apply a manifest. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApplyRun"];
+                };
+            };
+        };
+    };
+    post_apply_plan: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Directories have to be uploaded first, and replaced by the sources of their uploads. */
+                    manifest: {
+                        /** @description Tells this manifest from others that are applied to the same installation; `default` if absent. */
+                        name?: string | null;
+                        /** @default [] */
+                        packs?: {
+                            /** @description A directory relative to the manifest, such as `./shop`; the URL of a Git repository; or a name in the index. */
+                            source: string;
+                            /** @description Tag, branch or commit; the latest version if absent. */
+                            version?: string | null;
+                        }[];
+                        /**
+                         * @description Configurations by the ref of their pack. Secrets refer to the datastore: `{{ st2kv.system.NAME }}`.
+                         * @default {}
+                         */
+                        configs?: {
+                            [key: string]: {
+                                [key: string]: unknown;
+                            };
+                        };
+                        /**
+                         * @description Overrides by the ref of their pack, or `_global` for all packs.
+                         * @default {}
+                         */
+                        overrides?: {
+                            [key: string]: {
+                                actions?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                aliases?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                rules?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                                sensors?: {
+                                    /** @description Applies to all resources of the kind. */
+                                    defaults?: {
+                                        enabled: boolean;
+                                    } | null;
+                                    /** @description Overrides of single resources, by name. */
+                                    exceptions?: {
+                                        [key: string]: {
+                                            enabled: boolean;
+                                        };
+                                    };
+                                } | null;
+                            };
+                        };
+                        /**
+                         * @description Values of unencrypted datastore keys in the system scope, by name.
+                         * @default {}
+                         */
+                        keys?: {
+                            [key: string]: string | number | boolean;
+                        };
+                        /** @default [] */
+                        roles?: {
+                            name: string;
+                            description?: string | null;
+                            /** @default [] */
+                            permission_grants?: {
+                                /** @description `pack:acme`, `action:acme:deploy`, …; absent for global permissions. */
+                                resource_uid?: string | null;
+                                permission_types: string[];
+                            }[];
+                        }[];
+                        /**
+                         * @description Names of roles by user.
+                         * @default {}
+                         */
+                        assignments?: {
+                            [key: string]: string[];
+                        };
+                        /**
+                         * @description Names of roles by group of the directory service or identity provider.
+                         * @default {}
+                         */
+                        mappings?: {
+                            [key: string]: string[];
+                        };
+                    };
+                    /**
+                     * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
+                     * @default false
+                     */
+                    prune?: boolean;
+                    /** @description Digest of an approved plan. The run fails without changes if its own plan differs. */
+                    expected_plan?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Plan the changes that a manifest would make. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApplyRun"];
+                };
+            };
+        };
+    };
+    get_apply_runs_id: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the plan and status of a manifest's run. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ApplyRun"];
+                };
             };
         };
     };
@@ -7880,6 +8706,28 @@ export interface operations {
             };
         };
     };
+    get_executions_id_test: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Export a workflow's execution as a test. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExportedTest"];
+                };
+            };
+        };
+    };
     get_executions_id_wait: {
         parameters: {
             query?: never;
@@ -8340,6 +9188,37 @@ export interface operations {
             };
         };
     };
+    post_packs: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Lower-case letters, digits and underscores. */
+                    ref: string;
+                    description?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Create an empty pack. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Pack"];
+                };
+            };
+        };
+    };
     get_packs_index: {
         parameters: {
             query?: never;
@@ -8431,6 +9310,10 @@ export interface operations {
                     force?: boolean | null;
                     /** @description Don't install the packs that these depend on. */
                     skip_dependencies?: boolean | null;
+                    /** @description Keep the resources whose files are gone. */
+                    keep_removed?: boolean | null;
+                    /** @description Leave resources disabled that users have disabled, unless their files' values have changed. */
+                    keep_disabled?: boolean | null;
                 };
             };
         };
@@ -8446,9 +9329,53 @@ export interface operations {
             };
         };
     };
+    post_packs_plan: {
+        parameters: {
+            query?: {
+                /** @description Include the texts of the files that differ. */
+                diff?: boolean;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Names in the index or addresses, each optionally followed by `=version`. */
+                    packs: string[];
+                    /** @description Accept packs that declare themselves incompatible, and skip files that can't be registered. */
+                    force?: boolean | null;
+                    /** @description Don't install the packs that these depend on. */
+                    skip_dependencies?: boolean | null;
+                    /** @description Keep the resources whose files are gone. */
+                    keep_removed?: boolean | null;
+                    /** @description Leave resources disabled that users have disabled, unless their files' values have changed. */
+                    keep_disabled?: boolean | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Show what installing packs would change. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackPlan"][];
+                };
+            };
+        };
+    };
     post_packs_register: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Add `changes` and `warnings` to the response. */
+                changes?: boolean;
+            };
             header?: {
                 /** @description Identifies the request, so that repeating it takes effect only once. */
                 "Idempotency-Key"?: string;
@@ -8465,6 +9392,10 @@ export interface operations {
                     packs?: string[] | null;
                     /** @description Fail at the first invalid file instead of skipping it; `true` by default. */
                     fail_on_failure?: boolean | null;
+                    /** @description Keep the resources whose files are gone. */
+                    keep_removed?: boolean | null;
+                    /** @description Leave resources disabled that users have disabled, unless their files' values have changed. */
+                    keep_disabled?: boolean | null;
                 };
             };
         };
@@ -8475,7 +9406,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["RegisteredCounts"];
+                    "application/json": components["schemas"]["RegisteredPacks"];
                 };
             };
         };
@@ -8506,6 +9437,43 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["PackExecution"];
+                };
+            };
+        };
+    };
+    post_packs_uploads: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    files: {
+                        /** @description Relative to the pack. */
+                        path: string;
+                        /** @description In Base64. */
+                        content?: string | null;
+                        target?: string | null;
+                    }[];
+                    /** @description The commit that the files come from, for the pack's history. */
+                    commit?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Upload a pack's files for an installation. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UploadedPack"];
                 };
             };
         };
@@ -8551,6 +9519,26 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["PackFile"][];
+                };
+            };
+        };
+    };
+    get_packs_views_setup: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the icons and missing configuration of packs. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PackSetup"][];
                 };
             };
         };
@@ -8619,6 +9607,53 @@ export interface operations {
             };
         };
     };
+    get_packs_ref_drift: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the files that were edited since a pack was installed. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChangedFile"][];
+                };
+            };
+        };
+    };
+    get_packs_ref_export: {
+        parameters: {
+            query?: {
+                /** @description Id of a revision; the current one by default. */
+                revision?: string;
+            };
+            header?: never;
+            path: {
+                ref: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get all files of a pack or of one of its revisions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExportedPack"];
+                };
+            };
+        };
+    };
     put_packs_ref_files: {
         parameters: {
             query?: never;
@@ -8642,6 +9677,8 @@ export interface operations {
                     } | null;
                     /** @description Id of a former revision, whose files first replace all others. */
                     revision?: string | null;
+                    /** @description Keep the resources whose files are gone. */
+                    keep_removed?: boolean | null;
                 };
             };
         };
@@ -8703,7 +9740,10 @@ export interface operations {
     };
     get_packs_ref_revisions_id_diff: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Id of the revision to compare with; the current one by default. */
+                to?: string;
+            };
             header?: never;
             path: {
                 ref: string;
@@ -10190,6 +11230,50 @@ export interface operations {
             };
         };
     };
+    get_schemas: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the kinds of files that have a JSON Schema. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": string[];
+                };
+            };
+        };
+    };
+    get_schemas_kind: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                kind: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the JSON Schema of a kind of file. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": {
+                        [key: string]: unknown;
+                    };
+                };
+            };
+        };
+    };
     post_secrets_rotate: {
         parameters: {
             query?: never;
@@ -11494,7 +12578,10 @@ export interface operations {
     };
     post_workflows_inspect: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Also returns likely mistakes in an Orquesta workflow, with the severity `warning`. */
+                warnings?: boolean;
+            };
             header?: {
                 /** @description Identifies the request, so that repeating it takes effect only once. */
                 "Idempotency-Key"?: string;
@@ -11515,6 +12602,38 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["WorkflowFault"][];
+                };
+            };
+        };
+    };
+    post_workflows_test: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Ref of an Orquesta workflow's action. */
+                    action: string;
+                    /** @description Text of a definition to test instead of the saved one. */
+                    definition?: string | null;
+                };
+            };
+        };
+        responses: {
+            /** @description Run a workflow's tests. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkflowTestReport"];
                 };
             };
         };
