@@ -311,7 +311,10 @@ it("says who was faster with the answer to an inquiry", async () => {
 });
 
 it("counts an inquiry as soon as it is asked", async () => {
-  const { context, page } = await visit(browser, "/executions", signedIn);
+  // Without polling, only the event stream can update the count.
+  const { context, page } = await visit(browser, "/executions", signedIn, page =>
+    page.addInitScript("window.setInterval = () => 0"),
+  );
   await page.getByText("Healthy").waitFor();
   const link = page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Inquiries/ });
   const count = async (): Promise<number> => Number((await link.textContent())?.replace(/\D/g, ""));
@@ -320,8 +323,7 @@ it("counts an inquiry as soon as it is asked", async () => {
   const before = waiting.filter(inquiry => inquiry.may_answer).length;
   await expect.poll(count, { timeout: TIMEOUT }).toBe(before);
   await start(api, "core.ask", { schema: { type: "object", properties: {} } });
-  // The page also looks once a minute.
-  await expect.poll(count, { timeout: 45_000 }).toBe(before + 1);
+  await expect.poll(count, { timeout: TIMEOUT }).toBe(before + 1);
   await context.close();
 });
 

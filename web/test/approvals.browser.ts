@@ -81,12 +81,12 @@ it("links the approvals of items from every workflow above them", async () => {
       "orquesta",
       JSON.stringify({ version: "1.0", tasks: { [name]: task } }),
     );
-  await define("each_host", {
+  await define("reboot_hosts", {
     with: "<% list(db1, db2) %>",
     action: "core.approve",
     input: { title: "Reboot <% item() %>?" },
   });
-  await define("each_zone", { action: "acme.each_host" });
+  await define("each_zone", { action: "acme.reboot_hosts" });
   await define("patch_all", { action: "acme.each_zone" });
   const root = await start(api, "acme.patch_all", {});
   const { context, page, faults } = await visit(
@@ -105,7 +105,7 @@ it("links the approvals of items from every workflow above them", async () => {
     ).sort();
   await expect.poll(titles).toEqual(["Reboot db1?", "Reboot db2?"]);
   await picture(page, "nested-approvals");
-  for (const action of ["acme.each_host", "acme.each_zone"]) {
+  for (const action of ["acme.reboot_hosts", "acme.each_zone"]) {
     const [nested] = await call<{ id: string }[]>(api, "GET", `/executions?action=${action}`);
     await page.goto(`/executions/${nested?.id}`);
     await expect.poll(titles).toEqual(["Reboot db1?", "Reboot db2?"]);

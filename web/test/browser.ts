@@ -154,10 +154,22 @@ export async function checkAccessibility(page: Page): Promise<void> {
   await expect.poll(find, { timeout: TIMEOUT }).toEqual([]);
 }
 
-/** Keeps a picture of the page, for people to look at. */
+/** Keeps a picture of the page, for people to look at; with `SQUALL_TEST_LAYOUTS`, also in each theme and width. */
 export async function picture(page: Page, name: string): Promise<void> {
   mkdirSync(SHEETS, { recursive: true });
   await page.screenshot({ path: join(SHEETS, `${name}.png`) });
+  const viewport = page.viewportSize();
+  if (!process.env.SQUALL_TEST_LAYOUTS || !viewport) return;
+  const wasDark = await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches);
+  for (const width of [375, 1440]) {
+    await page.setViewportSize({ width, height: 900 });
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await page.screenshot({ path: join(SHEETS, `layouts/${name}-${width}-${colorScheme}.png`) });
+    }
+  }
+  await page.setViewportSize(viewport);
+  await page.emulateMedia({ colorScheme: wasDark ? "dark" : "light" });
 }
 
 interface Area {
