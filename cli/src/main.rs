@@ -32,6 +32,7 @@ mod pack_progress;
 mod pack_test;
 mod packs;
 mod params;
+mod pools;
 mod prompt;
 mod resource_commands;
 mod resources;

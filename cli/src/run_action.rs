@@ -46,8 +46,9 @@ pub fn re_run_command() -> Command {
     Command::new("re-run", "Run an execution's action again", args, re_run)
 }
 
-fn start_options() -> [Arg; 2] {
+fn start_options() -> [Arg; 3] {
     [
+        option("--pool", "Run the action on a node of this pool"),
         flag("-a --async", "Don't wait for the execution to complete"),
         flag("-e --inherit-env", "Pass the variables of this environment in the parameter env"),
     ]
@@ -82,6 +83,7 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         context: trace.map(|trace| Map::from_iter([("trace_context".to_owned(), trace)])),
         delay: context.unsigned("delay")?,
         user: matches.text("user"),
+        pool: matches.text("pool"),
         ..NewExecution::default()
     };
     match context.client.document(CreateExecution.body(&execution)).await {
@@ -147,6 +149,7 @@ async fn re_run(context: &Context) -> Result<()> {
     }
     let mut options =
         RerunOptions { parameters: Some(parameters), delay: context.unsigned("delay")?, ..RerunOptions::default() };
+    options.pool = matches.text("pool");
     if !tasks.is_empty() {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
@@ -158,6 +161,7 @@ async fn re_run(context: &Context) -> Result<()> {
 /// Continues after the start: prints the output, waits for the completion, or only prints how to get the result.
 async fn follow(context: &Context, started: Value, waits: bool) -> Result<()> {
     let id = value::text(&started, "id").to_owned();
+    crate::pools::warn_if_unserved(context, &started).await;
     let tailed = context.matches.has("tail");
     let waits = waits && !context.matches.has("async");
     if tailed {

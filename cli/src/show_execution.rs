@@ -32,6 +32,7 @@ pub fn options() -> Vec<Arg> {
 
 /// Prints an execution in the way that the options request.
 pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapsed: &str) -> Result<()> {
+    crate::pools::warn_if_unserved(context, document).await;
     let matches = &context.matches;
     let style = &context.style;
     if let Some(key) = matches.one("key") {
@@ -57,7 +58,7 @@ pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapse
     let names = match asked {
         Some(names) => names,
         None if context.everything() => value::ordered(document, defaults),
-        None => defaults.to_vec(),
+        None => defaults.iter().copied().chain(document.get("pool").map(|_| "pool")).collect(),
     };
     let for_people = || match matches.has("detail") {
         true => execution::detail(document, &names, style, elapsed),

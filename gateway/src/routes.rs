@@ -5,9 +5,10 @@ use std::sync::LazyLock;
 use http::Method;
 
 use crate::api::{
-    actions, aliases, apikeys, apply, audit, chat, cluster, configs, executions, file_schemas, inquiries, keys, pack_setup, packs, policies,
-    purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types, sensor_types, service_registry, traces,
-    trigger_instances, triggers, users, webhooks, workflow_tests, workflows,
+    actions, aliases, apikeys, apply, audit, chat, cluster, configs, executions, file_schemas, inquiries, keys,
+    pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types,
+    secret_references, sensor_types, service_registry, traces, trigger_instances, triggers, users, webhooks,
+    workflow_tests, workflows,
 };
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
 use crate::http::Route;
@@ -34,6 +35,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         rbac::routes,
         service_registry::routes,
         cluster::routes,
+        pools::routes,
         audit::routes,
         purge::routes,
         actions::routes,
@@ -43,6 +45,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         aliases::routes,
         sensor_types::routes,
         configs::routes,
+        secret_references::routes,
         apply::routes,
         policies::routes,
         rules::routes,

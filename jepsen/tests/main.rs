@@ -6,6 +6,7 @@ mod alerts;
 mod cluster;
 mod cluster_members;
 mod cluster_packs;
+mod cluster_pools;
 mod cluster_rbac;
 mod cluster_sensors;
 mod cluster_servers;

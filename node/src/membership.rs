@@ -158,7 +158,7 @@ fn options(data: &DataDir, name: &str, config: &Config) -> Result<Options> {
         election_max: raft.election_max.0,
         lease: raft.lease.0.max(minimum_lease),
         session_ttl: raft.session_ttl.0.max(minimum_ttl),
-        roles: roles.chain(only).collect(),
+        roles: roles.chain(only).chain(crate::pools::session_roles(config)).collect(),
         duties: Duty::ALL.into_iter().filter(is_accepted).collect(),
         cluster: cluster(config)?,
         ..Options::new(data.raft(), name)
@@ -169,7 +169,7 @@ fn options(data: &DataDir, name: &str, config: &Config) -> Result<Options> {
 pub fn cluster(config: &Config) -> Result<Option<ClusterOptions>> {
     let section = &config.cluster;
     let Some(listen) = section.listen else { return Ok(None) };
-    // Unless other paths are given, a join token's certificates are stored in the data directory.
+    // Unless other paths are given, certificates that the node requests or issues are stored in the data directory.
     let file = |path: &Option<PathBuf>, name: &str| {
         path.clone().unwrap_or_else(|| config.node.data_dir.join("pki").join(name))
     };
@@ -179,13 +179,15 @@ pub fn cluster(config: &Config) -> Result<Option<ClusterOptions>> {
         key: file(&section.key_file, "key.pem"),
     };
     let join_token = read_secret("cluster.join_token", &section.join_token, &section.join_token_file);
-    let advertise = section.advertise.clone().unwrap_or_else(|| listen.to_string());
+    let advertise = section.advertised().unwrap_or_else(|| listen.to_string());
     Ok(Some(ClusterOptions {
         bootstrap_expect: section.bootstrap_expect,
         voter: config.node.has(Role::Raft),
         max_voters: section.max_voters,
         join_token: config.located(join_token)?.map(Secret::new),
         ca_key: section.ca_key_file.clone(),
+        is_self_issued: section.is_self_issued(),
+        ephemeral_timeout: section.ephemeral.then_some(section.ephemeral_timeout.0),
         ..ClusterOptions::new(listen, advertise, tls, section.peers.clone())
     }))
 }

@@ -24,7 +24,7 @@ use scheduler::{
     RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings, TimerStats, run_backup_scheduler,
     run_dead_letter_handler, run_garbage_collector, run_notifier, run_rules_engine, run_scheduler, run_timers,
 };
-use sensors::{SensorContainer, SensorOptions, restrict_to_python_nodes, watch_enabled_sensors};
+use sensors::{SensorContainer, SensorOptions, restrict_to_pools, restrict_to_python_nodes, watch_enabled_sensors};
 use telemetry::Exporter;
 use tokio::net::UnixListener;
 use tokio::task::{JoinError, JoinSet};
@@ -33,14 +33,15 @@ use tokio_util::task::TaskTracker;
 
 use crate::action_users::ActionUsers;
 use crate::cluster::store_owner::Ownership;
-use crate::cluster::{cordon, revocations};
+use crate::cluster::{cordon, former_nodes, revocations};
 use crate::command::ExitError;
 use crate::config::{Backend, Config, Mode, Role, chat_options, sso_options};
-use crate::data_dir::DataDir;
+use crate::data_dir::{ADMIN, DataDir};
 use crate::health::NodeReadiness;
 use crate::key_files::KeyFiles;
 use crate::listen::Addresses;
 use crate::membership::Membership;
+use crate::mounted::MountedFiles;
 use crate::node_state::report_node_state;
 use crate::public_names::PublicNames;
 use crate::telemetry::Telemetry;
@@ -145,6 +146,7 @@ impl Roles {
         wiring: &RoleContext<'_>,
         ownership: Option<Ownership>,
         exporter: Option<Exporter>,
+        mounted: MountedFiles,
         listeners: Vec<(Socket, Mount)>,
         local: Option<UnixListener>,
     ) -> Result<Self> {
@@ -160,6 +162,10 @@ impl Roles {
         roles
             .after
             .run("catalog", |cancel| async move { followed.catalog.follow(followed.bus.as_ref(), cancel).await });
+        if services.secret_resolver.has_sources() {
+            let services = (*services).clone();
+            roles.after.run_until_stopped("secret sources", async move { services.secret_resolver.keep_alive().await });
+        }
         roles.after.run("dead letters", |cancel| run_dead_letter_handler((*services).clone(), cancel));
 
         if services.key_distribution.is_some() {
@@ -226,7 +232,21 @@ impl Roles {
         roles
             .turns
             .run_until_stopped("cordon", cordon::follow(services.clone(), membership.clone(), readiness.clone()));
+        if !mounted.is_empty() {
+            let _ = readiness.mounted_files.set(mounted.summary());
+            roles.turns.run_until_stopped("mounted files", mounted.follow());
+        }
+        if config.cluster.ephemeral {
+            let (cancel, group) = (roles.turns.cancel.clone(), group.clone());
+            roles.turns.spawn("membership", async move {
+                match cancel.run_until_cancelled(group.removed()).await {
+                    Some(()) => bail!("this ephemeral node was removed from the group; restart it to join again"),
+                    None => Ok(()),
+                }
+            });
+        }
         if config.cluster.is_on() {
+            roles.turns.run_until_stopped("former nodes", former_nodes::run(store.clone(), group.clone()));
             roles.after.run_until_stopped("revocations", revocations::run(store.clone(), group.clone()));
             let (services, node, readiness) = ((*services).clone(), config.node_name(), readiness.clone());
             roles.after.run_until_stopped("node state", report_node_state(services, node, readiness));
@@ -338,6 +358,7 @@ fn start_sensors(wiring: &RoleContext<'_>, python: PythonOptions, roles: &mut Ro
     roles.turns.run("wanted sensors", |cancel| async move {
         let logged = Mutex::new(String::new());
         let (store, membership, partition, logged) = (services.store.as_ref(), &membership, &partition, &logged);
+        let services = &*services;
         let want = |mut refs: BTreeSet<String>| {
             // These count whether they are enabled or not.
             refs.extend(membership.dedicated_sensors());
@@ -349,6 +370,9 @@ fn start_sensors(wiring: &RoleContext<'_>, python: PythonOptions, roles: &mut Ro
                         tracing::error!(error, "can't read the sensor partition; assignments are unchanged");
                     }
                 })?;
+                if let Some(nodes) = membership.sensor_pools() {
+                    restrict_to_pools(services, &refs, &nodes, &mut pins).await.map_err(|error| error.to_string())?;
+                }
                 if let Some(nodes) = membership.python_nodes() {
                     let restricted = restrict_to_python_nodes(store, &refs, &nodes, &mut pins).await;
                     restricted.map_err(|error| error.to_string())?;
@@ -356,7 +380,12 @@ fn start_sensors(wiring: &RoleContext<'_>, python: PythonOptions, roles: &mut Ro
                 membership.group.want_sensors(refs, pins).await.map_err(|error| error.to_string())
             }
         };
-        watch_enabled_sensors(store, services.bus.as_ref(), want, cancel).await;
+        loop {
+            tokio::select! {
+                () = membership.sensor_pools_changed(membership.sensor_pools()) => {}
+                () = watch_enabled_sensors(store, services.bus.as_ref(), want, cancel.clone()) => return,
+            }
+        }
     });
 }
 
@@ -467,9 +496,11 @@ fn auth_options(wiring: &RoleContext<'_>) -> Result<AuthOptions> {
     let RoleContext { config, access, data, .. } = *wiring;
     let given = &config.auth;
     let backend: Arc<dyn AuthBackend> = match given.backend {
-        Backend::FlatFile => {
-            Arc::new(HtpasswdBackend::new(given.htpasswd_file.clone().unwrap_or_else(|| data.htpasswd())))
-        }
+        Backend::FlatFile => Arc::new(match (&given.htpasswd_file, &given.admin_password_file) {
+            (Some(users), Some(_)) => HtpasswdBackend::new(users).with_user_from(ADMIN, data.htpasswd()),
+            (Some(users), None) => HtpasswdBackend::new(users),
+            (None, _) => HtpasswdBackend::new(data.htpasswd()),
+        }),
         Backend::Ldap => {
             let options = config.located(given.ldap_options())?;
             Arc::new(LdapBackend::new(options).with_context(|| config.section("auth.ldap"))?)

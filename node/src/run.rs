@@ -26,6 +26,7 @@ use crate::data_dir::{ADMIN, AdminPassword, DataDir};
 use crate::health::NodeReadiness;
 use crate::listen::{self, Ports};
 use crate::membership::Membership;
+use crate::mounted::MountedFiles;
 use crate::node_report::publish_node_report;
 use crate::pack_watch::{self, WatchedPack};
 use crate::public_names::PublicNames;
@@ -50,7 +51,8 @@ pub struct RunOptions {
 }
 
 /// Runs a node until it is told to stop. Everything that it started has ended when this returns.
-pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
+pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
+    config.telemetry = config.located(config.telemetry.with_secrets())?;
     config.limits.apply();
     let stop = signals::stop_requested()?;
     let users = ActionUsers::find(&config).await?;
@@ -69,8 +71,20 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
             return Ok(());
         }
     };
-    let NodeResources { domain, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk } =
-        prepared;
+    let NodeResources {
+        domain,
+        store,
+        bus,
+        workflow,
+        membership,
+        ownership,
+        cordoned_at,
+        data,
+        tokens,
+        admin,
+        sdk,
+        mounted,
+    } = prepared;
     let NodeServices { services, workflows, access, key_files, exporter } = domain;
 
     let readiness = Arc::new(NodeReadiness::new(services.clone(), workflow.clone(), membership.clone()));
@@ -99,7 +113,7 @@ pub async fn run(config: Config, extras: RunOptions) -> Result<()> {
         tokens,
         sdk,
     };
-    let mut roles = Roles::start(&wiring, ownership, exporter, listeners, local)?;
+    let mut roles = Roles::start(&wiring, ownership, exporter, mounted, listeners, local)?;
     let begin = async { tokio::join!(membership.begin(), publish_node_report(&services, &config, &name, &addresses)) };
     stop.run_until_cancelled(begin).await;
     let has_demo = extras.demo && console::register_demo(&services).await;
@@ -166,6 +180,7 @@ struct NodeResources {
     tokens: ActionTokens,
     admin: AdminPassword,
     sdk: PathBuf,
+    mounted: MountedFiles,
 }
 
 /// Opens everything in the data directory and connects to the servers. The parts run side by side, so a start takes as
@@ -180,9 +195,11 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     .await??;
     let name = config.node_name();
 
+    let password = secrets::given_password(config)?;
     let own = (!config.cluster.is_on()).then(|| {
         let (data, key_path) = (data.clone(), config.keyvalue.encryption_key_path.clone());
-        tokio::task::spawn_blocking(move || secrets::load_local(&data, key_path.as_deref()))
+        let password = password.clone();
+        tokio::task::spawn_blocking(move || secrets::load_local(&data, key_path.as_deref(), password.as_deref()))
     });
     let root = data.root.clone();
     let unpacked = tokio::task::spawn_blocking(move || -> Result<_> {
@@ -208,13 +225,14 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
                 let read = || revocations::stored(&*store);
                 revoked = retry_until_ready(board, "store", StoreError::is_retryable, read).await?;
             }
+            board.set("raft", Err("waiting for the group to answer".to_owned()));
         }
         let membership = Arc::new(Membership::open(&data, &name, config, revoked).await?);
         let secrets = match own {
             Some(own) => own.await??,
             None => {
                 board.set("raft", Err("waiting for the group to answer".to_owned()));
-                secrets::load_shared(&membership, &data, config.keyvalue.encryption_key_path.clone()).await?
+                secrets::load_shared(&membership, &data, config.keyvalue.encryption_key_path.clone(), password).await?
             }
         };
         board.set("raft", Ok(()));
@@ -235,10 +253,27 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
         false => Some(Ownership::acquire(services, &membership, &data.raft(), board).await?),
     };
     bootstrap(services, system_packs, &data, board).await?;
+    let mounted = Box::pin(MountedFiles::load(config, &domain, &data)).await;
     check_store(config, services.store.as_ref(), board).await?;
+    if crate::pools::serves_pools(config) {
+        retry_until_ready(board, "store", StoreError::is_retryable, || domain::pools::register(services)).await?;
+    }
     let read_cordon = || cordon::read(&*services.store, &name);
     let cordoned_at = retry_until_ready(board, "store", StoreError::is_retryable, read_cordon).await?;
-    Ok(NodeResources { domain, store, bus, workflow, membership, ownership, cordoned_at, data, tokens, admin, sdk })
+    Ok(NodeResources {
+        domain,
+        store,
+        bus,
+        workflow,
+        membership,
+        ownership,
+        cordoned_at,
+        data,
+        tokens,
+        admin,
+        sdk,
+        mounted,
+    })
 }
 
 /// Registers the system packs. If the store becomes unavailable meanwhile, waits for it.
@@ -314,6 +349,8 @@ pub fn settings(config: &Config, data: &DataDir, system_packs: &std::path::Path)
         databases_can_diverge: !config.store.is_embedded()
             || !config.workflow.is_embedded()
             || data.root.join(backup::DIVERGED).exists(),
+        pools: config.runners.pools.clone(),
+        pool_timeout: config.runners.pool_timeout.0,
         filter_executions: config.rbac.filter_executions,
         max_user_datastore_size: config.keyvalue.max_user_size,
         ..Settings::default()

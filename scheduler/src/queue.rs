@@ -27,7 +27,7 @@ pub(crate) async fn pause(duration: Duration, cancel: &CancellationToken) -> boo
 /// Returns the execution of a job: the copy that the sender attached, else from the store.
 pub(crate) async fn execution_of(services: &Services, job: &Job) -> Result<Option<Arc<Versioned<Execution>>>> {
     match job {
-        Job::Execution { id, hint } => Ok(jobs::load(services, *id, hint.as_ref()).await?),
+        Job::Execution { id, hint, .. } => Ok(jobs::load(services, *id, hint.as_ref()).await?),
         Job::TriggerInstance { .. } => Ok(None),
     }
 }
@@ -101,7 +101,7 @@ mod tests {
         let mut jobs = bus.consume(Queue::Rules, 1).await.unwrap();
         let mut dead_letters = bus.dead_letters().unwrap();
         let id = Id::of_content(b"job");
-        bus.enqueue(Queue::Rules, Job::TriggerInstance { id, hint: None }).await.unwrap();
+        bus.enqueue(Queue::Rules, Job::TriggerInstance { id, hint: None, route: Default::default() }).await.unwrap();
         for (error, is_given_up) in [
             (DomainError::Store(StoreError::Unavailable("away".to_owned())), false),
             (DomainError::Store(StoreError::Full("no space".to_owned())), false),

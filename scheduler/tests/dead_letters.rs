@@ -23,7 +23,7 @@ async fn poisoned(bus: &RabbitBus, consumer: &mut Consumer, queue: Queue, job: J
 }
 
 fn execution(id: Id) -> Job {
-    Job::Execution { id, hint: None }
+    Job::Execution { id, hint: None, route: Default::default() }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -53,7 +53,13 @@ async fn jobs_that_nobody_can_do_fail_what_they_are_about() {
 
     let instance = bench.event(json!({})).await;
     let mut consumer = bus.consume(Queue::Rules, 1).await.unwrap();
-    poisoned(&bus, &mut consumer, Queue::Rules, Job::TriggerInstance { id: instance.id, hint: None }).await;
+    poisoned(
+        &bus,
+        &mut consumer,
+        Queue::Rules,
+        Job::TriggerInstance { id: instance.id, hint: None, route: Default::default() },
+    )
+    .await;
     eventually("the trigger instance failed", || async {
         let found = bench.store.read::<TriggerInstance>(instance.id).await.unwrap().unwrap();
         (found.status == InstanceStatus::ProcessingFailed).then_some(())

@@ -138,7 +138,8 @@ async fn the_action_trigger_fires_once_while_a_rule_wants_it() {
     for pending in [true, false] {
         let mut again = stored.clone();
         again.doc.postrun_pending = pending;
-        let job = bus::Job::Execution { id: heard.id, hint: Some(std::sync::Arc::new(again)) };
+        let job =
+            bus::Job::Execution { id: heard.id, hint: Some(std::sync::Arc::new(again)), route: Default::default() };
         bench.services.bus.enqueue(bus::Queue::PostRun, job).await.unwrap();
     }
     eventually("it was looked at", || async {

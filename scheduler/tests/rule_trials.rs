@@ -127,7 +127,8 @@ async fn add_rules(bench: &Bench, random: &mut Random, trigger: &str) -> Vec<Arc
         // The API refuses a pattern of null.
         input.rule.criteria.retain(|_, criterion| !criterion["pattern"].is_null());
         if random.0.random_ratio(1, 10) {
-            input.rule.rule_type = Invocation { reference: "backstop".to_owned(), parameters: Object::new() };
+            input.rule.rule_type =
+                Invocation { reference: "backstop".to_owned(), parameters: Object::new(), pool: None };
         }
         rules.push(Arc::new(bench.add_rule(input).await));
     }

@@ -79,9 +79,14 @@ async fn repeating_an_instance_changes_nothing() {
     }
     let instance = bench.event(json!({"n": 1})).await;
     for _ in 0..20 {
-        let job = Job::TriggerInstance { id: instance.id, hint: Some(instance.clone()) };
+        let job = Job::TriggerInstance { id: instance.id, hint: Some(instance.clone()), route: Default::default() };
         bench.services.bus.enqueue(Queue::Rules, job).await.unwrap();
-        bench.services.bus.enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: None }).await.unwrap();
+        bench
+            .services
+            .bus
+            .enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: None, route: Default::default() })
+            .await
+            .unwrap();
     }
     let roles = [engine(&bench), engine(&bench)];
     bench.processed(instance.id).await;
@@ -100,7 +105,7 @@ async fn repeating_an_instance_changes_nothing() {
 async fn backstops_fire_only_if_nothing_else_matched() {
     let bench = Bench::new().await;
     let mut backstop = Bench::rule("backstop", "t.event", json!({}), "p.noop", json!({}));
-    backstop.rule.rule_type = Invocation { reference: "backstop".to_owned(), parameters: Object::new() };
+    backstop.rule.rule_type = Invocation { reference: "backstop".to_owned(), parameters: Object::new(), pool: None };
     bench.add_rule(backstop).await;
     let criteria = json!({"trigger.n": {"type": "eq", "pattern": 1}});
     bench.add_rule(Bench::rule("standard", "t.event", criteria, "p.noop", json!({}))).await;

@@ -72,7 +72,12 @@ async fn jobs_that_fail_hold_up_no_others() {
         let mut batch = Batch::new();
         batch.writes.push(Write::Insert { collection, id, body: "{}".to_owned(), keys, or_ignore: false });
         bench.store.commit(batch).await.unwrap();
-        bench.services.bus.enqueue(Queue::Schedule, Job::Execution { id, hint: None }).await.unwrap();
+        bench
+            .services
+            .bus
+            .enqueue(Queue::Schedule, Job::Execution { id, hint: None, route: Default::default() })
+            .await
+            .unwrap();
     }
     let last = bench.request("p.noop", json!({})).await;
     let role = scheduler(&bench);
@@ -309,7 +314,12 @@ async fn a_waiter_keeps_the_key_that_an_earlier_version_gave_it() {
     let mut jobs = bench.services.bus.consume(Queue::Schedule, 1).await.unwrap();
     jobs.next().await.unwrap().ack();
     drop(jobs);
-    bench.services.bus.enqueue(Queue::Schedule, Job::Execution { id: waiter.id, hint: None }).await.unwrap();
+    bench
+        .services
+        .bus
+        .enqueue(Queue::Schedule, Job::Execution { id: waiter.id, hint: None, route: Default::default() })
+        .await
+        .unwrap();
     let role = scheduler(&bench);
     let (_runner, seen) = run_actions(&bench.services, 4, Duration::ZERO);
     seen.lock().held = true;

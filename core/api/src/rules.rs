@@ -81,7 +81,7 @@ pub struct Rule {
 impl Rule {
     /// Converts a stored rule, without masking its secrets.
     pub fn new(rule: model::Rule, trigger: Option<&model::Trigger>) -> Self {
-        let Invocation { reference, parameters } = rule.action;
+        let Invocation { reference, parameters, pool } = rule.action;
         Self {
             id: rule.id,
             uid: rule.uid,
@@ -101,6 +101,7 @@ impl Rule {
             action: RuleAction {
                 reference,
                 parameters: ExecutionParameters::ByName(parameters.into()),
+                pool,
                 description: None,
             },
             enabled: rule.enabled,
@@ -131,6 +132,8 @@ pub struct RuleAction {
     pub reference: String,
     /// Secrets are masked unless an administrator asks for them.
     pub parameters: ExecutionParameters,
+    /// Pool that runs the action: a name or a template.
+    pub pool: Option<String>,
     /// Description of the action; only in views.
     pub description: Option<String>,
 }

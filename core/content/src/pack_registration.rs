@@ -213,6 +213,7 @@ impl<'a> PackRegistration<'a> {
     async fn manifest(&self) -> Result<()> {
         self.overrides.clone()?;
         let pack = self.pack()?;
+        domain::pools::require_support(self.services, pack.pool.is_some())?;
         self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack, self.dry).await
     }
 
@@ -277,6 +278,12 @@ impl<'a> PackRegistration<'a> {
             Kind::Rule => self.reject_duplicates::<Rule>(file, &query).await?,
             _ => {}
         }
+        let has_pool = match main {
+            PackResource::Action(action) => action.pool.is_some(),
+            PackResource::Sensor(sensor) => sensor.pool.is_some(),
+            _ => false,
+        };
+        domain::pools::require_support(services, has_pool)?;
         for mut resource in resources {
             if self.kept_disabled.contains(&resource.key()) {
                 resource.disable();

@@ -76,6 +76,7 @@ pub async fn execution_parts(
         log: if wants("log") { log(execution, options.fresh) } else { Vec::new() },
         result_size: Some(execution.result_size).filter(|size| *size > 0),
         delay: execution.delay.filter(|delay| *delay > 0),
+        pool: execution.pool.unless_default().map(str::to_owned),
         parent: execution.parent,
         workflow_execution: execution.workflow_execution,
         task_execution: execution.task_execution,

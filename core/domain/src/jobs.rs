@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use budget::json::{footprint, measure, object_footprint};
+use bus::{Job, Route};
 use model::{Execution, Id, Resource, ResultValue, TriggerInstance, Versioned};
 use store::{Document, StoreError};
 
@@ -52,6 +53,16 @@ impl JobDocument for Execution {
         let follow_up = self.notify.as_ref().map_or(0, footprint) + self.callback.as_ref().map_or(0, object_footprint);
         object_footprint(&self.parameters) + self.context.footprint() + result + cause + follow_up
     }
+}
+
+pub fn execution_job(execution: Arc<Versioned<Execution>>) -> Job {
+    let route = Route { pool: execution.pool.clone() };
+    Job::Execution { id: execution.id, hint: hint(execution), route }
+}
+
+pub fn instance_job(instance: Arc<Versioned<TriggerInstance>>) -> Job {
+    let route = Route::default();
+    Job::TriggerInstance { id: instance.id, hint: hint(instance), route }
 }
 
 /// Returns the document if it is small enough to go with its job.

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::datastore::DatastoreCaller;
 use crate::executions::{ExecutionRequest, Origin, ParameterSource, PreparedExecution, prepare, rights};
+use crate::pools::PoolRequest;
 use crate::rendering::render_for;
 use crate::token_permissions::PERMISSIONS;
 use crate::{DomainError, Result, Services};
@@ -61,6 +62,7 @@ pub(crate) fn request_with(
         source: ParameterSource::Authors(owner(services, rule).into_iter().collect()),
         action: rule.action.reference.clone(),
         parameters: rule.action.parameters.clone(),
+        pool: PoolRequest::new(rule.action.pool.clone()),
         context,
         // The sender of an event chooses the tag of its trace.
         untrusted: UntrustedText { in_context: true, ..UntrustedText::default() },

@@ -166,6 +166,7 @@ pub fn check_criteria(rule: &Rule) -> Result<()> {
 
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
+    crate::pools::require_support(services, input.rule.action.pool.is_some())?;
     if !input.rule.flow.is_empty() {
         services.require_upgraded_nodes("The flow control of rules")?;
     }
@@ -303,7 +304,7 @@ async fn keep_secrets(services: &Services, old: &Rule, rule: &mut Rule) -> Resul
     let (known, given) = (&old.action.parameters, &rule.action.parameters);
     let is_masked = |name: &&String| shown.get(*name) == given.get(*name) && known.get(*name) != given.get(*name);
     let Some(name) = given.keys().find(is_masked) else { return Ok(()) };
-    if rule.action.reference != old.action.reference || *given != shown {
+    if rule.action.reference != old.action.reference || rule.action.pool != old.action.pool || *given != shown {
         return Err(DomainError::Invalid(format!(
             "The action's parameter \"{name}\" is masked: provide its value, or leave the rest of the action \
              unchanged."

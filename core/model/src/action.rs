@@ -65,6 +65,8 @@ pub struct Action {
     #[serde(default = "yes")]
     pub enabled: bool,
     pub runner_type: String,
+    /// Pool that runs the action: a name or a template.
+    pub pool: Option<String>,
     /// Relative to `<pack>/actions/`.
     #[serde(default)]
     pub entry_point: String,

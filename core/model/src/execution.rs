@@ -13,6 +13,7 @@ use crate::context::ExecutionContext;
 use crate::id::Id;
 use crate::names::named_enum;
 use crate::permit::GrantedPermit;
+use crate::pool::PoolName;
 use crate::resource::{Object, index, index_including_missing, index_of_values, resource, unique};
 use crate::result_value::ResultValue;
 use crate::status::Status;
@@ -52,6 +53,16 @@ pub struct ExternalWork {
     /// Number of times that a runner was to ask about the work.
     #[serde(default)]
     pub checks: u32,
+}
+
+/// An execution's wait for an unavailable source of external secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SecretWait {
+    pub reason: String,
+    pub since: Timestamp,
+    pub retry_at: Timestamp,
+    /// The execution fails if the source is still unavailable then.
+    pub deadline: Timestamp,
 }
 
 /// The rule that started the execution, and its trigger: snapshots of them at that moment.
@@ -151,6 +162,8 @@ pub struct Execution {
     /// Keys of the concurrency policies whose permits a delayed execution waits for.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waits_for: Vec<String>,
+    /// Set from the first failure to read its external secrets until the claim.
+    pub secret_wait: Option<Box<SecretWait>>,
     /// For a workflow that is re-run from some of its tasks: values that replace those of their inputs, by task.
     #[serde(default, skip_serializing_if = "Object::is_empty")]
     pub task_input: Object,
@@ -164,6 +177,12 @@ pub struct Execution {
     pub released_at: Option<Timestamp>,
     /// Set for workflows, and for those of their tasks whose packs have a pinned revision.
     pub pinned: Option<Box<crate::PinnedRevisions>>,
+    /// Only nodes of this pool run the execution.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub pool: PoolName,
+    /// Set if the request, task or rule named the pool, which re-runs then keep.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_pool_requested: bool,
 }
 
 /// Latest workflow revisions that an execution has applied. Messages of workflows arrive in any order, after crashes
@@ -253,7 +272,8 @@ impl Execution {
     }
 
     pub fn earliest_start(&self) -> Timestamp {
-        self.start_timestamp.saturating_add(Duration::from_millis(self.delay.unwrap_or(0)))
+        let requested = self.start_timestamp.saturating_add(Duration::from_millis(self.delay.unwrap_or(0)));
+        self.secret_wait.as_ref().map_or(requested, |wait| wait.retry_at)
     }
 
     /// Returns `context.user`.
@@ -304,6 +324,8 @@ resource!(Execution: "executions", |execution| {
     status action parent workflow_execution task_execution: Text,
     start_timestamp end_timestamp check_at: Int,
     "runner": Text = execution.runner_type.as_str(),
+    // Without an index: it only narrows queries for unfinished executions. An inquiry needs no runner any more.
+    "pool": Text = execution.pool.unless_default().filter(|_| execution.status != Status::Pending),
     "liveaction": Text = execution.liveaction_id,
     "user": Text = execution.user(),
     "elapsed": Int = execution.elapsed_micros(),

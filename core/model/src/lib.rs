@@ -35,6 +35,7 @@ pub mod overrides;
 pub mod pack;
 mod pack_origin;
 pub mod permit;
+mod pool;
 pub mod rbac;
 mod recovery_attempt;
 pub mod resource;
@@ -89,6 +90,7 @@ pub use pack_origin::{
     DroppedAction, PackResourceKind, PackUpload, PinnedRevisions, ResourceOrigin, RevisionCause, RevisionOrigin,
 };
 pub use permit::{GrantedPermit, Permit};
+pub use pool::{Pool, PoolName, PoolNameError};
 pub use rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
 pub use recovery_attempt::{GuardOutcome, RecoveryAttempt};
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
@@ -132,5 +134,5 @@ collections! {
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue, WebhookSettings, WebhookDelivery,
     Execution, OutputChunk, Permit, idempotency::IdempotencyRecord, ResourceSnapshot, timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
-    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease,
+    RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool,
 }

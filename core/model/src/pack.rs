@@ -29,6 +29,8 @@ pub struct Pack {
     pub files: Vec<String>,
     #[serde(default)]
     pub dependencies: Vec<String>,
+    /// Pool of the pack's actions and sensors that name none: a name or a template.
+    pub pool: Option<String>,
     pub stackstorm_version: Option<String>,
     pub python_versions: Option<Vec<String>>,
     #[serde(default)]
@@ -189,6 +191,8 @@ pub struct SensorType {
     pub trigger_types: Vec<String>,
     /// In seconds; absent for passive sensors.
     pub poll_interval: Option<u64>,
+    /// Pool that runs the sensor: a name or a template.
+    pub pool: Option<String>,
     #[serde(default)]
     pub metadata_file: String,
     /// When a user last asked for a restart.

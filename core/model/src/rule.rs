@@ -16,6 +16,9 @@ pub struct Invocation {
     pub reference: String,
     #[serde(default)]
     pub parameters: Object,
+    /// For an action: the pool that runs it, as a name or a template.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pool: Option<String>,
 }
 
 /// A rule, which runs an action for each matching trigger instance.

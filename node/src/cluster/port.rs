@@ -1,8 +1,10 @@
 //! The Raft group as the other crates see it: `/v1/cluster` of the gateway, and the nodes that have packs.
 
-use api::cluster::{ClusterStatus, NodeSession};
+use api::cluster::ClusterStatus;
 use async_trait::async_trait;
+use domain::pools::PoolNodes;
 use gateway::{Cluster, ClusterError};
+use model::PoolName;
 use raft::RaftError;
 
 use super::status_json::shown;
@@ -24,12 +26,6 @@ impl Membership {
         !self.group.has_lease()
             && matches!(self.group.health_check(), Ok(()) | Err(RaftError::NoSession))
             && self.group.agreed_version() >= CORDONS_SINCE
-    }
-
-    /// Returns the sessions of the nodes with the role `runner`.
-    fn runners(&self) -> impl Iterator<Item = NodeSession> {
-        let is_runner = |session: &NodeSession| session.roles.iter().any(|role| role == Role::Runner.name());
-        self.group.status().sessions.into_iter().filter(is_runner)
     }
 
     fn is_member(&self, name: &str) -> Result<(), ClusterError> {
@@ -67,12 +63,22 @@ impl domain::ClusterNodes for Membership {
         self.group.agreed_version() >= FLOW_CONTROL_SINCE
     }
 
-    fn has_runner(&self) -> bool {
-        self.runners().any(|session| !session.draining)
+    fn has_runner(&self, pool: &PoolName) -> bool {
+        self.pool_sessions(Role::Runner, pool).any(|session| !session.draining)
     }
 
-    fn has_python_runner(&self) -> bool {
-        self.runners().any(|session| !session.roles.iter().any(|role| role == WITHOUT_PYTHON))
+    fn pool_nodes(&self, pool: &PoolName) -> PoolNodes {
+        let names = |role| {
+            let active = self.pool_sessions(role, pool).filter(|session| !session.draining);
+            let mut names: Vec<String> = active.map(|session| session.node).collect();
+            names.sort();
+            names
+        };
+        PoolNodes { runners: names(Role::Runner), sensors: names(Role::Sensors) }
+    }
+
+    fn has_python_runner(&self, pool: &PoolName) -> bool {
+        self.pool_sessions(Role::Runner, pool).any(|session| !session.roles.iter().any(|role| role == WITHOUT_PYTHON))
     }
 }
 

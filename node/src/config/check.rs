@@ -15,6 +15,7 @@ pub fn check(config: &Config) -> Result<(), ConfigError> {
     check_times(config)?;
     check_servers(config)?;
     check_cluster(config)?;
+    check_mounted_dirs(config)?;
     auth::check(&config.auth, &config.rbac)?;
     if config.node.has(Role::Api) {
         auth::check_exposure(&config.auth, &config.listen)?;
@@ -22,15 +23,27 @@ pub fn check(config: &Config) -> Result<(), ConfigError> {
     config.limits.check()?;
     require(config.workflow.max_depth > 0, "workflow.max_depth", "must be at least 1")?;
     config.log.filter()?;
+    config.secrets.check()?;
     config.sensors.check()?;
     chatops::check(&config.chatops)?;
     require(!api.body_timeout.0.is_zero(), "api.body_timeout", "must be more than 0")?;
     require(runners.max_concurrent > 0, "runners.max_concurrent", "must be at least 1")?;
+    require((1..=32).contains(&runners.pools.len()), "runners.pools", "must have 1 to 32 names")?;
+    require(!runners.pool_timeout.0.is_zero(), "runners.pool_timeout", "must be more than 0")?;
     require(runners.action_memory != Some(0), "runners.action_memory", "must be more than 0")?;
     require(runners.action_processes != Some(0), "runners.action_processes", "must be more than 0")?;
     require(runners.action_cpus.is_none_or(|cpus| cpus >= 0.01), "runners.action_cpus", "must be at least 0.01")?;
     let is_accepted = api.auth_cookie_same_site != SameSite::None || api.auth_cookie_secure;
     require(is_accepted, "api.auth_cookie_same_site", "none requires `api.auth_cookie_secure`")
+}
+
+/// Checks that the node doesn't watch the directories into which it writes its copies of what is stored.
+fn check_mounted_dirs(config: &Config) -> Result<(), ConfigError> {
+    for (name, dir) in [("configs", &config.content.configs_dir), ("overrides", &config.content.overrides_dir)] {
+        let is_separate = dir.as_ref().is_none_or(|dir| *dir != config.base_path().join(name));
+        require(is_separate, &format!("content.{name}_dir"), "the node writes to this directory: choose another one")?;
+    }
+    Ok(())
 }
 
 fn check_times(config: &Config) -> Result<(), ConfigError> {
@@ -107,6 +120,10 @@ fn check_cluster(config: &Config) -> Result<(), ConfigError> {
     let is_name = (1..=40).contains(&cluster.name.len()) && cluster.name.chars().all(is_known);
     require(is_name, "cluster.name", "1 to 40 of a-z, 0-9, - and _")?;
     let is_voter = node.has(Role::Raft);
+    let text = "a voter can't be ephemeral: remove raft from `node.roles`";
+    require(!(cluster.ephemeral && is_voter), "cluster.ephemeral", text)?;
+    let is_long = !cluster.ephemeral || cluster.ephemeral_timeout >= config.raft.session_ttl;
+    require(is_long, "cluster.ephemeral_timeout", "must not be shorter than `raft.session_ttl`")?;
     let expected = cluster.bootstrap_expect;
     if !cluster.is_on() {
         require(cluster.peers.is_empty(), "cluster.peers", "a node with peers needs `cluster.listen`")?;
@@ -133,9 +150,9 @@ fn check_cluster(config: &Config) -> Result<(), ConfigError> {
     let has_address = cluster.advertise.is_some() || cluster.listen.is_none_or(is_reachable);
     require(has_address, "cluster.advertise", "required when `cluster.listen` has a wildcard address or port 0")?;
     check_pair("cluster", &cluster.cert_file, &cluster.key_file)?;
-    let has_certificate = cluster.cert_file.is_some();
-    let can_connect = has_certificate || cluster.join_token.is_some() || cluster.join_token_file.is_some();
-    require(can_connect, "cluster.cert_file", "nodes use mutual TLS: specify a certificate and key, or a join token")?;
+    let has_certificate = cluster.cert_file.is_some() || cluster.is_self_issued();
+    let text = "nodes use mutual TLS: specify a certificate and key, a join token, or `cluster.ca_key_file`";
+    require(has_certificate || cluster.has_join_token(), "cluster.cert_file", text)?;
     let has_authority = !has_certificate || cluster.ca_file.is_some();
     require(has_authority, "cluster.ca_file", "the CA certificate of the cluster is required")
 }

@@ -9,6 +9,7 @@ mod check;
 mod cluster;
 mod defaults;
 mod error;
+mod external_secrets;
 mod limits;
 mod load;
 mod log;
@@ -40,7 +41,7 @@ pub use load::{load, load_installed, load_local, parse_address};
 pub use log::{Log, LogFormat};
 #[cfg(any(feature = "rabbitmq", feature = "zookeeper"))]
 pub use secret::credentials;
-pub use secret::{ServerUrl, read_secret, read_url};
+pub use secret::{ServerUrl, read_file, read_secret, read_url};
 pub use sensors::Sensors;
 pub use servers::{Bus, Coordinator, CoordinatorBackend, Store, Workflow};
 pub use sources::Sources;
@@ -67,6 +68,7 @@ pub struct Config {
     pub content: Content,
     pub system: System,
     pub keyvalue: KeyValue,
+    pub secrets: external_secrets::ExternalSecrets,
     pub runners: Runners,
     pub ssh: SshOptions,
     pub sensors: Sensors,
@@ -82,6 +84,15 @@ impl Config {
     /// Returns the name of this node; the host's name by default.
     pub fn node_name(&self) -> String {
         self.node.name.clone().unwrap_or_else(hostname)
+    }
+
+    pub fn base_path(&self) -> &PathBuf {
+        self.content.base_path.as_ref().unwrap_or(&self.node.data_dir)
+    }
+
+    /// Returns the directory with the definitions of roles.
+    pub fn rbac_dir(&self) -> PathBuf {
+        self.rbac.definitions_dir.clone().unwrap_or_else(|| self.base_path().join("rbac"))
     }
 
     /// Returns the chat service that this node may have to talk to.
@@ -208,6 +219,10 @@ pub struct Content {
     pub packs_dirs: Vec<PathBuf>,
     /// Directory of `configs/`, `overrides/` and `virtualenvs/`; the data directory by default.
     pub base_path: Option<PathBuf>,
+    /// Read-only directory with configurations of packs, which are stored at the start and whenever it changes.
+    pub configs_dir: Option<PathBuf>,
+    /// The same for overrides.
+    pub overrides_dir: Option<PathBuf>,
     /// Let Python actions and sensors import from their pack's folder `lib`.
     pub enable_common_libs: bool,
     /// Python packages that all packs can import without requiring them; none are installed if the list is empty.
@@ -245,6 +260,10 @@ pub struct KeyValue {
 pub struct Runners {
     /// Maximum number of actions that run at a time.
     pub max_concurrent: usize,
+    /// Pools whose actions and sensors this node runs.
+    pub pools: std::collections::BTreeSet<model::PoolName>,
+    /// An execution fails when it has waited this long while its pool had no runner. Doesn't apply to the default pool.
+    pub pool_timeout: ConfigDuration,
     /// Interpreter for packs without a virtualenv; the first `python3` that works by default.
     pub python: Option<PathBuf>,
     /// User that runs Python actions on a node that runs as root; by default `system.user`, if this host has it.

@@ -134,6 +134,7 @@ const METRICS: &[Metric] = &[
         &[],
         "Series that were rejected because their metric has too many combinations of labels.",
     ),
+    gauge("squall_mounted_file_errors", &[], "Mounted files and directories that the node can't apply."),
     gauge("squall_node_cordoned", &[], "1 while the node is cordoned, else 0."),
     counter("squall_permits_recovered_total", &[], "Permits of concurrency policies that recovery released."),
     gauge(
@@ -141,6 +142,9 @@ const METRICS: &[Metric] = &[
         &[],
         "Executions in the whole cluster that wait for a concurrency policy, among the 1,000 oldest delayed ones.",
     ),
+    gauge("squall_pool_executions_running", &["pool"], "Running executions of a pool, including workflows."),
+    gauge("squall_pool_executions_waiting", &["pool"], "Executions that are due and wait for a runner of a pool."),
+    gauge("squall_pool_runners", &["pool"], "Runners of a pool that are up and not cordoned."),
     counter("squall_process_cpu_seconds_total", &[], "CPU time that the node has used."),
     gauge("squall_process_open_files", &[], "Open file descriptors of the node."),
     gauge("squall_process_resident_bytes", &[], "Resident memory of the node."),

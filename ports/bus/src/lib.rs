@@ -20,6 +20,6 @@ mod queue;
 pub use error::BusError;
 pub use fanout::{Fanout, Subscription, SubscriptionItem};
 pub use local::{LocalBus, LocalBusOptions};
-pub use message::{Change, DeadLetter, Event, Job, Queue, Topic};
+pub use message::{Change, DeadLetter, Event, Job, Queue, Route, Topic};
 pub use port::Bus;
 pub use queue::{Consumer, Delivery, JobQueue};

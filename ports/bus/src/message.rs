@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{ActionAlias, Execution, Id, OutputChunk, TriggerInstance, Versioned};
+use model::{ActionAlias, Execution, Id, OutputChunk, PoolName, TriggerInstance, Versioned};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -95,17 +95,30 @@ impl Queue {
     }
 }
 
+/// The facts about a job that decide its delivery.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct Route {
+    /// In [`Queue::Run`], an adapter for clusters delivers the job only to nodes of this pool.
+    pub pool: PoolName,
+}
+
 /// Work on a document: its id and, within the same process, the document itself, which saves the consumer a read.
 ///
 /// The hint is the document as the sender last read or wrote it; the consumer's compare-and-set fails if it is out of
 /// date.
 #[derive(Debug, Clone)]
 pub enum Job {
-    Execution { id: Id, hint: Option<Arc<Versioned<Execution>>> },
-    TriggerInstance { id: Id, hint: Option<Arc<Versioned<TriggerInstance>>> },
+    Execution { id: Id, hint: Option<Arc<Versioned<Execution>>>, route: Route },
+    TriggerInstance { id: Id, hint: Option<Arc<Versioned<TriggerInstance>>>, route: Route },
 }
 
 impl Job {
+    pub const fn route(&self) -> &Route {
+        match self {
+            Self::Execution { route, .. } | Self::TriggerInstance { route, .. } => route,
+        }
+    }
+
     pub const fn id(&self) -> Id {
         match self {
             Self::Execution { id, .. } | Self::TriggerInstance { id, .. } => *id,

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use model::PoolName;
 
 use crate::error::BusError;
 use crate::fanout::Subscription;
@@ -37,6 +38,11 @@ pub trait Bus: Send + Sync + Debug {
     /// Number of jobs that wait in a queue, as far as the adapter knows. Callers check it before they refill the queue
     /// from the store.
     async fn queue_len(&self, queue: Queue) -> Result<usize, BusError>;
+
+    /// Like [`queue_len`](Self::queue_len), for the jobs of [`Queue::Run`] that compete for the runners of a pool.
+    async fn pool_queue_len(&self, _pool: &PoolName) -> Result<usize, BusError> {
+        self.queue_len(Queue::Run).await
+    }
 
     /// Checks that the bus works, for the readiness probe.
     async fn health_check(&self) -> Result<(), BusError>;

@@ -22,7 +22,7 @@ fn event(n: u8) -> Arc<Event> {
 }
 
 fn job(n: u8) -> Job {
-    Job::Execution { id: id(n), hint: None }
+    Job::Execution { id: id(n), hint: None, route: Default::default() }
 }
 
 fn small_bus() -> LocalBus {
@@ -128,7 +128,7 @@ async fn job_that_always_fails_becomes_dead_letter() {
     let bus = LocalBus::default();
     let mut dead_letters = bus.dead_letters().unwrap();
     let mut consumer = bus.consume(Queue::Rules, 1).await.unwrap();
-    bus.enqueue(Queue::Rules, Job::TriggerInstance { id: id(1), hint: None }).await.unwrap();
+    bus.enqueue(Queue::Rules, Job::TriggerInstance { id: id(1), hint: None, route: Default::default() }).await.unwrap();
     bus.enqueue(Queue::Rules, job(2)).await.unwrap();
     for _ in 0..100 {
         consumer.next().await.unwrap().requeue();

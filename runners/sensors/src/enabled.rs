@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use bus::Bus;
-use model::{Resource, SensorType};
+use model::{Config, Pack, Resource, SensorType};
 use store::{Query, Store, StoreError, StoreExt};
 use tokio_util::sync::CancellationToken;
 
@@ -16,7 +16,8 @@ const RECONCILE_INTERVAL: Duration = Duration::from_secs(30);
 /// Delay before the next attempt after a failure.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-const WATCHED: [&str; 1] = [SensorType::COLLECTION.name];
+/// Packs and their configurations may name the pools of sensors.
+const WATCHED: [&str; 3] = [SensorType::COLLECTION.name, Pack::COLLECTION.name, Config::COLLECTION.name];
 
 pub async fn enabled_sensors(store: &dyn Store) -> Result<BTreeSet<String>, StoreError> {
     let found = store.find_all::<SensorType>(&Query::eq("enabled", true)).await?;

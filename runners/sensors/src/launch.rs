@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::action_token::ActionTokens;
+use domain::external_secrets::SecretValues;
 use domain::masking::SecretTexts;
-use domain::pack_config::{config_secrets, pack_config};
+use domain::pack_config::{config_secrets, fetch_secrets, pack_config_with};
 use runners::process::spawn::{Environment, own_environment};
 use runners::process::{Command, SystemUser};
 use runners::python_script::control;
@@ -47,6 +48,7 @@ pub struct Launched {
     pub files: Files,
     /// Secrets that the process was given.
     pub secrets: SecretTexts,
+    pub external_secrets: SecretValues,
 }
 
 impl Launcher {
@@ -64,9 +66,15 @@ impl Launcher {
     /// Starts the process. The caller adds `lease_until` to the first message, as the lease may be renewed meanwhile.
     pub async fn launch(&self, services: &Services, spec: &Spec) -> Result<Launched, AttemptError> {
         let row = &spec.row;
+        let pool = domain::pools::sensor_pool(services, row).await?;
+        if !services.settings.pools.contains(&pool) {
+            domain::pools::require_known(services, &pool).await?;
+            return Err(AttemptError(format!("the sensor waits for a node of pool \"{pool}\"")));
+        }
         let pack_directory = pack_directory(services, spec).await?;
         let file = entry_file(spec, &pack_directory)?;
-        let config = pack_config(services, &row.pack, &services.settings.system_user).await?;
+        let external_secrets = fetch_secrets(services, &row.pack).await?;
+        let config = pack_config_with(services, &row.pack, &services.settings.system_user, &external_secrets).await?;
         let token = self.token(services, spec);
         let mut secrets = config_secrets(services, &row.pack, &config).await?;
         secrets.add(&token);
@@ -104,7 +112,7 @@ impl Launcher {
         } else {
             (self.start_other(services, &file, &token)?, file.display().to_string())
         };
-        Ok(Launched { started, start, command, files, secrets })
+        Ok(Launched { started, start, command, files, secrets, external_secrets })
     }
 
     async fn start_python(&self, interpreter: &Interpreter, request: &Value) -> Result<Started, AttemptError> {

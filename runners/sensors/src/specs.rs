@@ -128,17 +128,17 @@ async fn read_specs(services: &Services, only: Option<&str>) -> Result<BTreeMap<
     let of_packs =
         |field| Query::filter(Condition::In(field, packs.iter().map(|pack| Key::from(pack.as_str())).collect()));
     let found = by_pack(store.find_all::<Pack>(&of_packs("ref")).await?, |pack| {
-        (pack.reference, (pack.path, token_permissions::listed(&pack.rest)))
+        (pack.reference, (pack.path, token_permissions::listed(&pack.rest), pack.pool))
     });
     let configs = by_pack(store.find_all::<Config>(&of_packs("pack")).await?, |config| (config.pack, config.values));
     let schemas = by_pack(store.find_all::<ConfigSchema>(&of_packs("pack")).await?, |s| (s.pack, s.attributes));
     let specs = rows.into_iter().map(|Versioned { doc: row, .. }| {
-        let (pack_path, permissions) = found.get(&row.pack).cloned().unwrap_or_default();
+        let (pack_path, permissions, pool) = found.get(&row.pack).cloned().unwrap_or_default();
         let file = file_of(&row, pack_path.as_deref());
         let seen = json!({
             "id": row.id, "file": file, "entry_point": row.entry_point, "trigger_types": row.trigger_types,
             "poll_interval": row.poll_interval, "config": configs.get(&row.pack), "schema": schemas.get(&row.pack),
-            "permissions": permissions, "restarted_at": row.restarted_at,
+            "permissions": permissions, "restarted_at": row.restarted_at, "pool": row.pool.clone().or(pool),
         });
         let stamp = Id::of_content(seen.to_string().as_bytes());
         (row.reference.clone(), Arc::new(Spec { row, pack_path, file, permissions, stamp }))

@@ -9,6 +9,7 @@ use domain::DomainError;
 use domain::catalog::Plan;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
+use domain::external_secrets::AttemptSecrets;
 use domain::jobs::{JobDocument, memory_for};
 use domain::masking::SecretTexts;
 use futures::FutureExt;
@@ -19,6 +20,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::Shared;
 use super::claims::{claim, claim_and_finish};
+use super::external_secrets::{PrefetchOutcome, prefetch, redact};
 use crate::live_output::LiveOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::failure;
@@ -39,7 +41,7 @@ const PASS_ON_DELAY: Duration = Duration::from_millis(250);
 /// there is nothing to claim; if it is dropped earlier, it is delivered again. `slot` is kept until an attempt has ended,
 /// but not while an outside system is asked.
 pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePermit) {
-    let Job::Execution { id, hint } = &delivery.job else {
+    let Job::Execution { id, hint, route } = &delivery.job else {
         tracing::error!("the run queue contains a job that is not an execution");
         return delivery.ack();
     };
@@ -66,7 +68,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     }
     let stored = if hint.is_some() { Ok(None) } else { shared.services.store.get(Execution::COLLECTION, *id).await };
     let bytes = if let Ok(Some(stored)) = &stored { memory_for(stored, Execution::COPIES) } else { 0 };
-    let Some(_memory) = shared.memory.try_acquire(*id, bytes) else {
+    let Some(_memory) = shared.memory.try_acquire(*id, route, bytes) else {
         // Its next job must not be taken for a repeated delivery.
         drop(registration);
         return delivery.ack();
@@ -74,6 +76,10 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     budget::reserve(bytes).await;
     let known = stored.and_then(|stored| stored.as_ref().map(domain::jobs::parse).transpose());
     let known = known.map(|known| known.map(Arc::new).or_else(|| hint.clone()));
+    if matches!(&known, Ok(Some(known)) if !shared.services.settings.pools.contains(&known.pool)) {
+        // Recovery enqueues it again when its pool has a runner.
+        return delivery.ack();
+    }
     if matches!(&known, Ok(Some(known)) if is_for_another_node(shared, known)) {
         drop(registration);
         return pass_on(shared, delivery).await;
@@ -84,7 +90,15 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         // It is still due, so recovery enqueues it again.
         return delivery.ack();
     }
+    let (known, prefetched) = match known {
+        Ok(Some(known)) => match prefetch(shared, &known).await {
+            Ok(prefetched) => (Ok(Some(known)), prefetched),
+            Err(error) => (Err(error), PrefetchOutcome::Skipped),
+        },
+        other => (other.map_err(DomainError::from), PrefetchOutcome::Skipped),
+    };
     let fixed = match &known {
+        _ if matches!(prefetched, PrefetchOutcome::Failed(_)) => None,
         Ok(Some(known)) if !is_question => fixed_outcome(shared, known).await,
         _ => None,
     };
@@ -96,7 +110,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
             None => claim(shared, &known, &session, &stop).await,
         },
         Ok(None) => Err(DomainError::NotFound(format!("execution {id} does not exist"))),
-        Err(error) => Err(error.into()),
+        Err(error) => Err(error),
     };
     match claimed {
         Ok(_) if is_finished => delivery.ack(),
@@ -104,11 +118,11 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
             // Actions don't wait for a system that is slow to answer.
             delivery.ack();
             drop(slot);
-            run_and_finish(shared, &claimed, stop).await;
+            run_and_finish(shared, &claimed, prefetched, stop).await;
         }
         Ok(claimed) => {
             let held = delivery.ack_and_hold_slot();
-            run_and_finish(shared, &claimed, stop).await;
+            run_and_finish(shared, &claimed, prefetched, stop).await;
             drop(registration);
             drop(held);
         }
@@ -122,17 +136,18 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         }
         Err(reason) => {
             tracing::debug!(%reason, "nothing to run");
+            drop(registration);
             delivery.ack();
         }
     }
 }
 
-/// Returns `true` if an execution needs Python, which this node lacks and another one has. If none has, it fails here
-/// with that reason.
+/// Returns `true` if an execution needs Python, which this node lacks and another one of its pool has. If none has, it
+/// fails here with that reason.
 fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
     !shared.host.options.has_python
         && shared.registry.get(&execution.action, &execution.runner_type).is_some_and(|runner| runner.needs_python())
-        && shared.services.nodes.as_ref().is_some_and(|nodes| nodes.has_python_runner())
+        && shared.services.nodes.as_ref().is_some_and(|nodes| nodes.has_python_runner(&execution.pool))
 }
 
 /// Returns a job to the broker. It may come back while the other nodes are busy, so its slot stays in use for a moment.
@@ -166,10 +181,20 @@ fn record_start(started: tokio::time::Instant) {
 }
 
 /// Runs an attempt and stores its outcome, or releases the claim of an execution that continues without its runner.
-async fn run_and_finish(shared: &Shared, claimed: &Arc<Versioned<Execution>>, stop: StopReceiver) {
+async fn run_and_finish(
+    shared: &Shared,
+    claimed: &Arc<Versioned<Execution>>,
+    prefetched: PrefetchOutcome,
+    stop: StopReceiver,
+) {
     let services = &shared.services;
     let secrets = Arc::<Mutex<SecretTexts>>::default();
-    let attempt = AssertUnwindSafe(attempt(shared, claimed, stop.clone(), &secrets)).catch_unwind().await;
+    let attempt = async {
+        let external = prefetched.into_secrets(shared, claimed, &stop).await?;
+        let outcome = attempt(shared, claimed, &external, stop.clone(), &secrets).await;
+        redact(&external, outcome).await
+    };
+    let attempt = AssertUnwindSafe(attempt).catch_unwind().await;
     let mut ending = match attempt {
         Ok(Ok(ending)) => ending,
         // The next question is planned already.
@@ -233,6 +258,7 @@ fn explain_shutdown(result: &mut Value, node: &str) {
 async fn attempt(
     shared: &Shared,
     claimed: &Arc<Versioned<Execution>>,
+    external: &AttemptSecrets,
     stop: StopReceiver,
     secrets: &Arc<Mutex<SecretTexts>>,
 ) -> Result<AttemptOutcome, AttemptError> {
@@ -246,8 +272,14 @@ async fn attempt(
         let text = format!("Runner \"{}\" has been disabled by the administrator.", runner.name);
         return Err(AttemptError(text));
     }
-    let parameters = until_store_answers(&stop, || plan.final_parameters(&shared.services, claimed)).await;
-    let parameters = parameters.ok_or_else(lost)???;
+    let parameters = until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external)).await;
+    let (parameters, decrypted) = parameters.ok_or_else(lost)??;
+    if plan.is_workflow() {
+        let store = || Box::pin(executions::secrets::store_texts(&shared.services, claimed.id, &decrypted));
+        until_store_answers(&stop, store).await.ok_or_else(lost)??;
+    }
+    secrets.lock().extend(&external.texts());
+    secrets.lock().extend(&decrypted);
     secrets.lock().extend(&ExecutionSecrets::open(&shared.services, claimed)?.texts);
     secrets.lock().extend(&plan.secrets_in(&parameters));
     if let Some(reason) = stop.reason().filter(|_| claimed.external.is_none()) {
@@ -268,6 +300,7 @@ async fn attempt(
         stop,
         live: LiveOutput::new(&shared.services, claimed, secrets),
         secrets: secrets.clone(),
+        external_secrets: external.values(),
     };
     record_start(started);
     let ended = match &claimed.external {

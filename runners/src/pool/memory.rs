@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use bus::{Bus, Job, Queue};
+use bus::{Bus, Job, Queue, Route};
 use model::Id;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -36,6 +36,7 @@ struct State {
 #[derive(Debug)]
 struct Waiter {
     execution: Id,
+    route: Route,
     bytes: usize,
     enqueued_at: Option<Instant>,
 }
@@ -52,7 +53,7 @@ impl MemoryQuota {
     }
 
     /// Acquires memory if that leaves room for all earlier waiters. Otherwise the execution becomes a waiter.
-    pub fn try_acquire(&self, execution: Id, bytes: usize) -> Option<HeldMemory<'_>> {
+    pub fn try_acquire(&self, execution: Id, route: &Route, bytes: usize) -> Option<HeldMemory<'_>> {
         if bytes <= MAX_EXEMPT_BYTES {
             return Some(HeldMemory { quota: self, bytes: 0 });
         }
@@ -66,7 +67,7 @@ impl MemoryQuota {
             state.used += bytes;
             return Some(HeldMemory { quota: self, bytes });
         }
-        let waiter = Waiter { execution, bytes, enqueued_at: None };
+        let waiter = Waiter { execution, route: route.clone(), bytes, enqueued_at: None };
         if let Some(known) = state.waiters.get_mut(place) {
             *known = waiter;
         } else if place < MAX_WAITERS {
@@ -79,8 +80,8 @@ impl MemoryQuota {
     /// Enqueues waiters as room becomes free. Never returns.
     pub async fn enqueue_waiters(&self, bus: &dyn Bus) {
         loop {
-            for id in self.begin_turns() {
-                if let Err(error) = bus.enqueue(Queue::Run, Job::Execution { id, hint: None }).await {
+            for (id, route) in self.begin_turns() {
+                if let Err(error) = bus.enqueue(Queue::Run, Job::Execution { id, hint: None, route }).await {
                     tracing::debug!(execution = %id, %error, "left to recovery");
                 }
             }
@@ -93,7 +94,7 @@ impl MemoryQuota {
     }
 
     /// Returns the waiters that fit now, and forgets those that haven't used their turn.
-    fn begin_turns(&self) -> Vec<Id> {
+    fn begin_turns(&self) -> Vec<(Id, Route)> {
         let mut state = self.state.lock();
         state.waiters.retain(|waiter| waiter.enqueued_at.is_none_or(|at| at.elapsed() < TURN_TIMEOUT));
         let (mut needed, mut due) = (state.used, Vec::new());
@@ -101,7 +102,7 @@ impl MemoryQuota {
             needed += waiter.bytes;
             if needed <= self.max_bytes && waiter.enqueued_at.is_none() {
                 waiter.enqueued_at = Some(Instant::now());
-                due.push(waiter.execution);
+                due.push((waiter.execution, waiter.route.clone()));
             }
         }
         due

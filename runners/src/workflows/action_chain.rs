@@ -2,7 +2,7 @@
 
 use domain::executions::rights;
 use domain::executions::secrets::store_texts;
-use domain::pack_config::{config_secrets, limited_config_context, pack_config};
+use domain::pack_config::{config_secrets, limited_config_context, pack_config_with};
 use model::{Object, texts};
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
@@ -33,6 +33,7 @@ impl Workflows {
         if definition.first().is_none() {
             return Err(refused(&format!("Failed to find default node in {}.", run.action.name)));
         }
+        domain::pools::require_support(run.services, definition.chain.iter().any(|node| node.pool.is_some()))?;
         Ok(self.engine.begin_chain(begin(run, definition, &authors).await?).await?)
     }
 }
@@ -70,7 +71,7 @@ async fn config(run: &Attempt<'_>, authors: &[String]) -> Result<Object, Attempt
     if !authors.is_empty() {
         return Ok(limited_config_context(run.services, &run.action.pack, run.user(), authors).await?);
     }
-    let config = pack_config(run.services, &run.action.pack, run.user()).await?;
+    let config = pack_config_with(run.services, &run.action.pack, run.user(), run.external_secrets).await?;
     // The chain's templates may put its secrets into parameters and results.
     let secrets = config_secrets(run.services, &run.action.pack, &config).await?;
     store_texts(run.services, run.execution.id, &secrets).await?;

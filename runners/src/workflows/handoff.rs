@@ -90,6 +90,9 @@ impl Workflows {
         if !faults.is_empty() {
             return Err(HandoffError::faults(&json!(faults)));
         }
+        let tasks = document.root().get("tasks").and_then(Value::as_object);
+        let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
+        domain::pools::require_support(run.services, has_pool)?;
         let unknown = unknown_tasks(&document, run.parameters.runner.get("notify"));
         if !unknown.is_empty() {
             return Err(HandoffError::refused(&format!(

@@ -14,6 +14,7 @@ use domain::executions::{
     self, CancelOutcome, ExecutionRequest, Origin, Outcome, ParameterSource, inquiry, rights, untrusted,
 };
 use domain::masking::SecretTexts;
+use domain::pools::PoolRequest;
 use domain::{DomainError, Services, execution_view, rendering};
 use expr::{KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
@@ -124,8 +125,8 @@ impl NodeHost {
         let (notify, notifies) = notification(&parent, order);
         let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| notify.is_some());
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
-        let secrets = match ExecutionSecrets::open(&self.services, &parent) {
-            Ok(secrets) => secrets.texts,
+        let (secrets, placeholders) = match ExecutionSecrets::open(&self.services, &parent) {
+            Ok(secrets) => (secrets.texts, secrets.placeholders),
             Err(error) => return Ok(LaunchOutcome::Refused(error.to_string())),
         };
         let task = former_actions::resolve(&self.services, &parent, &order.action).await.map_err(failed)?;
@@ -140,6 +141,7 @@ impl NodeHost {
             inherited,
             context: task_context(&parent, workflow, order),
             delay: order.delay,
+            pool: PoolRequest { named: order.pool.as_deref().map(str::to_owned), inherited: parent.pool.clone() },
             notify,
             notify_authors,
             parent: Some(order.parent),
@@ -149,6 +151,7 @@ impl NodeHost {
             task_input: nested.cloned().unwrap_or_default(),
             id: Some(order.id),
             secrets,
+            placeholders,
             untrusted,
             ..ExecutionRequest::default()
         };

@@ -120,6 +120,7 @@ impl Bed {
             description: None,
             enabled: true,
             runner_type: runner.to_owned(),
+            pool: None,
             entry_point: entry_point.to_owned(),
             parameters: object(parameters),
             output_schema: Object::new(),

@@ -8,6 +8,7 @@
 //! | stuck | when | action |
 //! |---|---|---|
 //! | requested, scheduled, delayed | `check_at` has passed | queued for the scheduler again |
+//! | waiting for a runner | its pool has had none for `runners.pool_timeout` | `failed` |
 //! | running, pausing, resuming | the claim's session is dead, and its [lease](domain::runner_leases) has ended | `abandoned`, by compare-and-set on that very claim |
 //! | the same, of a workflow that has begun | the same | its claim is removed: the workflow engine ends it |
 //! | the same, of a workflow that hasn't | the same | its claim is removed, and it is queued for a runner again |
@@ -32,6 +33,7 @@ mod backoff;
 pub(crate) mod dead_letters;
 mod lost_attempts;
 mod permits;
+mod pools;
 mod reconciliation;
 mod sweep;
 mod workflows;

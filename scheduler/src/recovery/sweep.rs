@@ -1,20 +1,22 @@
 //! One recovery sweep over everything that may be stuck.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bus::{Event, Job, Queue};
-use domain::Services;
+use bus::{BusError, Event, Job, Queue};
 use domain::executions::{RunningClaims, can_restart_workflow, is_external};
-use domain::jobs::hint;
+use domain::jobs::{execution_job, instance_job};
 use domain::runner_leases::LeaseObserver;
-use model::{Claim, Execution, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
+use domain::{Services, pools};
+use model::{Claim, Execution, PoolName, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
 use tokio::sync::watch;
 
 use super::LiveSessions;
 use super::backoff::Backoff;
 use super::lost_attempts::{Decision, complete_lost_attempt, decide, is_held};
+use super::pools::check_pool;
 use super::workflows::{WorkflowCheck, WorkflowChecks};
 use crate::Result;
 use crate::settings::RecoverySettings;
@@ -40,8 +42,8 @@ pub(super) struct Sweep {
     leases: LeaseObserver,
     /// The live sessions against which running executions were last checked, and when.
     checked: Option<(Vec<Session>, Instant)>,
-    /// By queue. The walk over a backlog stops while enough jobs wait in the queue, and a later sweep continues it.
-    backlogs: [Walk; Queue::ALL.len()],
+    /// The walk over a backlog stops while enough jobs wait in its queue, and a later sweep continues it.
+    backlogs: HashMap<(Queue, PoolName), Walk>,
     /// The last sweep may have left work whose `check_at` has passed, because enough jobs waited in its queue.
     has_more_due: bool,
 }
@@ -49,6 +51,10 @@ pub(super) struct Sweep {
 /// A walk over the stored work of one queue.
 #[derive(Debug, Default)]
 struct Walk {
+    /// For executions that wait: their pool. Each has a walk of its own, so that a long queue delays no other pool.
+    pool: PoolName,
+    /// There was a notification of a backlog, for which no walk has begun.
+    is_reported: bool,
     /// The walk is over a backlog: work that isn't due yet, but of which there was a notification.
     has_backlog: bool,
     /// Work that was due by this time is left out.
@@ -100,8 +106,24 @@ impl Sweep {
     async fn check_everything(&mut self, now: Instant) -> Result<()> {
         self.has_more_due = false;
         self.check_running(now).await?;
-        for queue in [Queue::Schedule, Queue::Rules, Queue::PostRun] {
-            self.enqueue_due_work(queue, now).await?;
+        let all = self.services.catalog.pools().await?;
+        let of_pools = all.iter().map(|pool| (Queue::Schedule, pool.name.clone()));
+        let others = [Queue::Rules, Queue::PostRun].map(|queue| (queue, PoolName::default()));
+        let reported: Vec<Queue> = Queue::ALL.into_iter().filter(|queue| self.services.backlog.take(*queue)).collect();
+        for walk in of_pools.chain(others).filter(|(queue, _)| reported.contains(queue)) {
+            self.backlogs.entry(walk).or_default().is_reported = true;
+        }
+        for pool in all.iter() {
+            // Executions of the default pool wait without a limit.
+            if pool.name.is_default() || self.live_sessions().is_none() || check_pool(&self.services, pool).await? {
+                self.enqueue_due_work(Queue::Schedule, &pool.name, now).await?;
+            } else {
+                let when_served = Walk { is_reported: true, ..Walk::default() };
+                self.backlogs.insert((Queue::Schedule, pool.name.clone()), when_served);
+            }
+        }
+        for queue in [Queue::Rules, Queue::PostRun] {
+            self.enqueue_due_work(queue, &PoolName::default(), now).await?;
         }
         Ok(())
     }
@@ -110,7 +132,7 @@ impl Sweep {
     pub(super) fn is_urgent(&self) -> bool {
         let live = self.live_sessions();
         let has_other_sessions = live.is_some() && live.as_ref() != self.checked.as_ref().map(|(live, _)| live);
-        let has_backlog = self.services.backlog.is_reported() || self.backlogs.iter().any(|walk| walk.has_backlog);
+        let has_backlog = self.services.backlog.is_reported() || self.backlogs.values().any(|walk| walk.has_backlog);
         has_other_sessions || has_backlog || self.has_more_due
     }
 
@@ -212,22 +234,22 @@ impl Sweep {
     // --- lost jobs ---------------------------------------------------------------------------------------------
 
     /// Enqueues the work of a queue whose `check_at` has passed, and then the backlog.
-    async fn enqueue_due_work(&mut self, queue: Queue, now: Instant) -> Result<()> {
+    async fn enqueue_due_work(&mut self, queue: Queue, pool: &PoolName, now: Instant) -> Result<()> {
         // Each sweep starts with the oldest: work that was enqueued before may have been lost again.
-        if !self.continue_walk(queue, &mut Walk::default(), now).await? {
+        if !self.continue_walk(queue, &mut Walk { pool: pool.clone(), ..Walk::default() }, now).await? {
             self.has_more_due = true;
             return Ok(());
         }
-        let mut backlog = std::mem::take(&mut self.backlogs[queue as usize]);
-        if backlog.rest.is_none() && self.services.backlog.take(queue) {
-            backlog = Walk { has_backlog: true, from: self.services.now(), rest: None };
+        let mut backlog = self.backlogs.remove(&(queue, pool.clone())).unwrap_or_default();
+        if backlog.rest.is_none() && backlog.is_reported {
+            backlog = Walk { pool: pool.clone(), has_backlog: true, from: self.services.now(), ..Walk::default() };
         }
         let is_over = match backlog.has_backlog {
             true => self.continue_walk(queue, &mut backlog, now).await,
             false => Ok(true),
         };
-        if !matches!(is_over, Ok(true)) {
-            self.backlogs[queue as usize] = backlog;
+        if !matches!(is_over, Ok(true)) || backlog.is_reported {
+            self.backlogs.insert((queue, pool.clone()), backlog);
         }
         is_over?;
         Ok(())
@@ -238,7 +260,7 @@ impl Sweep {
     async fn continue_walk(&mut self, queue: Queue, walk: &mut Walk, now: Instant) -> Result<bool> {
         let look_ahead = if walk.has_backlog { BACKLOG_LOOK_AHEAD } else { Duration::ZERO };
         for _ in 0..PAGES_PER_SWEEP {
-            if !self.has_room(queue).await {
+            if !self.has_room(queue, &walk.pool).await {
                 return Ok(false);
             }
             let due = self.services.now().saturating_add(look_ahead);
@@ -257,12 +279,11 @@ impl Sweep {
     }
 
     /// Returns `true` if few jobs wait in the queue, so that none is enqueued again only because it has to wait.
-    async fn has_room(&self, queue: Queue) -> bool {
-        let is_short = async |queue: Queue| {
-            self.services.bus.queue_len(queue).await.is_ok_and(|waiting| waiting < self.settings.queue_below)
-        };
+    async fn has_room(&self, queue: Queue, pool: &PoolName) -> bool {
+        let is_short = |len: Result<usize, BusError>| len.is_ok_and(|waiting| waiting < self.settings.queue_below);
+        let bus = &self.services.bus;
         // The scheduler passes most executions on to the runners at once.
-        is_short(queue).await && (queue != Queue::Schedule || is_short(Queue::Run).await)
+        is_short(bus.queue_len(queue).await) && (queue != Queue::Schedule || is_short(bus.pool_queue_len(pool).await))
     }
 
     /// Enqueues a job, unless that was done a short time ago and there is no backlog. Returns `false` if the queue
@@ -298,11 +319,7 @@ impl Sweep {
             Queue::Rules => {
                 let (page, rest) =
                     self.read_page(by_check_at(rest), |last: &TriggerInstance| due_after(last.check_at)).await?;
-                let job = |instance: Versioned<TriggerInstance>| Job::TriggerInstance {
-                    id: instance.id,
-                    hint: hint(Arc::new(instance)),
-                };
-                Ok((page.into_iter().map(|instance| (queue, job(instance))).collect(), rest))
+                Ok((page.into_iter().map(|instance| (queue, instance_job(Arc::new(instance)))).collect(), rest))
             }
             Queue::PostRun => {
                 let end_of = |due: Timestamp| due.saturating_sub(self.services.settings.redrive_after);
@@ -314,8 +331,9 @@ impl Sweep {
                 Ok((page.into_iter().map(|execution| (queue, job_of(execution))).collect(), rest))
             }
             Queue::Schedule | Queue::Run => {
-                let (page, rest) =
-                    self.read_page(by_check_at(rest), |last: &Execution| due_after(last.check_at)).await?;
+                let mut query = by_check_at(rest);
+                query.conds.extend(pools::condition(&self.services, &walk.pool).await?);
+                let (page, rest) = self.read_page(query, |last: &Execution| due_after(last.check_at)).await?;
                 let mut jobs = Vec::with_capacity(page.len());
                 for execution in page {
                     match execution.status {
@@ -372,5 +390,5 @@ fn due_after(check_at: Option<Timestamp>) -> Condition {
 }
 
 fn job_of(execution: Versioned<Execution>) -> Job {
-    Job::Execution { id: execution.id, hint: hint(Arc::new(execution)) }
+    execution_job(Arc::new(execution))
 }

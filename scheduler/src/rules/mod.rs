@@ -59,7 +59,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
         let serving = serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
             let engine = engine.clone();
             async move {
-                let (services, Job::TriggerInstance { id, hint }) = (&engine.services, job) else { return Ok(()) };
+                let (services, Job::TriggerInstance { id, hint, .. }) = (&engine.services, job) else { return Ok(()) };
                 let Some(instance) = jobs::load(services, id, hint.as_ref()).await? else { return Ok(()) };
                 let since = instance.occurrence_time;
                 match guard(services, Work::Rules(id), since, Box::pin(process::process(&engine, instance))).await? {

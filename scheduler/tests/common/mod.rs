@@ -213,6 +213,7 @@ impl Bench {
             description: None,
             enabled: true,
             runner_type: "noop".to_owned(),
+            pool: None,
             entry_point: String::new(),
             parameters: object(parameters),
             output_schema: Object::new(),
@@ -250,10 +251,10 @@ impl Bench {
             name: name.to_owned(),
             pack: "r".to_owned(),
             description: None,
-            rule_type: Invocation { reference: "standard".to_owned(), parameters: Object::new() },
+            rule_type: Invocation { reference: "standard".to_owned(), parameters: Object::new(), pool: None },
             trigger: String::new(),
             criteria: object(criteria),
-            action: Invocation { reference: action.to_owned(), parameters: object(parameters) },
+            action: Invocation { reference: action.to_owned(), parameters: object(parameters), pool: None },
             enabled: true,
             context: Object::new(),
             tags: Vec::new(),
@@ -420,7 +421,7 @@ pub fn run_actions(services: &Arc<Services>, slots: usize, time: Duration) -> (R
 }
 
 async fn run_one(services: &Services, job: &Job, time: Duration, seen: &Mutex<Seen>) {
-    let Job::Execution { id, hint } = job else { return };
+    let Job::Execution { id, hint, .. } = job else { return };
     let known = match hint {
         Some(hint) => (**hint).clone(),
         None => services.store.read::<Execution>(*id).await.unwrap().unwrap(),

@@ -18,6 +18,8 @@ pub struct NewExecution {
     /// Notifications, as in the definition of an action.
     pub notify: Option<Object>,
     pub callback: Option<Object>,
+    /// Name of the pool that runs the action, or a template. By default that of the action or its pack.
+    pub pool: Option<String>,
     /// Milliseconds before the earliest start.
     pub delay: Option<u64>,
     /// The caller by default. Only administrators may name another user.
@@ -44,6 +46,8 @@ pub struct RerunOptions {
     pub reset: Option<Vec<String>>,
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Option<Object>,
+    /// Name of a pool that replaces the original's.
+    pub pool: Option<String>,
     /// The caller by default. Only administrators may name another user.
     pub user: Option<String>,
     /// Milliseconds before the earliest start.

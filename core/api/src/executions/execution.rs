@@ -39,6 +39,8 @@ pub struct Execution {
     pub result_size: Option<u64>,
     /// Milliseconds between the request and the earliest start.
     pub delay: Option<u64>,
+    /// The pool that runs it; absent for the default pool.
+    pub pool: Option<String>,
     /// The workflow execution of which this one is a task.
     pub parent: Option<Id>,
     pub workflow_execution: Option<Id>,

@@ -22,11 +22,13 @@ pub struct Wait {
     pub reason: Option<WaitReason>,
     /// Explanation of an outage.
     pub message: Option<String>,
-    /// Number of earlier executions that also wait for a runner.
+    /// Number of earlier executions that also wait for a runner of its pool.
     pub ahead: Option<u64>,
     /// The inquiry for which a workflow has paused.
     pub inquiry: Option<Id>,
-    /// The earliest start of a delayed execution.
+    /// The execution's pool; null for the default pool.
+    pub pool: Option<String>,
+    /// The earliest start of a delayed execution, or the time at which one fails whose pool has no runner.
     pub until: Option<Timestamp>,
     pub paused_by: Option<String>,
     /// The concurrency policies whose permits the execution waits for.
@@ -49,6 +51,7 @@ pub enum WaitReason {
     WorkflowState,
     Bus,
     NoRunner,
+    Secret,
 }
 
 /// A concurrency policy that an execution waits for.

@@ -153,6 +153,10 @@ permissions! {
     "stream" {
         StreamView = "stream_view",
     }
+    "pool" {
+        PoolList = "pool_list",
+        PoolUse = "pool_use",
+    }
     "audit" {
         AuditView = "audit_view",
     }

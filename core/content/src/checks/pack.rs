@@ -7,6 +7,7 @@ use model::schema::{SchemaError, validate, validate_parameters};
 use model::{Id, Object, Pack, Timestamp};
 use serde_json::{Value, json};
 
+use super::secret_references::accept_references;
 use super::{invalid, text};
 use crate::pack_dir::{PackDir, is_pack_ref};
 
@@ -19,6 +20,7 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
     }
     source.retain(|_, value| !value.is_null());
     validate(&definitions::PACK, &Value::Object(source.clone()))?;
+    domain::pools::check_setting(text(&source, "pool").as_deref())?;
     let reference = pack_ref(&source, &dir.name)?;
     let version = text(&source, "version").unwrap_or_default();
     if semver::Version::parse(&version).is_err() {
@@ -81,6 +83,13 @@ pub fn config_values(schema: &Object, values: &Object, pack: &str, file: &str) -
             attribute.remove("type");
             attribute.remove("enum");
         }
+    }
+    let mut effective = values.clone();
+    domain::pack_config::fill_defaults(&mut effective, schema);
+    for (name, value) in &effective {
+        accept_references(checked.get_mut(name).unwrap_or(&mut json!({})), value).map_err(|error| {
+            invalid(format!("Failed validating attribute \"{name}\" in config for pack \"{pack}\" ({file}): {error}"))
+        })?;
     }
     validate_parameters(&checked, values, true).map_err(|SchemaError { path, message, .. }| {
         invalid(format!("Failed validating attribute \"{path}\" in config for pack \"{pack}\" ({file}): {message}"))

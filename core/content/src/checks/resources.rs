@@ -46,6 +46,7 @@ pub fn action(
     now: Timestamp,
 ) -> Result<Action> {
     check(&definitions::ACTION, source)?;
+    domain::pools::check_setting(text(source, "pool").as_deref())?;
     let runner_type = runner_names::current(&text(source, "runner_type").unwrap_or_default())?.to_owned();
     let Some(found) = runner(&runner_type) else {
         return Err(invalid(format!(
@@ -56,6 +57,7 @@ pub fn action(
     };
     let mut action: Action = to_resource(source, "action", default_pack, now)?;
     check_parameter_schemas(&action.parameters)?;
+    domain::external_secrets::references_in(action.parameters.values().map(|schema| &schema["default"]))?;
     check_overrides(&action.reference, &found.runner_parameters, &action.parameters, true)?;
     let Action { entry_point, reference, .. } = &action;
     if !entry_point.is_empty() && !stays_below(entry_point) && !Path::new(entry_point).is_absolute() {
@@ -95,17 +97,21 @@ pub fn trigger_type(source: &Object, default_pack: &str, now: Timestamp) -> Resu
 pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
     domain::flow_control::settings::parse(source)?;
     check(&definitions::RULE, source)?;
+    let pool = text(&object(source, "action"), "pool");
+    domain::pools::check_setting(pool.as_deref())?;
     let invocation = |field: &str, default: &str| {
         let given = object(source, field);
         json!({"ref": text(&given, "ref").as_deref().unwrap_or(default), "parameters": object(&given, "parameters")})
     };
+    let mut action = invocation("action", "");
+    action["pool"] = pool.into();
     let mut context = object(source, "context");
     context.extend(source.get(PERMISSIONS).map(|permissions| (PERMISSIONS.to_owned(), permissions.clone())));
     let mut rule = source.clone();
     rule.extend(to_object(&json!({
         "type": invocation("type", "standard"),
         "trigger": "",
-        "action": invocation("action", ""),
+        "action": action,
         "enabled": source.get("enabled") == Some(&Value::Bool(true)),
         "context": context,
     })));
@@ -150,6 +156,7 @@ fn known_fields(trigger_type: &Object, sensor: &str) -> Object {
 /// Checks a sensor's metadata file, and returns the sensor with the trigger types that it defines.
 pub fn sensor(source: &Object, pack: &str, pack_path: &Path, now: Timestamp) -> Result<(SensorType, Vec<TriggerType>)> {
     check(&definitions::SENSOR, source)?;
+    domain::pools::check_setting(text(source, "pool").as_deref())?;
     let name = text(source, "class_name").unwrap_or_default();
     let file = text(source, "entry_point").unwrap_or_default();
     if !stays_below(&file) {
@@ -171,7 +178,7 @@ pub fn sensor(source: &Object, pack: &str, pack_path: &Path, now: Timestamp) -> 
     }
     let module = Path::new(&file).with_extension("").to_string_lossy().replace('/', ".");
     let mut sensor = source.clone();
-    sensor.retain(|field, _| ["description", "enabled", "metadata_file"].contains(&field.as_str()));
+    sensor.retain(|field, _| ["description", "enabled", "metadata_file", "pool"].contains(&field.as_str()));
     sensor.extend(to_object(&json!({
         "name": name,
         "artifact_uri": format!("file://{}", pack_path.join("sensors").join(&file).display()),

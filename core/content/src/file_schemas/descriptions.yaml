@@ -3,12 +3,14 @@ pack:
   ref: First part of the references to the pack's resources. Lower-case letters, digits and underscores.
   version: Semantic version, such as 1.2.0.
   dependencies: Packs to install with this one, by name or URL, optionally followed by =VERSION.
+  pool: Pool of nodes for the pack's actions and sensors that name none. A name or a template.
 action:
+  pool: Pool of nodes that runs the action. A name, or a template that reads the parameters.
   name: Second part of the action's reference, PACK.NAME.
   runner_type: How the action runs, such as python-script, local-shell-cmd, http-request or orquesta.
   entry_point: Script or workflow definition, relative to actions/.
   parameters: Parameters by name. An entry can also set the default of one of the runner's parameters.
-  parameters.NAME.default: Value to use if none is given. It can be a Jinja template.
+  parameters.NAME.default: Value to use if none is given. It can be a Jinja template, or a reference such as ${secret:vault:MOUNT/PATH#KEY}.
   parameters.NAME.secret: Mask the value in the API and in logs.
   parameters.NAME.immutable: Always use the default, and reject other values.
   parameters.NAME.position: Pass the value to a script as the argument at this position.
@@ -22,6 +24,7 @@ workflow:
   tasks.TASK.input: Parameters of the action.
   tasks.TASK.with: Run the action once for each item of a list, which item() returns.
   tasks.TASK.join: Wait for all incoming transitions, or for this many.
+  tasks.TASK.pool: Pool of nodes that runs the action. A name or an expression.
   tasks.TASK.delay: Seconds to wait before the action runs.
   tasks.TASK.retry: Run the action again, by default after a failure.
   tasks.TASK.next: Transitions. Every one whose condition holds is taken.
@@ -39,12 +42,14 @@ rule:
   throttle: One of once_within, once_after, threshold with within, and missing_for. Write durations like 15m.
   max_rate: Rate of executions above which the rule is suspended.
   action.ref: Reference of the action to run.
+  action.pool: Pool of nodes that runs the action. A name or a template.
   action.parameters: Parameters of the action. Templates read the event as trigger.
 policy:
   resource_ref: Reference of the action that the policy applies to.
 sensor:
   class_name: Python class of the sensor.
   entry_point: Python file with the class, relative to sensors/.
+  pool: Pool of nodes that runs the sensor. A name or a template.
   poll_interval: Seconds between polls, at least 4.
   trigger_types: Kinds of events that the sensor dispatches.
 trigger:
@@ -57,4 +62,4 @@ alias:
 webhook:
   url: Path after /webhooks/, as in the rules that listen to it.
   sender: Service that signs the requests.
-  secret_keys: Datastore keys that hold the signing secret. List two while you rotate it.
+  secret_keys: Datastore keys that hold the signing secret, or secret references. List two while you rotate it.

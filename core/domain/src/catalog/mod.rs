@@ -12,8 +12,9 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, PackDeployment, Policy, Resource, ResourceSnapshot,
-    Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings, WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, Id, Object, Pack, PackDeployment, Policy, Pool, PoolName, Resource,
+    ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings, WorkflowLanguage,
+    has_text,
 };
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
@@ -28,7 +29,7 @@ use cache::Cache;
 const REFRESH: Duration = Duration::from_secs(60);
 
 /// An action with its runner type, and everything that is computed from both only once.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Plan {
     pub action: Arc<Action>,
     pub runner: Arc<RunnerType>,
@@ -88,6 +89,8 @@ struct Caches {
     policies: Cache<Arc<Vec<Arc<Policy>>>>,
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
     packs: Cache<Arc<Pack>>,
+    pack_pools: Cache<Option<String>>,
+    pools: Cache<Arc<Vec<Pool>>>,
     revisions: Cache<Option<Id>>,
     configs: Cache<Option<Arc<Config>>>,
     config_schemas: Cache<Option<Arc<ConfigSchema>>>,
@@ -110,6 +113,8 @@ impl Caches {
         self.policies.clear_if(is(Policy::COLLECTION));
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
         self.packs.clear_if(is(Pack::COLLECTION));
+        self.pack_pools.clear_if(is(Pack::COLLECTION));
+        self.pools.clear_if(is(Pool::COLLECTION));
         self.revisions.clear_if(is(PackDeployment::COLLECTION));
         self.configs.clear_if(is(Config::COLLECTION));
         self.config_schemas.clear_if(is(ConfigSchema::COLLECTION));
@@ -220,6 +225,23 @@ impl Catalog {
 
     pub async fn pack(&self, reference: &str) -> Result<Option<Arc<Pack>>, StoreError> {
         self.caches.packs.get(reference, self.one("ref", reference)).await
+    }
+
+    /// Returns the `pool` of a pack's manifest.
+    pub async fn pack_pool(&self, pack: &str) -> Result<Option<String>, StoreError> {
+        let load = async { Ok(Some(self.one::<Pack>("ref", pack).await?.and_then(|pack| pack.pool.clone()))) };
+        Ok(self.caches.pack_pools.get(pack, load).await?.flatten())
+    }
+
+    /// Returns the default pool, and then the others by name.
+    pub async fn pools(&self) -> Result<Arc<Vec<Pool>>, StoreError> {
+        let load = async {
+            let mut pools = vec![Pool::new(PoolName::default())];
+            pools.extend(self.store.find_all::<Pool>(&Query::all()).await?.into_iter().map(|pool| pool.doc));
+            pools.sort_by(|a, b| a.name.cmp(&b.name));
+            Ok(Some(Arc::new(pools)))
+        };
+        Ok(self.caches.pools.get("", load).await?.unwrap_or_default())
     }
 
     /// Returns the desired revision of a pack; `None` if the pack has no revisions.

@@ -12,6 +12,7 @@ use store::{Batch, StoreExt};
 
 use super::rights::{is_limited, limited};
 use crate::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::external_secrets::has_reference;
 use crate::{Result, Services};
 
 /// A content in its place: a file of a pack, or the fields of an action that decide what it runs.
@@ -23,6 +24,7 @@ pub struct SavedContent(Id);
 pub struct Templates<'a> {
     pub parameters: &'a Object,
     pub notify: &'a Object,
+    pub pool: Option<&'a str>,
 }
 
 impl SavedContent {
@@ -47,12 +49,16 @@ impl SavedContent {
         let notify = templates.notify.iter().map(|(name, section)| (name.clone(), texts(section)));
         let notify: Object = notify.filter(|(_, texts)| *texts != json!([null, null])).collect();
         let mut fields = json!(["action", pack, name, runner_type, entry_point, templates.parameters, notify]);
+        if let Value::Array(fields) = &mut fields {
+            fields.extend(templates.pool.map(Value::from));
+        }
         fields.sort_all_objects();
         Self::new(&fields)
     }
 
     pub fn from_action(action: &Action) -> Self {
-        let templates = Templates { parameters: &action.parameters, notify: &action.notify };
+        let templates =
+            Templates { parameters: &action.parameters, notify: &action.notify, pool: action.pool.as_deref() };
         Self::from_metadata(&action.pack, &action.name, &action.runner_type, &action.entry_point, templates)
     }
 
@@ -89,17 +95,17 @@ pub async fn authors(services: &Services, action: &Action, file: SavedContent) -
     Ok(authors)
 }
 
-/// Returns the author of an action's defaults, if they are templates and roles limit that user.
-pub(super) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<String>> {
+/// Returns the author of an action's defaults, if they have templates or secret references and roles limit that user.
+pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Action) -> Result<Vec<String>> {
     let mut defaults = action.parameters.values().filter_map(|schema| schema.get("default"));
-    if !services.rbac.is_on() || !defaults.any(has_template) {
+    if !services.rbac.is_on() || !defaults.any(|default| has_template(default) || has_reference(default)) {
         return Ok(Vec::new());
     }
     limited(services, SavedContent::from_action(action).author(services).await?.as_slice()).await
 }
 
-/// Returns the author of an action's notifications, if it has one.
-pub(super) async fn authors_of_notify(services: &Services, action: &Action) -> Result<Vec<String>> {
+/// Returns the author of an action, if it has one.
+pub(crate) async fn author_of_action(services: &Services, action: &Action) -> Result<Vec<String>> {
     if !services.rbac.is_on() {
         return Ok(Vec::new());
     }

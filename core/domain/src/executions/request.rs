@@ -10,21 +10,23 @@ use model::execution::UntrustedText;
 use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
 use model::{
-    Action, Execution, ExecutionContext, Id, Object, PinnedRevisions, ResourceSnapshot, Status, StatusChange,
+    Action, Execution, ExecutionContext, Id, Object, PinnedRevisions, PoolName, ResourceSnapshot, Status, StatusChange,
     TriggeredBy, Versioned,
 };
 use serde_json::Value;
 use store::{Batch, StoreExt, WriteOutcome};
 
 use super::StoredExecution;
-use super::authorship::authors_of_notify;
+use super::authorship::author_of_action;
 use super::draft;
 use super::live_parameters::{ParameterSource, live_parameters};
 use super::secrets::{self, ExecutionSecrets};
 use super::untrusted;
 use super::update::set_error;
 use crate::catalog::Plan;
+use crate::external_secrets::{DeferredDefaults, Placeholder};
 use crate::masking::{Masker, SecretTexts};
+use crate::pools::{self, PoolRequest};
 use crate::{DomainError, Result, Services};
 
 /// Cause of a request. It decides how the parameters are rendered and validated.
@@ -58,6 +60,7 @@ pub struct ExecutionRequest {
     pub context: ExecutionContext,
     /// In milliseconds.
     pub delay: Option<u64>,
+    pub pool: PoolRequest,
     pub notify: Option<Value>,
     /// Users who wrote `notify`, if the user of the request didn't.
     pub notify_authors: Vec<String>,
@@ -84,6 +87,8 @@ pub struct ExecutionRequest {
     pub draft_authors: Vec<String>,
     /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
     pub secrets: SecretTexts,
+    /// Placeholders of external secrets, from its workflow or from the execution that it repeats.
+    pub placeholders: Vec<Placeholder>,
     /// For a task: the revisions of its workflow.
     pub pinned: Option<Box<PinnedRevisions>>,
     /// For a task: the action of a former revision, which runs instead of the registered one.
@@ -138,14 +143,18 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
     };
     if takes_own_notify && !plan.action.notify.is_empty() {
         request.notify = Some(Value::Object(plan.action.notify.clone()));
-        request.notify_authors = authors_of_notify(services, &plan.action).await?;
+        request.notify_authors = author_of_action(services, &plan.action).await?;
     }
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
     }
+    let pool_vars = if request.pool.is_template() { request.vars.clone() } else { Object::new() };
+    let deferred = DeferredDefaults::find(services, &plan, &request.parameters).await?;
+    deferred.check_request(&plan, &mut request.parameters, &request.untrusted)?;
+    let plan = deferred.relax(plan);
     let rendered = match request.origin {
         Origin::Retry => Ok(std::mem::take(&mut request.parameters)),
-        _ => live_parameters(services, &plan, &mut request).await?,
+        _ => live_parameters(services, &plan, &deferred, &mut request).await?,
     };
     // Errors are also seen by users who may not see the execution, such as those of rule enforcements.
     let mask = |text: String| Masker::new(&request.secrets).mask_text(&text);
@@ -177,7 +186,10 @@ pub async fn prepare(services: &Services, mut request: ExecutionRequest) -> Resu
             }
         }
     }
-    build(services, &plan, request, parameters, failure)
+    // One that has failed needs its pool too, because a policy may retry it.
+    let pool = pools::choose(services, &plan, &request, &parameters, pool_vars).await;
+    let pool = pool.map_err(|error| change_text(error, |text| mask(failure.clone().unwrap_or(text))))?;
+    build(services, &plan, request, parameters, pool, failure)
 }
 
 /// Returns the plan of the requested action. A workflow pins the revision of its pack, unless one above it has.
@@ -236,6 +248,7 @@ fn build(
     plan: &Plan,
     request: ExecutionRequest,
     parameters: Object,
+    pool: PoolName,
     failure: Option<String>,
 ) -> Result<PreparedExecution> {
     let now = services.now();
@@ -280,12 +293,15 @@ fn build(
         postrun_pending: false,
         permits: Vec::new(),
         waits_for: Vec::new(),
+        secret_wait: None,
         task_input: request.task_input,
         heard: model::WorkflowRevisions::default(),
         external: None,
         released_at: None,
         pinned: request.pinned,
         expires_at: None,
+        pool,
+        is_pool_requested: request.pool.named.is_some(),
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
     if let Some(text) = &failure {
@@ -295,6 +311,7 @@ fn build(
     }
     let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
     secrets::protect(services, &mut execution, schemas, &request.secrets)?;
+    secrets::add_placeholders(services, &mut execution, &request.placeholders)?;
     let mut snapshots = vec![action_snapshot, plan.runner_snapshot.clone()];
     snapshots.extend(request.snapshots);
     let failure = failure.map(|text| Masker::new(&request.secrets).mask_text(&text));
@@ -364,6 +381,8 @@ pub struct Rerun {
     pub input: Object,
     /// In milliseconds.
     pub delay: Option<u64>,
+    /// Replaces the original's pool.
+    pub pool: Option<String>,
     /// Like [`ExecutionRequest::id`].
     pub id: Option<Id>,
 }
@@ -376,7 +395,7 @@ pub async fn rerun(
     options: Rerun,
     mut context: ExecutionContext,
 ) -> Result<StoredExecution> {
-    let Rerun { parameters, tasks, reset, input, delay, id } = options;
+    let Rerun { parameters, tasks, reset, input, delay, pool, id } = options;
     let mut merged = secrets::parameters(services, original)?.into_owned();
     let mut untrusted = untrusted::text_of(services, original).parameters;
     // Clients send unchanged parameters back, and those remain what they were.
@@ -386,6 +405,7 @@ pub async fn rerun(
     context.join_trace(original.trace_id());
     let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
     context.server.rerun.set(RerunLink { original: Field::new(original.id), tasks, reset, ..RerunLink::default() });
+    let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, original)?;
     let again = ExecutionRequest {
         origin: Origin::Rerun,
         action: original.action.clone(),
@@ -393,12 +413,14 @@ pub async fn rerun(
         inherited,
         context,
         delay,
+        pool: if pool.is_some() { PoolRequest::new(pool) } else { PoolRequest::repeat(original) },
         task_input: input,
         untrusted: UntrustedText { parameters: untrusted, ..UntrustedText::default() },
         id,
         draft: draft::definition(services, original).await?,
         draft_authors: draft::authors(original),
-        secrets: ExecutionSecrets::open(services, original)?.texts,
+        secrets: texts,
+        placeholders,
         ..ExecutionRequest::default()
     };
     request(services, again).await

@@ -8,6 +8,7 @@ use super::completion_triggers::follower_id;
 use super::request::{ExecutionRequest, Origin, PreparedExecution, prepare};
 use super::secrets::{self, ExecutionSecrets};
 use super::{draft, untrusted};
+use crate::pools::PoolRequest;
 use crate::{DomainError, Result, Services};
 
 const RETRY_POLICY: &str = "action.retry";
@@ -70,13 +71,16 @@ fn request(services: &Services, policy: &Policy, execution: &Execution, count: u
     };
     context.server.policies.set(PolicyStates { retry: Field::new(retry), ..PolicyStates::default() });
     let id = follower_id("retry", execution, &[&count.to_string(), &policy.id.to_string()]);
+    let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, execution)?;
     Ok(ExecutionRequest {
         origin: Origin::Retry,
         action: execution.action.clone(),
         parameters: secrets::parameters(services, execution)?.into_owned(),
-        secrets: ExecutionSecrets::open(services, execution)?.texts,
+        secrets: texts,
+        placeholders,
         context,
         delay: Some((delay * 1_000.0) as u64),
+        pool: PoolRequest::repeat(execution),
         notify: execution.notify.clone(),
         notify_authors: execution.notify_authors.clone(),
         callback: execution.callback.clone(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use model::PoolName;
 
 use crate::{Result, Services};
 
@@ -13,6 +14,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
 
     /// Returns `true` if the user may run the action with this ref.
     async fn can_execute(&self, user: &str, action: &str) -> Result<bool>;
+
+    /// Returns `true` if the user may run executions in the pool.
+    async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
+        self.is_admin(user).await
+    }
 
     /// Returns `true` if the user may view the key of the system scope with this uid.
     async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool>;

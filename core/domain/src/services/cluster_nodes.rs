@@ -1,5 +1,9 @@
 //! The nodes of the cluster, as the domain sees them.
 
+use model::PoolName;
+
+use crate::pools::PoolNodes;
+
 /// This node and its peers.
 pub trait ClusterNodes: Send + Sync + std::fmt::Debug {
     fn name(&self) -> &str;
@@ -28,13 +32,18 @@ pub trait ClusterNodes: Send + Sync + std::fmt::Debug {
         true
     }
 
-    /// Returns `false` if it is known that no node takes executions.
-    fn has_runner(&self) -> bool {
+    /// Returns `false` if it is known that no node takes executions of the pool.
+    fn has_runner(&self, _pool: &PoolName) -> bool {
         true
     }
 
-    /// Returns `true` if a node that is up has the role `runner` and a Python.
-    fn has_python_runner(&self) -> bool {
+    /// Returns the nodes of a pool that are up and take new work.
+    fn pool_nodes(&self, _pool: &PoolName) -> PoolNodes {
+        PoolNodes::default()
+    }
+
+    /// Returns `true` if a node of the pool that is up has the role `runner` and a Python.
+    fn has_python_runner(&self, _pool: &PoolName) -> bool {
         false
     }
 }

@@ -11,6 +11,7 @@ use std::sync::{Arc, OnceLock};
 use bus::{Bus, BusError, Change, Event, Job, Queue};
 use coordinator::Coordinator;
 use model::{Clock, Execution, Id, Resource, Status, Timestamp, TriggerInstance, Versioned};
+use secret_source::SecretResolver;
 use store::Store;
 use tokio::sync::Notify;
 
@@ -20,7 +21,7 @@ use crate::compiled::Compiled;
 use crate::crash_guard::CrashGuard;
 use crate::crypto::Crypto;
 use crate::executions::rights::Rbac;
-use crate::jobs::hint;
+use crate::jobs::{execution_job, instance_job};
 use crate::key_rotation::KeyDistribution;
 use crate::permits::PermitReleaser;
 use crate::workflows::WorkflowService;
@@ -52,6 +53,8 @@ pub struct Services {
     pub releases: PermitReleaser,
     /// `None` if no key is configured: then secrets can't be stored.
     pub crypto: Option<Crypto>,
+    /// Reads the secrets that packs refer to in Vault or in files.
+    pub secret_resolver: SecretResolver,
     /// Decides who may view keys of the system scope, and what the authors of workflows and templates may do.
     pub rbac: Rbac,
     /// The datastore's key file on all nodes; `None` if the file is configured.
@@ -68,7 +71,19 @@ pub struct Services {
 impl Services {
     /// Creates services without a workflow engine.
     pub fn new(parts: Parts) -> Arc<Self> {
-        let Parts { store, bus, coordinator, clock, settings, rbac, crypto, key_distribution, nodes, observer } = parts;
+        let Parts {
+            store,
+            bus,
+            coordinator,
+            clock,
+            settings,
+            rbac,
+            crypto,
+            secret_resolver,
+            key_distribution,
+            nodes,
+            observer,
+        } = parts;
         Arc::new(Self {
             catalog: Catalog::new(store.clone()),
             aliases: Compiled::default(),
@@ -82,6 +97,7 @@ impl Services {
             clock,
             settings,
             crypto,
+            secret_resolver,
             rbac,
             key_distribution,
             nodes,
@@ -133,12 +149,12 @@ impl Services {
 
     /// Enqueues a job for an execution. If the bus rejects it, recovery finds the execution.
     pub async fn enqueue_execution(&self, queue: Queue, execution: Arc<Versioned<Execution>>) {
-        self.enqueue(queue, Job::Execution { id: execution.id, hint: hint(execution) }).await;
+        self.enqueue(queue, execution_job(execution)).await;
     }
 
     /// Enqueues a trigger instance for the rules engine. If the bus rejects it, recovery finds the instance.
     pub async fn enqueue_instance(&self, instance: Arc<Versioned<TriggerInstance>>) {
-        self.enqueue(Queue::Rules, Job::TriggerInstance { id: instance.id, hint: hint(instance) }).await;
+        self.enqueue(Queue::Rules, instance_job(instance)).await;
     }
 
     async fn enqueue(&self, queue: Queue, job: Job) {

@@ -1,6 +1,9 @@
 //! Settings of the domain, and their defaults.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+
+use model::PoolName;
 
 /// Settings of the domain, which the node reads from its configuration. The configuration uses these defaults.
 #[derive(Debug, Clone)]
@@ -48,6 +51,10 @@ pub struct Settings {
     pub evaluate_untrusted_text: bool,
     /// Set if the store or the workflow state is on a server, and so can be set back without the other.
     pub databases_can_diverge: bool,
+    /// Pools whose actions and sensors this node runs (`runners.pools`).
+    pub pools: BTreeSet<PoolName>,
+    /// Time that an execution waits while its pool has no runner (`runners.pool_timeout`).
+    pub pool_timeout: std::time::Duration,
     /// `rbac.filter_executions`.
     pub filter_executions: bool,
     /// Maximum number of bytes that one user may keep in the datastore's user scope (`keyvalue.max_user_size`).
@@ -78,6 +85,8 @@ impl Default for Settings {
             max_recursive_calls: 2_000,
             evaluate_untrusted_text: false,
             databases_can_diverge: true,
+            pools: BTreeSet::from([PoolName::default()]),
+            pool_timeout: std::time::Duration::from_secs(3_600),
             filter_executions: false,
             max_user_datastore_size: 64 * 1024 * 1024,
         }

@@ -102,6 +102,7 @@ impl Bench {
             description: None,
             enabled: true,
             runner_type: "noop".to_owned(),
+            pool: None,
             entry_point: String::new(),
             parameters: object(parameters),
             output_schema: Object::new(),

@@ -11,14 +11,13 @@ use api::test_files::WorkflowTest;
 use budget::json::footprint;
 use domain::catalog::Plan;
 use domain::executions::{approval, inquiry};
-use expr::KeySource;
 use model::{Id, Object, Status};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
 
 use super::mocks::{Mock, Mocks};
 use super::{TestedWorkflow, inquiries, parameters};
-use crate::environment::start_time;
+use crate::environment::{TestKeys, start_time};
 use crate::{Result, TestedPack};
 
 /// Maximum number of rounds in a test. Stops loops that the mocks never end.
@@ -40,6 +39,8 @@ pub(crate) struct Call {
     pub task: Arc<str>,
     /// A mapping.
     pub input: Value,
+    /// The pool that the task names.
+    pub pool: Option<String>,
     /// Position of its mock.
     pub mock: Option<usize>,
 }
@@ -48,9 +49,10 @@ pub(super) fn run(
     pack: &TestedPack,
     workflow: &TestedWorkflow,
     test: &WorkflowTest,
-    keys: &dyn KeySource,
+    keys: &TestKeys<'_>,
 ) -> Result<Rehearsal> {
     let env = Env { keys, now: start_time(test.now.as_deref())? };
+    keys.set_time(env.now);
     let mocks = Mocks::new(pack, workflow, test.mock_action_executions.as_deref().unwrap_or_default())?;
     let identity = Identity { id: Id::derive("test", env.now, &[]), created: env.now };
     let context = parameters::context(pack, workflow, test, identity);
@@ -63,12 +65,13 @@ pub(super) fn run(
     }
     let rehearsal = Rehearsal { conductor, calls: Vec::new(), used_mocks: BTreeSet::new() };
     let has_untrusted_results = is_untrusted || pack.has_untrusted_results;
-    Driver { pack, mocks, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
+    Driver { pack, mocks, keys, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
 }
 
 struct Driver<'a> {
     pack: &'a TestedPack,
     mocks: Mocks<'a>,
+    keys: &'a TestKeys<'a>,
     env: Env<'a>,
     has_untrusted_results: bool,
     rehearsal: Rehearsal,
@@ -96,6 +99,7 @@ impl Driver<'_> {
             }
             let delay = requests.iter().filter_map(|request| u64::try_from(request.delay?).ok()).max();
             self.env.now = self.env.now.saturating_add(Duration::from_secs(delay.unwrap_or(0)));
+            self.keys.set_time(self.env.now);
             requests.into_iter().try_for_each(|request| self.start(request))?;
         }
         let conductor = &mut self.rehearsal.conductor;
@@ -118,10 +122,11 @@ impl Driver<'_> {
     }
 
     fn call(&mut self, task: &Arc<str>, route: u32, request: ActionRequest) -> Result<()> {
-        let ActionRequest { action, input, untrusted, item } = request;
+        let ActionRequest { action, input, untrusted, item, pool } = request;
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
         let conductor = &mut self.rehearsal.conductor;
-        if let Err(reason) = parameters::check_input(plan, &input) {
+        let checked = domain::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
+        if let Err(reason) = checked.and_then(|()| parameters::check_input(plan, &input)) {
             conductor.fail_with(ErrorEntry::new(reason).of_task(task, Some(route)));
             conductor.fail_execution(task, route, item, self.env.now);
             return Ok(());
@@ -149,7 +154,7 @@ impl Driver<'_> {
         self.rehearsal.used_mocks.extend(mock);
         if !action.is_null() {
             let input = if input.is_null() { Object::new().into() } else { input };
-            self.rehearsal.calls.push(Call { task: task.clone(), input, mock });
+            self.rehearsal.calls.push(Call { task: task.clone(), input, pool, mock });
         }
         Ok(())
     }

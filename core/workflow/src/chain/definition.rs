@@ -35,10 +35,13 @@ pub struct Node {
     pub publish: Object,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notify: Option<Value>,
+    /// Pool that runs the action: a name or a template.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool: Option<String>,
 }
 
-pub const NODE_KEYS: [&str; 8] =
-    ["name", "ref", "parameters", "params", "on-success", "on-failure", "publish", "notify"];
+pub const NODE_KEYS: [&str; 9] =
+    ["name", "ref", "parameters", "params", "on-success", "on-failure", "publish", "notify", "pool"];
 
 impl Node {
     /// Returns the parameters of the action, before rendering.

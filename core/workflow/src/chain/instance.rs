@@ -272,8 +272,8 @@ impl Chain {
             let message = format!("Failed to get next node \"{name}\".");
             return self.fail_with(Error::new(&message, &format!("Unable to find node with name \"{name}\".")));
         };
-        match self.parameters_of(&node, env.keys) {
-            Ok(parameters) => self.launch(&node, parameters, env),
+        match self.render_node(&node, env.keys) {
+            Ok((parameters, pool)) => self.launch(&node, parameters, pool, env),
             Err(cause) => {
                 let message = format!("Failed to run task \"{name}\". Parameter rendering failed.");
                 let error = Error::new(&message, &cause);
@@ -283,7 +283,7 @@ impl Chain {
         }
     }
 
-    fn launch(&mut self, node: &Node, parameters: Object, env: Env<'_>) {
+    fn launch(&mut self, node: &Node, parameters: Object, pool: Option<Box<str>>, env: Env<'_>) {
         let number = self.effects.launches;
         self.effects.launches += 1;
         let id = self.identity().derive("chain-execution", &[number]);
@@ -314,6 +314,7 @@ impl Chain {
             input: Value::Object(parameters),
             untrusted,
             delay: None,
+            pool,
             at: env.now,
             chain: Some(Box::new(ChainLink { node: node.shown(), notify, silent })),
             again: None,
@@ -325,16 +326,16 @@ impl Chain {
         self.variables.untrusted.extend([node, "__results".to_owned()]);
     }
 
-    fn parameters_of(&self, node: &Node, keys: &dyn KeySource) -> Result<Object, String> {
+    /// Returns the parameters and the pool of a node.
+    fn render_node(&self, node: &Node, keys: &dyn KeySource) -> Result<(Object, Option<Box<str>>), String> {
         let mut scope = self.scope();
         scope.insert("action_context".to_owned(), json!({"parent": self.begin.parent}));
         scope.insert("config_context".to_owned(), Value::Object(self.begin.config.clone()));
-        self.begin.render_all(
-            node.parameters(),
-            &scope,
-            keys,
-            &format!("action parameter \"{{}}\" in task \"{}\"", node.name),
-        )
+        let what = format!("\"{{}}\" in task \"{}\"", node.name);
+        let parameters = self.begin.render_all(node.parameters(), &scope, keys, &format!("action parameter {what}"))?;
+        let pool: Object = node.pool.iter().map(|pool| ("pool".to_owned(), pool.as_str().into())).collect();
+        let pool = self.begin.render_all(&pool, &scope, keys, &what)?;
+        Ok((parameters, pool.get("pool").map(|name| source(name).into())))
     }
 
     /// Sets the published variables after a node, even if it failed.

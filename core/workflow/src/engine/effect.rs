@@ -126,6 +126,9 @@ pub struct ChildExecutionRequest {
     /// Delay in milliseconds.
     pub delay: Option<u64>,
     pub at: Timestamp,
+    /// The pool that the task names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pool: Option<Box<str>>,
     /// Set for nodes of action chains.
     pub chain: Option<Box<ChainLink>>,
     /// For a child workflow that is re-run from some of its tasks: the value of `re-run` in the execution's context.

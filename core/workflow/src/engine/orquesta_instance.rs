@@ -231,7 +231,7 @@ impl OrquestaInstance {
 
     fn launch(&mut self, request: TaskRequest, env: Env<'_>) {
         let TaskRequest { id: task, route, actions, delay, concurrency, .. } = request;
-        for ActionRequest { action, input, untrusted, item } in actions {
+        for ActionRequest { action, input, untrusted, item, pool } in actions {
             if !untrusted.is_empty() {
                 // An action may return what it was given.
                 self.conductor.distrust_task(&task);
@@ -261,6 +261,7 @@ impl OrquestaInstance {
                     .and_then(|seconds| u64::try_from(seconds).ok())
                     .map(|seconds| seconds * 1000),
                 at: env.now,
+                pool: pool.map(Into::into),
                 chain: None,
                 again: again.map(|at| self.nested_reruns.swap_remove(at).link),
                 mistral: None,

@@ -104,6 +104,7 @@ impl Instance {
             untrusted,
             delay,
             at: env.now,
+            pool: None,
             chain: None,
             again: None,
             mistral: Some(self.invocations[task.route as usize].workflow.as_str().into()),

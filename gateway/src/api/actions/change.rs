@@ -18,7 +18,7 @@ use store::Batch;
 use super::ownership::Ownership;
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
-use crate::api::{refuse_duplicate, refuse_system_pack};
+use crate::api::{pools, refuse_duplicate, refuse_system_pack};
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
 async fn parse(
@@ -34,6 +34,7 @@ async fn parse(
     let find_runner = |_: &str| runner.as_deref().cloned();
     let action = checks::action(&body, default_pack, &find_runner, ctx.services().now())?;
     checks::runner_names::require_everywhere(ctx.services(), &action.runner_type)?;
+    domain::pools::require_support(ctx.services(), action.pool.is_some())?;
     refuse_system_pack(&action.pack)?;
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));
@@ -110,6 +111,7 @@ impl Handler for CreateAction {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Action>> {
         let (action, files) = parse(&ctx, Self::body(&ctx)?, "default").await?;
         ctx.require(Permission::ActionCreate, Target::in_pack("action", &action.pack, &action.name))?;
+        pools::require_use(&ctx, action.pool.as_deref())?;
         refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
         require_files(&ctx, &action, &files).await?;
         SavedContent::from_action(&action).record_author(ctx.services(), &ctx.identity.user).await?;
@@ -132,6 +134,7 @@ impl Handler for UpdateAction {
         let (action, files) = parse(&ctx, Self::body(&ctx)?, &old.pack).await?;
         // The route's permission covers the stored action; its new name needs the permission as well.
         ctx.require(Permission::ActionModify, Target::in_pack("action", &action.pack, &action.name))?;
+        pools::require_use(&ctx, action.pool.as_deref().filter(|_| action.pool != old.pool))?;
         let action = Action { id: old.id, ..action };
         refuse_duplicate::<Action>(&ctx, action.id, &action.reference, &action.uid).await?;
         require_files(&ctx, &action, &files).await?;

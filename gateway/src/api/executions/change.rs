@@ -4,11 +4,12 @@ use api::executions::{CreateExecution, Execution, NewExecution, RerunExecution};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use domain::executions::{self, ExecutionRequest, Rerun};
+use domain::pools::PoolRequest;
 use model::context::{CheckedUser, Field};
 use model::{ExecutionContext, Object, WorkflowLanguage};
 use serde_json::Value;
 
-use super::super::traces;
+use super::super::{pools, traces};
 use super::{find, show};
 use crate::http::duration::checked_millis;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
@@ -76,6 +77,7 @@ pub(crate) async fn start(
     }
     let mut context = ExecutionContext::from_client(context);
     require_action(ctx, &body.action).await?;
+    pools::require_use(ctx, body.pool.as_deref())?;
     traces::require(ctx, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
     let request = ExecutionRequest {
@@ -84,6 +86,7 @@ pub(crate) async fn start(
         context,
         delay: checked_millis("delay", body.delay)?,
         notify: body.notify.filter(|notify| !notify.is_empty()).map(Value::Object),
+        pool: PoolRequest::new(body.pool),
         callback: body.callback,
         id: ctx.derived_id,
         draft,
@@ -114,6 +117,7 @@ impl Handler for RerunExecution {
         let (body, secrets) = (Self::body(&ctx)?, Self::query(&ctx)?);
         let original = find(&ctx, &self.id, Permission::ExecutionView).await?;
         require_action(&ctx, &original.action).await?;
+        pools::require_use(&ctx, body.pool.as_deref())?;
         let parameters = body.parameters.unwrap_or_default();
         let tasks = body.tasks.unwrap_or_default();
         let reset = body.reset.unwrap_or_default();
@@ -136,8 +140,8 @@ impl Handler for RerunExecution {
         let user = ctx.user_of(body.user)?;
         let mut context = ExecutionContext::of_user(&user);
         settle_user(&ctx, &user, &mut context).await?;
-        let options =
-            Rerun { parameters, tasks, reset, input, delay: checked_millis("delay", body.delay)?, id: ctx.derived_id };
+        let delay = checked_millis("delay", body.delay)?;
+        let options = Rerun { parameters, tasks, reset, input, delay, pool: body.pool, id: ctx.derived_id };
         let again = executions::rerun(ctx.services(), &original, options, context).await?;
         tracing::debug!(execution = %again.id, original = %original.id, "re-run");
         Response::created(&show(&ctx, &again, secrets, true).await?)

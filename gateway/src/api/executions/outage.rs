@@ -1,8 +1,8 @@
 //! Missing parts of the cluster that keep an execution from going on.
 
 use api::executions::WaitReason;
-use domain::{Services, permits, runner_leases};
-use model::{Dependency, Execution, Status};
+use domain::{Services, permits, pools, runner_leases};
+use model::{Dependency, Execution, PoolName, Status};
 
 use crate::http::Result;
 
@@ -26,14 +26,18 @@ impl Outage {
         }
     }
 
-    pub const fn message(self) -> &'static str {
-        match self {
+    pub fn message(self, pool: &PoolName) -> String {
+        let text = match self {
+            Self::NoRunner if !pool.is_default() => {
+                return format!("Waiting because all runners of pool \"{pool}\" are down or cordoned.");
+            }
             Self::NoMajority => "Waiting because this node can't reach a majority of the cluster.",
             Self::Coordinator => "Waiting for the coordinator of concurrency policies, which is unavailable.",
             Self::WorkflowState => "Waiting for the workflow database, which is unavailable.",
             Self::Bus => "Waiting for the message broker, which is unavailable.",
             Self::NoRunner => "Waiting because all runners are down or cordoned.",
-        }
+        };
+        text.to_owned()
     }
 
     /// Returns the outage that holds up an execution which isn't paused, pending or delayed until later. `dependencies` are
@@ -48,7 +52,7 @@ impl Outage {
                 Some(if is_down("raft") { Self::NoMajority } else { Self::Coordinator })
             } else if !execution.waits_for.is_empty() {
                 None
-            } else if services.nodes.as_ref().is_some_and(|nodes| !nodes.has_runner()) {
+            } else if !pools::has_runner(services, &execution.pool) {
                 Some(Self::NoRunner)
             } else if is_down("raft") {
                 // Its job may have been on a lost node, and there is no recovery.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
 use domain::executions::inquiry;
+use domain::pools;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 
@@ -100,12 +101,20 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         };
         let ahead = if reason == Some(WaitReason::Runner) { Some(count_ahead(ctx, execution).await?) } else { None };
         let paused_by = execution.context.paused_by.get().filter(|_| reason == Some(WaitReason::Pause));
+        let until = if outage == Some(Outage::NoRunner) {
+            let pool = pools::find(ctx.services(), &execution.pool).await?;
+            pool.and_then(|pool| pools::deadline(ctx.services(), &pool, execution))
+        } else {
+            (reason == Some(WaitReason::StartTime)).then(|| execution.earliest_start())
+        };
+        let secret = execution.secret_wait.as_ref().filter(|_| reason == Some(WaitReason::Secret) && outage.is_none());
         found.push(Wait {
             reason: outage.map(Outage::reason).or(reason),
-            message: outage.map(|outage| outage.message().to_owned()),
+            message: outage.map(|outage| outage.message(&execution.pool)).or_else(|| Some(secret?.reason.clone())),
             ahead,
             inquiry,
-            until: (reason == Some(WaitReason::StartTime)).then(|| execution.earliest_start()),
+            pool: execution.pool.unless_default().map(str::to_owned),
+            until: secret.map(|wait| wait.deadline).or(until),
             paused_by: paused_by.cloned(),
             policies,
         });
@@ -118,6 +127,7 @@ fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
         Status::Pending => Some(WaitReason::Response),
         Status::Paused => Some(WaitReason::Pause),
         Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some(WaitReason::Policy),
+        Status::Delayed if execution.secret_wait.is_some() => Some(WaitReason::Secret),
         Status::Delayed | Status::Requested if execution.earliest_start() > now => Some(WaitReason::StartTime),
         Status::Delayed | Status::Requested | Status::Scheduled => Some(WaitReason::Runner),
         status if status.is_completed() => None,
@@ -126,10 +136,11 @@ fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
     }
 }
 
-/// Returns the number of executions that were requested earlier and wait for a runner too.
+/// Returns the number of executions that were requested earlier and wait for a runner of the same pool.
 async fn count_ahead(ctx: &RequestContext, execution: &Execution) -> Result<u64> {
     let waits = Condition::In("status", vec![Status::Requested.into(), Status::Scheduled.into()]);
-    let find = Find::filter(waits).and(Condition::Lt("start_timestamp", execution.start_timestamp.into()));
+    let mut find = Find::filter(waits).and(Condition::Lt("start_timestamp", execution.start_timestamp.into()));
+    find.conds.extend(pools::condition(ctx.services(), &execution.pool).await?);
     Ok(ctx.services().store.count_up_to(Execution::COLLECTION, &find, MAX_AHEAD).await?)
 }
 

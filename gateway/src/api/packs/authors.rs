@@ -19,6 +19,7 @@ struct Metadata {
     entry_point: String,
     parameters: Option<Object>,
     notify: Option<Object>,
+    pool: Option<String>,
 }
 
 /// Records the author of the files, and of the actions that they define once they are registered. `root` is the
@@ -62,8 +63,9 @@ fn metadata(content: &[u8]) -> Option<Metadata> {
 
 /// Returns the action that a file defines, if it is the metadata of one.
 fn defined_action(pack: &str, content: &[u8]) -> Option<SavedContent> {
-    let Metadata { name, runner_type, entry_point, parameters, notify } = metadata(content)?;
+    let Metadata { name, runner_type, entry_point, parameters, notify, pool } = metadata(content)?;
     let runner_type = runner_names::current(&runner_type).ok()?;
-    let templates = Templates { parameters: &parameters.unwrap_or_default(), notify: &notify.unwrap_or_default() };
+    let (parameters, notify) = (parameters.unwrap_or_default(), notify.unwrap_or_default());
+    let templates = Templates { parameters: &parameters, notify: &notify, pool: pool.as_deref() };
     Some(SavedContent::from_metadata(pack, &name, runner_type, &entry_point, templates))
 }

@@ -167,6 +167,7 @@ pub(super) fn input(ctx: &RequestContext, rule: &Object, default_pack: &str) -> 
 /// Returns 403 unless the caller has the permission on this rule and may use its action and its webhook.
 fn require(ctx: &RequestContext, permission: Permission, input: &RuleInput) -> Result<()> {
     require_rule(ctx, permission, input)?;
+    super::pools::require_use(ctx, input.rule.action.pool.as_deref())?;
     require_action(ctx, &input.rule.action.reference)
 }
 

@@ -4,6 +4,7 @@
 //! client library's own recovery isn't used: it restores channels without telling their users. But with a new connection,
 //! unconfirmed messages have failed, and the broker delivers unacknowledged ones again.
 
+use std::collections::HashSet;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use lapin::Channel;
 use lapin::options::ConfirmSelectOptions;
-use model::Backoff;
+use model::{Backoff, PoolName};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,8 @@ pub(crate) struct OpenConnection {
     pub publishing: Mutex<Channel>,
     /// `true` from the moment when the other nodes' events arrive on this connection.
     pub receives_events: AtomicBool,
+    /// Pools whose queues were declared on this connection.
+    pub declared_pools: parking_lot::Mutex<HashSet<PoolName>>,
     given_up: CancellationToken,
 }
 
@@ -145,6 +148,12 @@ impl Adapter {
             Err(_) => return Err("can't declare the queues: no answer".to_owned()),
         };
         let (receives_events, given_up) = (AtomicBool::new(false), CancellationToken::new());
-        Ok(Arc::new(OpenConnection { connection: Session::new(connection), publishing, receives_events, given_up }))
+        Ok(Arc::new(OpenConnection {
+            connection: Session::new(connection),
+            publishing,
+            receives_events,
+            declared_pools: Default::default(),
+            given_up,
+        }))
     }
 }

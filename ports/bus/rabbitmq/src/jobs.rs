@@ -1,18 +1,24 @@
 //! Jobs between the queues of this process, from which its consumers take them, and those of the broker.
 //!
 //! * A new job goes to this process's consumers if they have free slots, and else to the broker.
+//! * The executions of all pools that this process serves share its run queue. Those of other pools never enter it.
 //! * The broker sends messages for free slots, but jobs of this process may take these first.
 //! * Jobs for which there is no slot go to the broker as new messages, and every node can have them. It would count a
 //!   returned message as failed, and after some of them as a dead letter.
 
+use std::future::poll_fn;
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use bus::{BusError, DeadLetter, Job, Queue};
+use futures::FutureExt;
 use lapin::message::Delivery;
+use rand::seq::SliceRandom;
 use tokio::time::sleep;
 
 use crate::Adapter;
-use crate::connection::OpenConnection;
+use crate::connection::{OpenConnection, in_time};
+use crate::destination::{Destination, queue_from_routing_key};
 use crate::wire::{decode_job, encode_job, job_from_properties, kind_name};
 
 /// Largest document in bytes that is sent along with its job. A queue must reach its maximum length before its maximum
@@ -28,15 +34,42 @@ const REJECTED_RETRY_DELAY: Duration = Duration::from_secs(1);
 const LENGTH_CACHE_TTL: Duration = Duration::from_millis(150);
 
 impl Adapter {
+    pub fn serves(&self, to: &Destination) -> bool {
+        to.queue != Queue::Run || self.options.pools.contains(&to.pool)
+    }
+
+    /// Returns the number of jobs that wait for the consumers of a queue.
+    pub async fn waiting(&self, to: &Destination) -> usize {
+        let here = if self.serves(to) { self.local.jobs(to.queue).waiting() } else { 0 };
+        here + self.broker_len(to).await.unwrap_or_default()
+    }
+
+    /// Sends the jobs for other pools once the broker is back. Never returns.
+    pub async fn send_unsent_jobs(&self) {
+        loop {
+            let next = self.unsent_jobs.lock().front().cloned();
+            match next {
+                Some(job) if self.send(Queue::Run, &job).await.is_ok() => drop(self.unsent_jobs.lock().pop_front()),
+                _ => sleep(REJECTED_RETRY_DELAY).await,
+            }
+        }
+    }
+
     pub async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError> {
         let local = self.local.jobs(queue);
         // Executions take long, so a node with many of them shares further ones with the other nodes.
         let shared = if queue == Queue::Run { local.slots() * 3 / 4 } else { 0 };
-        if self.options.local_first && local.free_slots() > shared {
+        let is_served = self.serves(&Destination::for_job(queue, &job));
+        if is_served && self.options.local_first && local.free_slots() > shared {
             metrics::counter!("squall_bus_local_deliveries_total", "queue" => queue.as_str()).increment(1);
             return local.push(job);
         }
         match self.send(queue, &job).await {
+            Err(BusError::Unavailable(_)) if !is_served => {
+                let mut unsent = self.unsent_jobs.lock();
+                let has_room = unsent.len() < self.options.local.queue_capacity;
+                has_room.then(|| unsent.push_back(job)).ok_or(BusError::Full(queue.as_str()))
+            }
             // A consumer of this process may take it. Otherwise it goes to the broker later.
             Err(BusError::Unavailable(reason)) => local.push(job).map_err(|_| BusError::Unavailable(reason)),
             sent => sent,
@@ -45,13 +78,14 @@ impl Adapter {
 
     pub async fn send(&self, queue: Queue, job: &Job) -> Result<(), BusError> {
         let body = encode_job(job, MAX_HINT_BYTES).map_err(|error| BusError::Unavailable(error.to_string()))?;
-        let published = self.publish(Some(queue), kind_name(job), job.id().to_string(), &body).await;
+        let to = Destination::for_job(queue, job);
+        let published = self.publish(Some(&to), kind_name(job), job.id().to_string(), &body).await;
         if published.map_err(BusError::Unavailable)? {
             return Ok(());
         }
         // A full queue rejects messages until it is at 80 % of its length, and the broker's count lags a little.
         let full = self.options.max_queue_length as usize * 3 / 4;
-        if self.broker_len(queue).await.is_ok_and(|waiting| waiting >= full) {
+        if self.broker_len(&to).await.is_ok_and(|waiting| waiting >= full) {
             return Err(BusError::Full(queue.as_str()));
         }
         Err(BusError::Unavailable(self.give_up_publishing("the broker rejects jobs")))
@@ -82,21 +116,43 @@ impl Adapter {
     }
 
     /// Number of jobs that wait on the broker, without those that were sent to consumers.
-    pub async fn broker_len(&self, queue: Queue) -> Result<usize, String> {
+    pub async fn broker_len(&self, to: &Destination) -> Result<usize, String> {
         // Concurrent callers share one request.
-        let mut last = self.broker_lens[queue as usize].lock().await;
-        if let Some((at, waiting)) = *last
+        let mut last = self.broker_lens.lock().await;
+        if let Some(&(at, waiting)) = last.get(to)
             && at.elapsed() < LENGTH_CACHE_TTL
         {
             return Ok(waiting);
         }
-        let live = self.consuming.borrow().clone()?;
-        let waiting = live.queue_len(&self.jobs_queue(queue)).await?;
-        *last = Some((Instant::now(), waiting));
+        let waiting = self.query_len(to).await?;
+        last.insert(to.clone(), (Instant::now(), waiting));
         Ok(waiting)
     }
 
-    pub async fn receive_jobs(&self, live: &OpenConnection, queue: Queue) -> lapin::Result<()> {
+    /// Like [`Self::broker_len`], but always asks the broker.
+    pub async fn query_len(&self, to: &Destination) -> Result<usize, String> {
+        let live = self.consuming.borrow().clone()?;
+        in_time(self.declare_pool(&live, to)).await.map_err(|error| error.to_string())?;
+        live.queue_len(&self.jobs_queue(to)).await
+    }
+
+    /// Receives from all queues that this process serves, until one of them ends.
+    pub async fn receive_all_jobs(&self, live: &OpenConnection) -> lapin::Result<()> {
+        let mut served = Vec::from([Queue::Rules, Queue::Schedule, Queue::PostRun].map(Destination::from));
+        served.extend(self.options.pools.iter().map(Destination::for_pool));
+        let mut receivers: Vec<_> = served.iter().map(|from| self.receive_jobs(live, from).boxed()).collect();
+        poll_fn(|context| {
+            // The pool that first asks for a message usually gets a free slot, so none may always be first.
+            receivers.shuffle(&mut rand::rng());
+            let mut polled = receivers.iter_mut().map(|receiver| receiver.poll_unpin(context));
+            polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
+        })
+        .await
+    }
+
+    async fn receive_jobs(&self, live: &OpenConnection, from: &Destination) -> lapin::Result<()> {
+        in_time(self.declare_pool(live, from)).await?;
+        let queue = from.queue;
         let decode = |message: &Delivery| {
             if message.redelivered {
                 metrics::counter!("squall_bus_redelivered_total", "queue" => queue.as_str()).increment(1);
@@ -104,13 +160,13 @@ impl Adapter {
             let job = decode_job(&message.data);
             job.inspect_err(|error| tracing::error!(queue = queue.as_str(), %error, "a job can't be read")).ok()
         };
-        live.receive(&self.jobs_queue(queue), self.local.jobs(queue), decode, self.options.max_ack_delay).await
+        live.receive(&self.jobs_queue(from), self.local.jobs(queue), decode, self.options.max_ack_delay).await
     }
 
     pub async fn receive_dead_letters(&self, live: &OpenConnection) -> lapin::Result<()> {
         let decode = |message: &Delivery| {
             // A dead letter keeps its routing key, the name of its queue.
-            let queue = Queue::ALL.into_iter().find(|queue| queue.as_str() == message.routing_key.as_str());
+            let queue = queue_from_routing_key(message.routing_key.as_str());
             let reason = match decode_job(&message.data) {
                 Ok(_) => DeadLetter::TOO_MANY_DELIVERIES,
                 Err(_) => "the message could not be read",
@@ -131,7 +187,7 @@ mod tests {
     use super::*;
 
     fn job() -> Job {
-        Job::Execution { id: Id::from_bytes([1; 12]), hint: None }
+        Job::Execution { id: Id::from_bytes([1; 12]), hint: None, route: Default::default() }
     }
 
     proptest! {

@@ -17,7 +17,7 @@
 //! | module | content |
 //! |---|---|
 //! | `options`, `connect`, `connection`, `session` | the brokers' addresses; opening, restoring and ending a connection |
-//! | `topology`, `wire` | exchanges and queues on the broker; message formats |
+//! | `topology`, `destination`, `wire` | exchanges and queues on the broker; message formats |
 //! | `publish`, `consume` | publishing with confirms; receiving with acknowledgements |
 //! | `jobs` | jobs and dead letters between this process's queues and the broker's |
 //! | `events`, `event_sequence` | events between processes, and detecting lost ones |
@@ -25,6 +25,7 @@
 mod connect;
 mod connection;
 mod consume;
+mod destination;
 mod event_sequence;
 mod events;
 mod jobs;
@@ -34,6 +35,7 @@ mod session;
 mod topology;
 mod wire;
 
+use std::collections::{HashMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -42,14 +44,15 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 use bus::{Bus, BusError, Consumer, DeadLetter, Event, Fanout, Job, LocalBus, Queue, Subscription, Topic};
 use futures::FutureExt;
-use futures::future::{join_all, select_all};
-use model::abort_on_panic;
+use futures::future::join_all;
+use model::{PoolName, abort_on_panic};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use connection::{CurrentConnection, OpenConnection};
+use destination::Destination;
 use events::UnsentEvents;
 use options::Broker;
 pub use options::{OptionsError, RabbitOptions, TlsOptions};
@@ -75,7 +78,9 @@ struct Adapter {
     publishing: watch::Receiver<CurrentConnection>,
     consuming: watch::Receiver<CurrentConnection>,
     /// Last known lengths of the broker's queues.
-    broker_lens: [Mutex<Option<(Instant, usize)>>; Queue::ALL.len()],
+    broker_lens: Mutex<HashMap<Destination, (Instant, usize)>>,
+    /// Jobs for the pools of other nodes, while the broker is unavailable.
+    unsent_jobs: parking_lot::Mutex<VecDeque<Job>>,
     tasks: TaskTracker,
     cancel: CancellationToken,
 }
@@ -95,6 +100,7 @@ impl RabbitBus {
             publishing,
             consuming,
             broker_lens: Default::default(),
+            unsent_jobs: Default::default(),
             tasks: TaskTracker::new(),
             cancel: CancellationToken::new(),
             options,
@@ -111,7 +117,7 @@ impl RabbitBus {
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the sender of jobs to RabbitMQ", async move {
             let sending = join_all(Queue::ALL.map(|queue| task.share_jobs(queue)));
-            task.cancel.run_until_cancelled(sending).await;
+            task.cancel.run_until_cancelled(async { tokio::join!(sending, task.send_unsent_jobs()) }).await;
         }));
         Ok(Self(adapter))
     }
@@ -154,9 +160,8 @@ impl RabbitBus {
 impl Adapter {
     /// Receives everything that the broker has for this process over one connection.
     async fn receive(&self, live: Arc<OpenConnection>) -> lapin::Result<()> {
-        let jobs = Queue::ALL.map(|queue| self.receive_jobs(&live, queue).boxed());
         tokio::select! {
-            (ended, ..) = select_all(jobs) => ended,
+            ended = self.receive_all_jobs(&live) => ended,
             ended = self.receive_dead_letters(&live) => ended,
             ended = self.receive_events(&live) => ended,
         }
@@ -199,7 +204,11 @@ impl Bus for RabbitBus {
 
     /// While the broker is unavailable, only the jobs that wait in this process are counted.
     async fn queue_len(&self, queue: Queue) -> Result<usize, BusError> {
-        Ok(self.0.broker_len(queue).await.unwrap_or_default() + self.0.local.jobs(queue).waiting())
+        Ok(self.0.waiting(&queue.into()).await)
+    }
+
+    async fn pool_queue_len(&self, pool: &PoolName) -> Result<usize, BusError> {
+        Ok(self.0.waiting(&Destination::for_pool(pool)).await)
     }
 
     async fn health_check(&self) -> Result<(), BusError> {

@@ -1,11 +1,13 @@
 //! Options of the adapter, checked and with credentials hidden.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use bus::LocalBusOptions;
 use lapin::uri::{AMQPScheme, AMQPUri, AMQPUserInfo};
+use model::PoolName;
 use url::{Host, Url};
 
 /// Interval of heartbeats, unless a URL has another one. A connection without traffic for twice this time is dead.
@@ -24,6 +26,8 @@ pub struct RabbitOptions {
     pub cluster: String,
     /// Name of this node in the broker's list of connections.
     pub node: String,
+    /// Pools whose executions this process takes.
+    pub pools: BTreeSet<PoolName>,
     /// Deliver jobs to this process's own consumers if they have room, without the broker.
     pub local_first: bool,
     /// Maximum number of jobs in one queue of the broker; beyond it, `enqueue` fails.
@@ -56,6 +60,7 @@ impl RabbitOptions {
             tls: TlsOptions::default(),
             cluster: cluster.into(),
             node: node.into(),
+            pools: BTreeSet::from([PoolName::default()]),
             local_first: true,
             max_queue_length: 50_000,
             max_ack_delay: Duration::from_secs(60),

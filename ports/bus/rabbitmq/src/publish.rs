@@ -1,12 +1,12 @@
 //! Publishing with confirms.
 
-use bus::Queue;
 use futures::FutureExt;
 use lapin::options::BasicPublishOptions;
 use lapin::{BasicProperties, Confirmation};
 use tokio::time::timeout;
 
 use crate::Adapter;
+use crate::destination::Destination;
 
 const PERSISTENT: u8 = 2;
 
@@ -15,14 +15,14 @@ impl Adapter {
     /// `false` if the broker rejects it. After an error it is unknown whether the broker has the message.
     ///
     /// `kind` and `id` name the subject in the message's properties, which are readable even if the body isn't.
-    pub async fn publish(&self, queue: Option<Queue>, kind: &str, id: String, body: &[u8]) -> Result<bool, String> {
+    pub async fn publish(&self, to: Option<&Destination>, kind: &str, id: String, body: &[u8]) -> Result<bool, String> {
         let live = self.publishing.borrow().clone()?;
         if live.is_blocked() {
             return Err("the broker is blocking messages (memory or disk alarm)".to_owned());
         }
-        let label = queue.map_or("probe", Queue::as_str);
-        let (exchange, key) = match queue {
-            Some(queue) => (self.name("jobs"), queue.as_str().to_owned()),
+        let label = to.map_or("probe", |to| to.queue.as_str());
+        let (exchange, key) = match to {
+            Some(to) => (self.name("jobs"), to.routing_key()),
             None => (String::new(), self.name("health")),
         };
         let properties = BasicProperties::default()
@@ -32,6 +32,9 @@ impl Adapter {
             .with_type(kind.into())
             .with_message_id(id.into());
         let publishing = async {
+            if let Some(to) = to {
+                self.declare_pool(&live, to).await?;
+            }
             // The broker numbers the messages of a channel as they arrive, so one is sent after the other.
             let channel = live.publishing.lock().await;
             // Forgets the confirms of callers that stopped waiting, which the library keeps.

@@ -5,6 +5,7 @@
 //!                                            │ too many deliveries, rejected
 //! exchange dead (fanout) ◀───────────────────┘ ──▶ queue dead  quorum
 //! exchange events (fanout) ──▶ one queue per node  exclusive, transient, bounded (drops the oldest when full)
+//! exchange jobs ── run.<pool> ──▶ queue jobs.run.<pool>  like the other queues of jobs; declared when it is first used
 //! queue health  quorum, holds one message, for the health check (former releases declare `probe`)
 //! ```
 
@@ -16,6 +17,8 @@ use lapin::types::{AMQPValue, FieldTable};
 use lapin::{Channel, Connection, ErrorKind, ExchangeKind};
 
 use crate::Adapter;
+use crate::connection::OpenConnection;
+use crate::destination::Destination;
 
 const MAX_QUEUE_BYTES: i64 = 1 << 30;
 /// Bounds of a node's event queue: messages (of up to some dozen events) and bytes.
@@ -30,8 +33,8 @@ impl Adapter {
         format!("squall.{}.{name}", self.options.cluster)
     }
 
-    pub fn jobs_queue(&self, queue: Queue) -> String {
-        self.name("jobs.") + queue.as_str()
+    pub fn jobs_queue(&self, to: &Destination) -> String {
+        self.name("jobs.") + to.routing_key().as_str()
     }
 
     /// Declares the exchanges and queues that are missing.
@@ -54,27 +57,43 @@ impl Adapter {
         let (dead, max_length) = (self.name("dead"), limit(self.options.max_queue_length));
         let dead_arguments = arguments([
             ("x-queue-type", text("quorum")),
-            ("x-max-length", max_length.clone()),
+            ("x-max-length", max_length),
             ("x-overflow", text("reject-publish")),
         ]);
         declare_queue(connection, &dead, dead_arguments).await?;
         bind(&channel, &dead, &dead, "").await?;
-        let jobs = arguments([
-            ("x-queue-type", text("quorum")),
-            ("x-max-length", max_length),
-            ("x-max-length-bytes", MAX_QUEUE_BYTES.into()),
-            ("x-overflow", text("reject-publish")),
-            ("x-delivery-limit", limit(self.options.local.max_failures)),
-            ("x-dead-letter-exchange", text(&dead)),
-            // A dead letter leaves its queue only once the other queue has confirmed it.
-            ("x-dead-letter-strategy", text("at-least-once")),
-        ]);
         for queue in Queue::ALL {
-            declare_queue(connection, &self.jobs_queue(queue), jobs.clone()).await?;
-            bind(&channel, &self.jobs_queue(queue), &self.name("jobs"), queue.as_str()).await?;
+            self.declare_jobs(connection, &channel, &queue.into()).await?;
         }
         close(&channel).await;
         Ok(())
+    }
+
+    /// Declares the queue of a pool, once for each connection.
+    pub async fn declare_pool(&self, live: &OpenConnection, to: &Destination) -> lapin::Result<()> {
+        if to.pool.is_default() || live.declared_pools.lock().contains(&to.pool) {
+            return Ok(());
+        }
+        let channel = live.connection.create_channel().await?;
+        Box::pin(self.declare_jobs(&live.connection, &channel, to)).await?;
+        close(&channel).await;
+        live.declared_pools.lock().insert(to.pool.clone());
+        Ok(())
+    }
+
+    async fn declare_jobs(&self, connection: &Connection, channel: &Channel, to: &Destination) -> lapin::Result<()> {
+        let jobs = arguments([
+            ("x-queue-type", text("quorum")),
+            ("x-max-length", limit(self.options.max_queue_length)),
+            ("x-max-length-bytes", MAX_QUEUE_BYTES.into()),
+            ("x-overflow", text("reject-publish")),
+            ("x-delivery-limit", limit(self.options.local.max_failures)),
+            ("x-dead-letter-exchange", text(&self.name("dead"))),
+            // A dead letter leaves its queue only once the other queue has confirmed it.
+            ("x-dead-letter-strategy", text("at-least-once")),
+        ]);
+        declare_queue(connection, &self.jobs_queue(to), jobs).await?;
+        bind(channel, &self.jobs_queue(to), &self.name("jobs"), &to.routing_key()).await
     }
 }
 

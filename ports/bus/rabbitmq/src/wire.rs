@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
-use bus::{Event, Job, Topic};
+use bus::{Event, Job, Route, Topic};
 use lapin::BasicProperties;
-use model::{Id, Versioned};
+use model::{Id, PoolName, Versioned};
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
@@ -39,6 +39,8 @@ struct JobMessage<'a> {
     id: Id,
     #[serde(borrow, default, skip_serializing_if = "Option::is_none")]
     hint: Option<&'a RawValue>,
+    #[serde(default, skip_serializing_if = "PoolName::is_default")]
+    pool: PoolName,
 }
 
 /// Kind of a job for the message's properties, which are readable even if the body isn't.
@@ -50,10 +52,10 @@ pub(crate) const fn kind_name(job: &Job) -> &'static str {
 }
 
 /// Returns the job of this kind; an unreadable hint is ignored.
-fn to_job(kind: &str, id: Id, hint: Option<&RawValue>) -> Option<Job> {
+fn to_job(kind: &str, id: Id, hint: Option<&RawValue>, route: Route) -> Option<Job> {
     match kind {
-        EXECUTION => Some(Job::Execution { id, hint: parse_hint(hint) }),
-        TRIGGER_INSTANCE => Some(Job::TriggerInstance { id, hint: parse_hint(hint) }),
+        EXECUTION => Some(Job::Execution { id, hint: parse_hint(hint), route }),
+        TRIGGER_INSTANCE => Some(Job::TriggerInstance { id, hint: parse_hint(hint), route }),
         _ => None,
     }
 }
@@ -65,7 +67,7 @@ fn parse_hint<T: DeserializeOwned>(raw: Option<&RawValue>) -> Option<Arc<Version
 /// Returns the job that a message's properties name, without a hint.
 pub(crate) fn job_from_properties(properties: &BasicProperties) -> Option<Job> {
     let (kind, id) = (properties.kind().as_ref()?, properties.message_id().as_ref()?);
-    to_job(kind.as_str(), id.as_str().parse().ok()?, None)
+    to_job(kind.as_str(), id.as_str().parse().ok()?, None, Route::default())
 }
 
 /// Encodes a job, with its hint if the hint's JSON has at most `hint_limit` bytes.
@@ -75,12 +77,13 @@ pub(crate) fn encode_job(job: &Job, hint_limit: usize) -> serde_json::Result<Vec
         Job::TriggerInstance { hint, .. } => hint.as_deref().map(to_raw_value).transpose()?,
     };
     let hint = hint.as_deref().filter(|hint| hint.get().len() <= hint_limit);
-    serde_json::to_vec(&JobMessage { v: VERSION, kind: kind_name(job), id: job.id(), hint })
+    let Route { pool } = job.route().clone();
+    serde_json::to_vec(&JobMessage { v: VERSION, kind: kind_name(job), id: job.id(), hint, pool })
 }
 
 pub(crate) fn decode_job(bytes: &[u8]) -> serde_json::Result<Job> {
-    let JobMessage { kind, id, hint, .. } = read(bytes)?;
-    to_job(kind, id, hint).ok_or_else(|| serde_json::Error::custom("unknown kind"))
+    let JobMessage { kind, id, hint, pool, .. } = read(bytes)?;
+    to_job(kind, id, hint, Route { pool }).ok_or_else(|| serde_json::Error::custom("unknown kind"))
 }
 
 // --- events ------------------------------------------------------------------------------------------------------
@@ -139,14 +142,14 @@ mod tests {
 
     #[test]
     fn job_round_trips_with_small_hint() {
-        let job = Job::Execution { id: id(), hint: None };
+        let job = Job::Execution { id: id(), hint: None, route: Default::default() };
         let bytes = encode_job(&job, 10).unwrap();
         assert_eq!(
             String::from_utf8(bytes.clone()).unwrap(),
             format!(r#"{{"v":1,"kind":"execution","id":"{}"}}"#, id())
         );
-        assert!(matches!(decode_job(&bytes).unwrap(), Job::Execution { id: which, hint: None } if which == id()));
-        let job = Job::TriggerInstance { id: id(), hint: Some(instance()) };
+        assert!(matches!(decode_job(&bytes).unwrap(), Job::Execution { id: which, hint: None, .. } if which == id()));
+        let job = Job::TriggerInstance { id: id(), hint: Some(instance()), route: Default::default() };
         let Job::TriggerInstance { hint: Some(hint), .. } = decode_job(&encode_job(&job, 64 * 1024).unwrap()).unwrap()
         else {
             panic!()
@@ -159,7 +162,7 @@ mod tests {
             job_from_properties(&BasicProperties::default().with_type(kind.into()).with_message_id(id.into()))
         };
         let found = from_properties(kind_name(&job), job.id().to_string());
-        assert!(matches!(found, Some(Job::TriggerInstance { id: which, hint: None }) if which == id()));
+        assert!(matches!(found, Some(Job::TriggerInstance { id: which, hint: None, .. }) if which == id()));
         assert!(from_properties("other", id().to_string()).is_none());
         assert!(from_properties("execution", "x".to_owned()).is_none());
     }
@@ -168,7 +171,7 @@ mod tests {
     #[test]
     fn recorded_messages_stay_readable() {
         let old = br#"{"v":1,"kind":"execution","id":"070707070707070707070707","hint":{"rev":"?"},"more":1}"#;
-        assert!(matches!(decode_job(old).unwrap(), Job::Execution { id: which, hint: None } if which == id()));
+        assert!(matches!(decode_job(old).unwrap(), Job::Execution { id: which, hint: None, .. } if which == id()));
         let old = br#"{"v":1,"first":4,"more":0,"events":[["Cancel",{"Cancel":{"execution":"070707070707070707070707"}}],["Later",{}]]}"#;
         let batch = decode_batch(old).unwrap();
         assert_eq!((batch.first, batch.events.len()), (4, 2));

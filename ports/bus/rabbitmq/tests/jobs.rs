@@ -138,7 +138,7 @@ async fn unreadable_message_becomes_dead_letter() {
     publish(format!(r#"{{"v":1,"kind":"trigger_instance","id":"{}"}}"#, id(8)).as_bytes(), BasicProperties::default())
         .await;
     let delivery = next(&mut consumer).await;
-    assert!(matches!(delivery.job, Job::TriggerInstance { id: which, hint: None } if which == id(8)));
+    assert!(matches!(delivery.job, Job::TriggerInstance { id: which, hint: None, .. } if which == id(8)));
     delivery.ack();
     let mut dead_letters = bus.dead_letters().unwrap();
     let mut jobs = Vec::new();
@@ -193,7 +193,12 @@ async fn hints_are_sent_through_the_broker() {
     large.payload = json!("x".repeat(70_000));
     for (doc, travels) in [(doc, true), (large, false)] {
         let sent = std::sync::Arc::new(Versioned { rev: 9, doc });
-        bus.enqueue(Queue::Rules, Job::TriggerInstance { id: id(3), hint: Some(sent.clone()) }).await.unwrap();
+        bus.enqueue(
+            Queue::Rules,
+            Job::TriggerInstance { id: id(3), hint: Some(sent.clone()), route: Default::default() },
+        )
+        .await
+        .unwrap();
         let mut consumer = bus.consume(Queue::Rules, 1).await.unwrap();
         let delivery = next(&mut consumer).await;
         let Job::TriggerInstance { hint, .. } = &delivery.job else { panic!() };
@@ -395,4 +400,26 @@ async fn executions_are_shared_with_other_nodes() {
     }
     println!("{at_one} here, {at_two} there");
     assert!(at_one <= 8 && at_two >= 4, "{at_one} {at_two}");
+}
+
+/// The jobs of a pool wait for its first node, and never enter the queue that all releases consume.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn jobs_of_a_pool_reach_only_its_nodes() {
+    let Some(url) = shared() else { return };
+    let mut options = options(vec![url], &fresh_cluster());
+    let outside = TestBus::open(options.clone()).await;
+    let mut idle = outside.consume(Queue::Run, 8).await.unwrap();
+    options.pools = ["a", "b"].map(|name| name.parse().unwrap()).into();
+    for (n, pool) in (0..).zip(&options.pools) {
+        let route = bus::Route { pool: pool.clone() };
+        outside.enqueue(Queue::Run, Job::Execution { id: id(n), hint: None, route }).await.unwrap();
+        eventually("it waits", async || outside.handle().pool_queue_len(pool).await.unwrap() == 1).await;
+    }
+    let inside = TestBus::open(options).await;
+    let mut consumer = inside.consume(Queue::Run, 8).await.unwrap();
+    inside.enqueue(Queue::Run, job(2)).await.unwrap();
+    assert_eq!(next(&mut idle).await.ack_and_hold_slot().job.id(), id(2));
+    let mut pools = [next(&mut consumer).await, next(&mut consumer).await].map(|got| got.job.route().pool.to_string());
+    pools.sort();
+    assert_eq!(pools, ["a", "b"]);
 }

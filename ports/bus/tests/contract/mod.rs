@@ -40,7 +40,7 @@ fn announcement(n: u64) -> Arc<Event> {
 }
 
 fn job(n: u64) -> Job {
-    Job::Execution { id: id(n), hint: None }
+    Job::Execution { id: id(n), hint: None, route: Default::default() }
 }
 
 async fn event(subscription: &mut Subscription) -> Arc<Event> {
@@ -138,7 +138,7 @@ pub async fn jobs_arrive_in_order(bus: impl Bus) {
         assert!(is_idle(&mut consumer).await);
     }
     let mut consumer = bus.consume(Queue::Rules, 1).await.unwrap();
-    bus.enqueue(Queue::Rules, Job::TriggerInstance { id: id(9), hint: None }).await.unwrap();
+    bus.enqueue(Queue::Rules, Job::TriggerInstance { id: id(9), hint: None, route: Default::default() }).await.unwrap();
     assert!(matches!(delivery(&mut consumer).await.job, Job::TriggerInstance { id: which, .. } if which == id(9)));
 }
 

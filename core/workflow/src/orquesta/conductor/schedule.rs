@@ -38,6 +38,7 @@ pub struct ActionRequest {
     /// Parameters in `input` that may contain text from outside.
     pub untrusted: BTreeSet<String>,
     pub item: Option<u32>,
+    pub pool: Option<String>,
 }
 
 impl Conductor {
@@ -85,7 +86,7 @@ impl Conductor {
         Ok(Some(TaskRequest {
             id: staged.id.clone(),
             route: staged.route,
-            actions: vec![ActionRequest { action, input, untrusted, item: None }],
+            actions: vec![ActionRequest { action, input, untrusted, item: None, pool: pool_of(task, &scope)? }],
             delay,
             items_count: None,
             concurrency: None,
@@ -156,7 +157,7 @@ impl Conductor {
             let scope = Scope { item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
             let (input, untrusted) = evaluate_input(&task.input, &scope)?;
-            actions.push(ActionRequest { action, input, untrusted, item: Some(number) });
+            actions.push(ActionRequest { action, input, untrusted, item: Some(number), pool: pool_of(task, &scope)? });
         }
         Ok(RenderedItems { ctx: ctx.clone(), delay, actions, concurrency })
     }
@@ -175,6 +176,14 @@ fn item_of(names: &[String], element: &Value) -> Value {
 
 fn action_of(task: &Task, scope: &Scope<'_>) -> Result<Value> {
     task.action.as_ref().map_or(Ok(Value::Null), |action| evaluate(&Value::String(action.clone()), scope))
+}
+
+fn pool_of(task: &Task, scope: &Scope<'_>) -> Result<Option<String>> {
+    let Some(pool) = &task.pool else { return Ok(None) };
+    match evaluate(pool, scope)? {
+        Value::String(name) => Ok(Some(name)),
+        other => Err(type_error(format!("The pool of the task must be a string, not {}.", type_name(&other)))),
+    }
 }
 
 /// Returns the delay before a run, in seconds. The delay of a retry replaces that of the task.

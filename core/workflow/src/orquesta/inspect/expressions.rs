@@ -56,6 +56,9 @@ pub fn each_property(name: &str, task: &Task, look: &mut impl FnMut(&SpecLocatio
             look(&fault::property(name, "with.concurrency"), concurrency);
         }
     }
+    if let Some(pool) = &task.pool {
+        look(&fault::property(name, "pool"), pool);
+    }
     if let Some(action) = &task.action {
         look(&fault::property(name, "action"), &Value::String(action.clone()));
     }

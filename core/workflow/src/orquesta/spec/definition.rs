@@ -35,6 +35,7 @@ pub struct Task {
     pub input: Value,
     pub with: Option<WithItems>,
     pub join: Option<Join>,
+    pub pool: Option<Value>,
     pub delay: Option<Value>,
     pub retry: Option<Retry>,
     pub next: Vec<Transition>,
@@ -105,6 +106,7 @@ impl Task {
                 Some(count) => count.as_u64().map(Join::Count),
                 None => None,
             },
+            pool: task.get("pool").filter(|pool| !pool.is_null()).cloned(),
             delay: task.get("delay").filter(|delay| !delay.is_null()).cloned(),
             retry: task.get("retry").and_then(Value::as_object).map(|retry| Retry {
                 when: retry.get("when").and_then(Value::as_str).map(str::to_owned),

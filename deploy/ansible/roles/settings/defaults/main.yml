@@ -19,6 +19,8 @@ squall_packages_dir: ""
 # --- Nodes (group squall) -------------------------------------------------------------------------------------------
 # Keys of squall.toml by section: { runners: { max_concurrent: 100 } }. They replace those that the role sets.
 squall_config: {}
+# Pools whose actions and sensors a node runs. Set it for hosts or groups.
+squall_pools: [default]
 squall_node_name: "{{ inventory_hostname }}"
 # The address at which the other hosts reach this one.
 squall_address: "{{ ansible_host | default(inventory_hostname) }}"
@@ -48,6 +50,9 @@ st2_ldap_enable: false
 st2_ldap: {}
 # Packs to install: names from the index, addresses of repositories, or file:///... on the first node.
 st2_packs: []
+# Configurations and overrides, by pack. The nodes apply changes without a restart. With null, Ansible doesn't manage them.
+squall_pack_configs: null
+squall_pack_overrides: null
 
 # --- MongoDB (group mongodb) ----------------------------------------------------------------------------------------
 # MongoDB has no packages of 7.0 for Ubuntu 24.04. Set it if the members run different distributions.

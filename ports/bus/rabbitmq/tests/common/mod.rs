@@ -33,7 +33,7 @@ pub fn number(id: Id) -> u64 {
 }
 
 pub fn job(n: u64) -> Job {
-    Job::Execution { id: id(n), hint: None }
+    Job::Execution { id: id(n), hint: None, route: Default::default() }
 }
 
 pub fn cancel(n: u64) -> Arc<Event> {

@@ -20,6 +20,9 @@ node_config: >-
      | combine(node_config_cluster if node_in_cluster else {}, recursive=true)
      | combine(node_config_bootstrap if node_in_cluster else {}, recursive=true)
      | combine(node_config_coordinator, recursive=true)
+     | combine({} if squall_pack_configs is none else {'content': {'configs_dir': node_config_dir ~ '/configs'}}, recursive=true)
+     | combine({} if squall_pack_overrides is none else {'content': {'overrides_dir': node_config_dir ~ '/overrides'}}, recursive=true)
+     | combine({} if squall_pools == ['default'] else {'runners': {'pools': squall_pools}}, recursive=true)
      | combine(squall_config, recursive=true) }}
 
 node_config_common:
