@@ -24,7 +24,7 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run cluster cluster-down check test test-versions test-cgroups differential fuzz jepsen-quick jepsen soak bench lint fix web-types
+.PHONY: help deps build dist run cluster cluster-down check test test-versions test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
 help: ## Show this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -67,6 +67,11 @@ test-versions: ## Run the tests of each server with its oldest and newest versio
 test-cgroups: ## Test the resource limits of actions in a virtual machine with control groups of version 2
 	@scripts/deps.sh cgroups
 	@scripts/test-cgroups.sh
+
+test-kubernetes: ## Run the pods of the Helm chart in a Kubernetes cluster on this machine (as root)
+	@scripts/deps.sh kubernetes
+	$(if $(SQUALL_TEST_BIN_DIR),,$(CARGO) build --workspace --bins --locked)
+	@scripts/test-helm.sh pods
 
 differential: ## Compare with the Python libraries on random cases (KIND=pattern SEED=7 CASES=100000)
 	$(CARGO) run --locked -p differential -- $(KIND) $(if $(SEED),--seed $(SEED)) --cases $(CASES)

@@ -50,6 +50,7 @@ if [ "$(head -c 2 "$(command -v python3)")" = '#!' ]; then
 fi
 step "Python SDK" scripts/test-sdk.sh
 step "types of the web UI" scripts/web-types.sh check
+step "Helm chart" scripts/test-helm.sh rendering
 step manual scripts/manual.sh test
 # One of the tests is scripts/test-web.sh. The browser uses one core for minutes, in which others run beside it.
 export SQUALL_TEST_WEB_UI=1
