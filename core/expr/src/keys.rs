@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use indexmap::IndexSet;
-use model::Scope;
+use model::{Scope, Timestamp};
 use parking_lot::Mutex;
 
 /// A datastore key that a template asks for.
@@ -34,6 +34,10 @@ pub trait KeySource: Debug + Send + Sync {
     fn get(&self, request: &KeyRequest) -> KeyLookup;
     /// Decrypts a secret for the `decrypt_kv` filter.
     fn decrypt(&self, ciphertext: &str) -> Result<String, String>;
+    /// Returns the time of a simulated datastore, which expressions then read instead of the system's clock.
+    fn simulated_time(&self) -> Option<Timestamp> {
+        None
+    }
 }
 
 /// Datastore values that were fetched so far. Rendering fails at a key that isn't among them, so the outcome counts only

@@ -33,11 +33,17 @@ pub(crate) fn template_variables(pack: &TestedPack, config: Option<&Object>, act
 pub(crate) struct TestKeys<'a> {
     values: Option<&'a TestDatastore>,
     missing: Mutex<BTreeSet<(Scope, String)>>,
+    now: Mutex<Option<Timestamp>>,
 }
 
 impl<'a> TestKeys<'a> {
     pub fn new(values: Option<&'a TestDatastore>) -> Self {
-        Self { values, missing: Mutex::default() }
+        Self { values, missing: Mutex::default(), now: Mutex::default() }
+    }
+
+    /// Sets the value of `now()` in expressions.
+    pub fn set_time(&self, now: Timestamp) {
+        *self.now.lock() = Some(now);
     }
 
     /// Returns the keys that were read, but that the test doesn't define.
@@ -74,6 +80,10 @@ impl KeySource for TestKeys<'_> {
                 KeyLookup::Absent
             }
         }
+    }
+
+    fn simulated_time(&self) -> Option<Timestamp> {
+        *self.now.lock()
     }
 
     /// The secrets of a test are plaintext.

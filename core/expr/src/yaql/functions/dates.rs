@@ -11,6 +11,10 @@ use super::{Call, Entry, RawEvalError, YaqlResult, YaqlValue, fail, no_match};
 /// One second in microseconds.
 const SECOND: i64 = 1_000_000;
 
+fn now(call: &Call<'_, '_>) -> DateTime<Utc> {
+    call.evaluator.scope.keys.simulated_time().map_or_else(Utc::now, model::Timestamp::to_datetime)
+}
+
 pub(super) const TABLE: &[Entry] = &[
     (
         "function datetime year:int month:int day:int hour:int=0 minute:int=0 second:int=0 \
@@ -32,7 +36,7 @@ pub(super) const TABLE: &[Entry] = &[
             let unknown = || RawEvalError::new("ParserError", format!("Unknown string format: {text}"));
             let parsed = || {
                 let date = PartialDate::parse(&text)?;
-                let local = date.local(Utc::now().date_naive())?;
+                let local = date.local(now(c).date_naive())?;
                 date.offset.unwrap_or(Utc.fix()).from_local_datetime(&local).single()
             };
             return parsed().map(YaqlValue::Date).ok_or_else(unknown);
@@ -41,7 +45,7 @@ pub(super) const TABLE: &[Entry] = &[
             || RawEvalError::new("ValueError", format!("time data '{text}' does not match format '{format}'"));
         parse_with_format(&text, &format).map(YaqlValue::Date).ok_or_else(mismatch)
     }),
-    ("function now offset:timespan?=timespan()", |c| Ok(YaqlValue::Date(Utc::now().with_timezone(&offset(c, 0)?)))),
+    ("function now offset:timespan?=timespan()", |c| Ok(YaqlValue::Date(now(c).with_timezone(&offset(c, 0)?)))),
     (
         "function timespan days:int=0 hours:int=0 minutes:int=0 seconds:integer=0 \
          milliseconds:integer=0 microseconds:integer=0",
