@@ -51,7 +51,9 @@ REGISTER_EXAMPLES = "$ st2 pack register examples"
 COPY_PACK = "$ cp -r ~/squall-tutorial/alerts ~/alerts && cd ~/alerts"
 CHECK_ADDITIONS = """\
 $ squall pack validate .
-The pack alerts is valid
+webhooks/push.yaml:... [unused-webhook]
+webhooks/tickets.yaml:... [unused-webhook]
+The pack alerts is valid, with 2 warnings
 $ echo '{name: kernel, runner_type: action-chain, entry_point: chains/kernel.yaml}' >actions/kernel.yaml
 $ st2 pack install "file://$PWD"
 $ st2 run alerts.kernel
