@@ -42,7 +42,7 @@ pub enum Command {
     /// Apply or check role definitions.
     #[command(subcommand)]
     Rbac(RbacCommand),
-    /// Test packs on this machine.
+    /// Create, validate and test packs on this machine.
     #[command(subcommand)]
     Pack(PackCommand),
     /// Test rules.
@@ -143,8 +143,7 @@ pub struct PackNewArguments {
 
 #[derive(Debug, Args)]
 pub struct PackTestArguments {
-    /// Directory of the pack, or name of a pack in the node's data directory.
-    #[arg(required_unless_present = "path")]
+    /// Directory of the pack, or name of a pack in the node's data directory. By default, the current directory.
     pub pack: Option<String>,
     /// Directory or name of the pack, as for st2-run-pack-tests.
     #[arg(short, long, value_name = "PACK", conflicts_with = "pack")]

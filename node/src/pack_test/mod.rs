@@ -5,9 +5,9 @@ mod python;
 mod yaml;
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 use api::workflow_tests::TestStatus;
 
 use crate::args::PackTestArguments;
@@ -29,6 +29,7 @@ pub fn run(arguments: &PackTestArguments) -> Result<()> {
     if !results.is_empty() {
         print(&yaml::summary(&results))?;
     } else if !runs_python {
+        reject_parent_of_packs(&pack)?;
         print("No tests found.")?;
     }
     match python.transpose()? {
@@ -41,9 +42,21 @@ pub fn run(arguments: &PackTestArguments) -> Result<()> {
     }
 }
 
+/// Fails for the root of a repository with packs, where a CI job would pass without running their tests.
+fn reject_parent_of_packs(directory: &Path) -> Result<()> {
+    let mut entries = walkdir::WalkDir::new(directory).max_depth(3).sort_by_file_name().into_iter().flatten();
+    if !directory.join("pack.yaml").is_file()
+        && let Some(manifest) = entries.find(|entry| entry.file_name() == "pack.yaml")
+        && let Some(pack) = manifest.path().parent()
+    {
+        bail!("{} is not a pack: specify a pack's directory, such as {}", directory.display(), pack.display());
+    }
+    Ok(())
+}
+
 /// Returns the given directory, or else the directory of the pack with this name.
 fn directory(arguments: &PackTestArguments) -> Result<PathBuf> {
-    let name = arguments.pack.as_deref().or(arguments.path.as_deref()).context("no pack specified")?;
+    let name = arguments.pack.as_deref().or(arguments.path.as_deref()).unwrap_or(".");
     let given = PathBuf::from(name);
     if given.is_dir() {
         return Ok(given.canonicalize()?);

@@ -118,8 +118,12 @@ async fn install(
         anyhow::Ok(copy)
     });
     let copy = copying.await??;
-    let source = format!("file://{}", copy.path().display());
-    let request = InstallRequest { packs: vec![source.clone()], skip_dependencies: true, ..InstallRequest::default() };
+    let source = copy.path().display().to_string();
+    let request = InstallRequest {
+        packs: vec![format!("file://{source}")],
+        skip_dependencies: true,
+        ..InstallRequest::default()
+    };
     let installed = installer::install(&context, &request, stop).await;
     spawn_blocking(move || drop(copy)).await?;
     // The reason follows the name of the copy, which means nothing to the user.

@@ -27,12 +27,20 @@ USUAL = ["pytest", "mock", "six", "pyyaml"]
 FOLDERS = ["lib", "sensors", "actions", os.path.join("actions", "lib"), "etc"]
 # pytest's exit code if no test was collected.
 NOTHING_COLLECTED = 5
+# pytest's exit code for a file that doesn't exist.
+USAGE_ERROR = 4
 
 
 def main(arguments: Optional[List[str]] = None) -> int:
     """Prepares the virtualenv, runs the tests in it and returns their exit code."""
     options = _parser().parse_args(arguments)
     pack = os.path.abspath(options.pack)
+    if options.file and not _has_test_file(pack, options.file):
+        in_tests = os.path.relpath(options.file, "tests")
+        if not options.file.startswith(("tests/", "./tests/")) or not _has_test_file(pack, in_tests):
+            print(f"There is no test {options.file} in {os.path.join(pack, 'tests')}", file=sys.stderr)
+            return USAGE_ERROR
+        options.file = in_tests
     if not os.path.isdir(os.path.join(pack, "tests")):
         print("No tests found.")
         return 0
@@ -49,6 +57,11 @@ def main(arguments: Optional[List[str]] = None) -> int:
     given = {"pack": pack, "arguments": _pytest_arguments(options), "only": options.file, "granted": granted}
     command = [python, os.path.abspath(__file__), "--inside", json.dumps(given)]
     return subprocess.run(command, cwd=pack, env=environment, check=False).returncode
+
+
+def _has_test_file(pack: str, selection: str) -> bool:
+    path = os.path.join(pack, "tests", selection.split("::")[0])
+    return os.path.exists(path) or os.path.exists(path + ".py")
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -154,15 +167,15 @@ def _inside(given: Dict[str, Any]) -> int:
     missing_modules.install()
     # Older packs use it for their tests.
     sys.modules["unittest2"] = unittest2()
-    try:
-        import pytest
-    except ImportError:
-        return _with_unittest(pack, given["only"])
     arguments = given["arguments"]
     without_coverage = [argument for argument in arguments if not argument.startswith("--cov")]
     if arguments != without_coverage and importlib.util.find_spec("pytest_cov") is None:
         print("pytest-cov isn't installed here: the coverage of Python code isn't measured", flush=True)
         arguments = without_coverage
+    try:
+        import pytest
+    except ImportError:
+        return _with_unittest(pack, given["only"])
     code = int(pytest.main(arguments))
     return 0 if code == NOTHING_COLLECTED and not given["only"] else code
 

@@ -25,6 +25,7 @@ async fn node_registers_saved_files_and_serves_schemas_and_warnings() -> Result<
         .args(["dev", "--listen", "127.0.0.1:0", "--data-dir", "data", "--watch", "."])
         .current_dir(&pack)
         .envs([("SQUALL_ADMIN_PASSWORD", PASSWORD), ("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]")])
+        .env("SQUALL_CONTENT__INDEX_URLS", "[]")
         .stdout(File::create(&log)?)
         .kill_on_drop(true)
         .spawn()?;
@@ -40,6 +41,7 @@ async fn node_registers_saved_files_and_serves_schemas_and_warnings() -> Result<
     repo::write(&pack, "actions/a.yaml", "name: second\nrunner_type: nop\n")?;
     let text = printed("was not registered").await;
     assert!(text.contains("actions/a.yaml:2:14: error: The runner type \"nop\""), "{text}");
+    assert!(!text.contains("squall-watch-"), "{text}");
     assert_eq!(api.get_raw("/v1/actions/shop.first").await?.status, 200);
     repo::write(&pack, "actions/a.yaml", "name: second\nrunner_type: noop\n")?;
     printed("shop.second").await;

@@ -103,6 +103,9 @@ fn new_pack_is_valid_and_passes() -> Result<()> {
         let schema = text.lines().next().unwrap().strip_prefix("# yaml-language-server: $schema=").unwrap();
         assert!(path.parent().unwrap().join(schema).is_file(), "{file}");
     }
+    expect(root, "test packs/shop -x -f nothing", 4, &["There is no test nothing"]);
+    expect(root, "test packs/shop -x -f tests/test_greet.py", 0, &["test_greeting_contains_name"]);
+    expect(root, "test", 1, &["is not a pack", "packs/shop"]);
     expect(root, "new packs/shop", 1, &["already exists"]);
     expect(root, "new My-Pack", 1, &["not a valid pack name"]);
     expect(root, "new core", 1, &["choose another name"]);
