@@ -37,6 +37,8 @@ pub struct WorkflowTest {
     pub expected_task_sequence: Option<Vec<String>>,
     /// Inputs that tasks pass to their actions, by task. Only the listed inputs are compared.
     pub expected_task_inputs: Option<BTreeMap<String, ExpectedInputs>>,
+    /// Values of `pool` by task, with one entry for each item, retry or iteration.
+    pub expected_task_pools: Option<BTreeMap<String, Vec<String>>>,
     /// By default `succeeded`.
     pub expected_workflow_status: Option<Status>,
     /// The whole output.
@@ -155,6 +157,8 @@ pub struct ExpectedExecution {
     pub action: Option<String>,
     /// Value of the rule's `key`.
     pub key: Option<String>,
+    /// Value of the rule's `action.pool`.
+    pub pool: Option<String>,
     pub parameters: Option<Object>,
     /// `true` if the rule cancels the execution.
     pub canceled: Option<bool>,

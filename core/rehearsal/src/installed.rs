@@ -12,6 +12,7 @@ use store::{Query, StoreExt};
 use workflow::orquesta::{Definition, Document};
 
 use crate::pack::{MAX_FILE_BYTES, entry_file};
+use crate::secret_references::with_stand_ins;
 use crate::{Suite, TestedPack};
 
 #[derive(Debug)]
@@ -52,7 +53,7 @@ impl InstalledWorkflow {
         }
         for reference in references {
             let plan = services.catalog.plan(&reference).await?;
-            workflow.pack.actions.extend(plan.map(|plan| (reference, plan)));
+            workflow.pack.actions.extend(plan.map(|plan| (reference, with_stand_ins(plan))));
         }
         Ok(workflow)
     }

@@ -10,6 +10,7 @@ pub mod export;
 mod installed;
 mod pack;
 mod rules;
+mod secret_references;
 mod suite;
 mod test_file;
 mod workflows;

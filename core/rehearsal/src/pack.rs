@@ -12,6 +12,7 @@ use serde_json::Value;
 use walkdir::{DirEntry, WalkDir};
 
 use crate::Result;
+use crate::secret_references::{replace_defaults, with_stand_ins};
 use crate::test_file::suggestion;
 
 /// Maximum size of a test, and of each file that it names.
@@ -41,6 +42,7 @@ impl TestedPack {
         }
         pack.has_untrusted_results = manifest.get("untrusted_results") == Some(&Value::Bool(true));
         pack.config_schema = pack.read_optional("config.schema.yaml")?;
+        replace_defaults(&mut pack.config_schema);
         Ok(pack)
     }
 
@@ -57,7 +59,7 @@ impl TestedPack {
         let action = checks::action(source, pack, &|name| runner(name).map(Arc::unwrap_or_clone), Timestamp::default());
         let action = action.map_err(|error| error.to_string())?;
         let runner = runner(&action.runner_type).ok_or("the runner type doesn't exist")?;
-        self.actions.insert(action.reference.clone(), Arc::new(Plan::new(Arc::new(action), runner)));
+        self.actions.insert(action.reference.clone(), with_stand_ins(Arc::new(Plan::new(Arc::new(action), runner))));
         Ok(())
     }
 

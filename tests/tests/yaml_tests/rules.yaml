@@ -53,3 +53,8 @@ rule: rules/plain.yaml
 events: [{at: 5m}, {at: 1m}]
 expected_executions: []
 #> earlier than the previous event
+---
+rule: rules/regional.yaml
+events: [payload: {region: eu}, payload: {region: EU}, payload: {}]
+expected_executions: [pool: eu]
+expected_errors: [Invalid pool "EU", Failed to render pool]

@@ -113,3 +113,13 @@ mock_action_executions: [{task_id: a, result_path: link.txt}]
 ---
 workflow: ../outside.txt
 #> outside the pack
+---
+workflow: actions/workflows/regional.yaml
+expected_task_pools: {visit: [eu, us]}
+expected_output: {port: 0}
+---
+workflow: actions/workflows/regional.yaml
+inputs: {regions: [us, EU]}
+expected_task_pools: {visit: [eu]}
+#> + - us
+#> Invalid pool "EU"

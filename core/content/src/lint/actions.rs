@@ -1,8 +1,9 @@
-//! Checks of the defaults of actions.
+//! Checks of the defaults and pools of actions.
 
 use super::calls::Signature;
 use super::findings::Findings;
 use super::known::Known;
+use super::pools;
 use super::report::Code;
 use super::source::Metadata;
 use super::templates::{self, EVENT_VARIABLES, PARAMETER_VARIABLES, Scope};
@@ -22,11 +23,15 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     // Defaults can read the event if a rule runs the action.
     let variables = signature.parameters.keys().map(String::as_str).chain(PARAMETER_VARIABLES).chain(EVENT_VARIABLES);
     let scope = Scope { variables: Some(variables.collect()), keeps_invalid_text: true };
+    let (pool, place) = (&file.content["pool"], file.place.at("pool"));
+    pools::check_template(pool, &place, scope.variables.clone(), &action.pack, known, findings);
     for (name, schema) in action.parameters.iter().filter(|(_, schema)| !schema["default"].is_null()) {
         let (default, place) = (&schema["default"], file.place.at(format_args!("parameters.{name}.default")));
         scope.check(default, &place, findings);
         templates::check_config(default, &place, &action.pack, known, findings);
-        if let Some(problem) = signature.problem(name, default) {
+        if let Some(problem) =
+            signature.problem(name, default).filter(|_| !domain::external_secrets::has_reference(default))
+        {
             findings.error(Code::InvalidParameter, place, format!("Invalid default of \"{name}\": {problem}"));
         }
     }

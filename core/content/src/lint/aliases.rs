@@ -7,12 +7,12 @@ use model::{ActionAlias, Timestamp};
 use regex::Regex;
 
 use super::calls::Signature;
-use super::code;
 use super::findings::Findings;
 use super::known::Known;
 use super::report::Code;
 use super::source::Metadata;
 use super::templates::Scope;
+use super::{code, secret_references};
 use crate::checks;
 
 /// Returns `None` if the file is invalid.
@@ -31,6 +31,11 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
             findings.error(Code::InvalidExpression, place.word(format), error.to_string());
         }
     }
+    secret_references::check_input(
+        &file.content["immutable_parameters"],
+        &file.place.at("immutable_parameters"),
+        findings,
+    );
     let Some(action) = known.resolve_action(&alias.action_ref, &file.place.at("action_ref"), findings) else { return };
     let signature = Signature { action: &alias.action_ref, parameters: known.parameters(action) };
     if signature.parameters.is_empty() {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
-use super::{code, suggest};
+use super::{code, secret_references, suggest};
 
 /// A place that runs an action.
 #[derive(Debug)]
@@ -31,6 +31,7 @@ impl Call {
     /// Reports an unknown action, and unknown, missing and invalid parameters. `is_inspected` is set for Orquesta and
     /// Mistral, where the action may be an expression, and an action without parameters accepts none instead of all.
     pub fn check(&self, is_inspected: bool, known: &Known, findings: &mut Findings) {
+        secret_references::check_input(&self.input, &self.input_place, findings);
         if is_inspected && expr::workflow::is_expression(&self.action) {
             return;
         }

@@ -9,11 +9,13 @@ use model::WorkflowLanguage;
 use super::findings::{Findings, Place};
 use super::report::Code;
 use super::source::{FOLDERS, Metadata, PackSource};
-use super::suggest;
+use super::{actions, suggest};
 use crate::checks::runner_names;
 
 /// The pack whose actions the node runs itself, without files.
 const BUILT_IN_PACK: &str = "packs";
+/// Such actions in other packs.
+const BUILT_IN_ACTIONS: [&str; 2] = ["chatops.format_execution_result", "linux.wait_for_ssh"];
 
 /// Returns the current name of the runner type in a file; empty if there is none.
 pub fn runner(file: &Metadata) -> &str {
@@ -76,7 +78,9 @@ pub fn check(source: &PackSource, paths: &[String], findings: &mut Findings) {
 fn check_entry_point(file: &Metadata, source: &PackSource, paths: &[String], findings: &mut Findings) {
     let Some(folder) = folder(file).filter(|_| !findings.is_full()) else { return };
     let (name, place) = (file.text("/entry_point"), file.place.at("entry_point"));
-    if name.is_empty() && file.kind == FileKind::Action && source.files.dir.name != BUILT_IN_PACK {
+    let is_built_in =
+        || source.files.dir.name == BUILT_IN_PACK || BUILT_IN_ACTIONS.contains(&actions::reference(file).as_str());
+    if name.is_empty() && file.kind == FileKind::Action && !is_built_in() {
         findings.error(Code::MissingFile, place, format!("The runner type {} needs an entry_point.", runner(file)));
     } else if let Some(path) = entry_point(file)
         && let Err(reason) = source.files.resolve(&path)

@@ -15,9 +15,11 @@ mod findings;
 mod known;
 mod layout;
 mod policies;
+mod pools;
 mod python;
 mod report;
 mod rules;
+mod secret_references;
 mod shell;
 mod source;
 mod suggest;
@@ -33,7 +35,7 @@ use futures::future::BoxFuture;
 use model::Timestamp;
 
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
-use self::findings::Findings;
+use self::findings::{Findings, Place};
 use self::known::{Known, PackInterface};
 use self::python::PythonFile;
 pub use self::report::{Code, Finding, Report, Severity};
@@ -156,6 +158,10 @@ impl Run {
             self.known.unchecked = self.missing_packs().into_iter().filter(is_declared).collect();
         }
         let Self { source, workflows, known, mut findings, .. } = self;
+        let pack = &source.files.dir.name;
+        // The variables of the pack's pool depend on the action.
+        let place = Place::file("pack.yaml").at("pool");
+        budget::within(|| pools::check_template(&source.pool, &place, None, pack, &known, &mut findings));
         for file in &source.metadata {
             budget::within(|| match file.kind {
                 FileKind::Action => actions::check(file, &known, &mut findings),
@@ -163,6 +169,10 @@ impl Run {
                 FileKind::Alias => aliases::check(file, &known, &mut findings),
                 FileKind::Policy => policies::check(file, &known, &mut findings),
                 FileKind::Webhook => rules::check_webhook(file, &source, &mut findings),
+                FileKind::Sensor => {
+                    let (place, variables) = (file.place.at("pool"), Some(pools::SENSOR_VARIABLES.to_vec()));
+                    pools::check_template(&file.content["pool"], &place, variables, pack, &known, &mut findings);
+                }
                 _ => {}
             });
         }

@@ -11,7 +11,7 @@ use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::templates::{self, PARAMETER_VARIABLES, Scope};
-use super::{code, criteria, fields, suggest};
+use super::{code, criteria, fields, pools, suggest};
 
 const WEBHOOK: &str = "core.st2.webhook";
 const WEBHOOK_FIELDS: [&str; 4] = ["body", "headers", "headers_lower", "cloudevent"];
@@ -56,8 +56,16 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
         variables.extend(all.map(|(name, _)| name.as_str()));
         variables
     });
-    Scope { variables, keeps_invalid_text: true }.check(&call.input, &call.input_place, findings);
     let pack = call.action.split('.').next().unwrap_or_default();
+    pools::check_template(
+        &content["action"]["pool"],
+        &place.at("action.pool"),
+        variables.clone(),
+        pack,
+        known,
+        findings,
+    );
+    Scope { variables, keeps_invalid_text: true }.check(&call.input, &call.input_place, findings);
     templates::check_config(&call.input, &call.input_place, pack, known, findings);
 }
 

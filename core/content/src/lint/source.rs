@@ -14,8 +14,8 @@ use super::files::PackFiles;
 use super::findings::{Findings, Place};
 use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
-use super::{fields, suggest};
-use crate::pack_dir::PackDir;
+use super::{fields, secret_references, suggest};
+use crate::pack_dir::{PackDir, is_pack_ref};
 use crate::{checks, file_schemas};
 
 /// The folders with metadata files.
@@ -49,6 +49,8 @@ pub struct PackSource {
     pub files: PackFiles,
     /// Sources of the packs that this one depends on, as in `pack.yaml`.
     pub dependencies: Vec<String>,
+    /// The field `pool` of `pack.yaml`.
+    pub pool: Value,
     pub metadata: Vec<Metadata>,
     pub interface: PackInterface,
 }
@@ -57,7 +59,7 @@ impl PackSource {
     /// Reads a pack. Blocks.
     pub fn read(dir: PackDir, runners: &Runners, findings: &mut Findings) -> Self {
         let (files, interface) = (PackFiles::new(dir), PackInterface::default());
-        let mut source = Self { files, dependencies: Vec::new(), metadata: Vec::new(), interface };
+        let mut source = Self { files, dependencies: Vec::new(), pool: Value::Null, metadata: Vec::new(), interface };
         source.read_manifest(findings);
         source.read_config_schema(findings);
         for (kind, folder) in FOLDERS {
@@ -83,11 +85,15 @@ impl PackSource {
         let Some(file) = self.read_file(FileKind::Pack, "pack.yaml", findings) else { return };
         let dependencies = file.content["dependencies"].as_array().into_iter().flatten();
         self.dependencies = dependencies.filter_map(Value::as_str).map(str::to_owned).collect();
+        self.pool = file.content["pool"].clone();
         let Some(content) = file.content.as_object() else { return };
-        let name = &self.files.dir.name;
-        if let Err(error) = checks::pack(content, &self.files.dir, Vec::new(), Timestamp::default()) {
+        let (name, stated) = (&self.files.dir.name, file.text("/ref"));
+        if !stated.is_empty() && !is_pack_ref(stated) {
+            let message = format!("\"{stated}\" is not a valid ref: use lowercase letters, digits and underscores.");
+            findings.error(Code::InvalidDefinition, file.place.at("ref"), message);
+        } else if let Err(error) = checks::pack(content, &self.files.dir, Vec::new(), Timestamp::default()) {
             report(&error, &file, findings);
-        } else if file.text("/ref").is_empty() && file.text("/name") != name.as_str() {
+        } else if stated.is_empty() && file.text("/name") != name.as_str() {
             let message =
                 format!("The name isn't a valid ref, so st2 pack install rejects the pack. Add \"ref: {name}\".");
             findings.warning(Code::InvalidDefinition, file.place.at("name"), message);
@@ -230,7 +236,9 @@ fn has_valid_flow_control(rule: &Object) -> bool {
 
 /// Reports each invalid definition of a parameter or a configuration key.
 fn are_valid_parameters(schemas: &Object, place: &Place, findings: &mut Findings) -> bool {
-    let Err(first) = check_parameter_schemas(schemas) else { return true };
+    let Err(first) = check_parameter_schemas(schemas) else {
+        return secret_references::are_valid_defaults(schemas, place, findings);
+    };
     let alone = |(name, schema): (&String, &Value)| {
         let error = check_parameter_schemas(&Object::from_iter([(name.clone(), schema.clone())])).err()?;
         Some(if error.path.is_empty() { SchemaError { path: name.clone(), ..error } } else { error })
@@ -252,6 +260,9 @@ fn report(error: &DomainError, file: &Metadata, findings: &mut Findings) {
         message.split(|c: char| !c.is_alphanumeric() && c != '_').find(|word| mapping.get(*word).is_some())
     };
     let place = match (error, mentioned(&file.content["parameters"]), mentioned(&file.content)) {
+        (DomainError::InvalidField { field, .. }, ..) if field == "pool" && file.kind == FileKind::Rule => {
+            file.place.at("action.pool")
+        }
         (DomainError::InvalidField { field, .. }, ..) => file.place.at(field),
         (_, Some(parameter), _) => file.place.at("parameters").word(parameter),
         (_, _, field) => file.place.at(field.unwrap_or_default()),

@@ -5,7 +5,7 @@ const MAX_NAME_BYTES: usize = 100;
 
 /// Returns the known name of which `given` is very likely a typo.
 pub fn typo_of(given: &str, known: impl IntoIterator<Item: AsRef<str>>) -> Option<String> {
-    let most = match given.len() {
+    let most = match given.chars().count() {
         0..3 => 0,
         3..8 => 1,
         _ => 2,
@@ -17,7 +17,7 @@ pub fn typo_of(given: &str, known: impl IntoIterator<Item: AsRef<str>>) -> Optio
 pub fn closest(given: &str, known: impl IntoIterator<Item: AsRef<str>>) -> Option<String> {
     best(given, known, |given, name, distance| {
         let (short, long) = if given.len() < name.len() { (given, name) } else { (name, given) };
-        distance <= long.len() / 3 || short.len() >= 3 && (long.starts_with(short) || long.ends_with(short))
+        distance <= long.chars().count() / 3 || short.len() >= 3 && (long.starts_with(short) || long.ends_with(short))
     })
 }
 

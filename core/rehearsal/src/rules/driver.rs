@@ -10,7 +10,7 @@ use domain::flow_control::simulation::{DEFAULT_EXECUTION_DURATION, Simulation};
 use expr::KeySource;
 use expr::criteria::{MatchInput, Selection};
 use model::rule_key::{EventRef, Firing};
-use model::{Object, Timestamp};
+use model::{Object, PoolName, Timestamp};
 use serde::Serialize;
 
 use super::events::{self, Event, duration, show_duration};
@@ -37,6 +37,8 @@ pub(super) struct RequestedExecution {
     action: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     key: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pool: Option<PoolName>,
     parameters: Object,
     canceled: bool,
 }
@@ -132,8 +134,8 @@ impl Driver<'_> {
             self.log(key, &suppression.to_string());
             return Ok(false);
         }
-        let parameters = match budget::transient(|| self.renderer.render(key, firing)) {
-            Ok(parameters) => parameters,
+        let (parameters, pool) = match budget::transient(|| self.renderer.render(key, firing)) {
+            Ok(rendered) => rendered,
             Err(reason) => {
                 self.fail(key, reason);
                 return Ok(false);
@@ -143,7 +145,7 @@ impl Driver<'_> {
         let (at, action) = (self.elapsed(), self.renderer.matcher.rule.action.reference.clone());
         self.log(key, &format!("runs {action}"));
         let (event, key) = (firing.last, key.to_owned());
-        self.history.executions.push(RequestedExecution { event, at, action, key, parameters, canceled: false });
+        self.history.executions.push(RequestedExecution { event, at, action, key, pool, parameters, canceled: false });
         Ok(true)
     }
 

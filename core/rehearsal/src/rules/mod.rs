@@ -43,10 +43,11 @@ pub(crate) fn check(pack: &TestedPack, test: &RuleTest) -> Result<Vec<TestFailur
 }
 
 fn listed_fields((index, expected): (usize, &ExpectedExecution)) -> Result<Object> {
-    let ExpectedExecution { at, action, key, parameters, canceled } = expected;
+    let ExpectedExecution { at, action, key, pool, parameters, canceled } = expected;
     let at = duration(&format!("expected_executions[{index}].at"), at.as_ref())?.map(show_duration);
-    let mut fields =
-        to_object(&json!({"at": at, "action": action, "key": key, "parameters": parameters, "canceled": canceled}));
+    let mut fields = to_object(
+        &json!({"at": at, "action": action, "key": key, "pool": pool, "parameters": parameters, "canceled": canceled}),
+    );
     fields.retain(|_, value| !value.is_null());
     Ok(fields)
 }

@@ -1,11 +1,12 @@
-//! The parameters of the executions that a rule requests.
+//! The parameters and pools of the executions that a rule requests.
 
 use api::test_files::RuleTest;
 use domain::executions::request::check_parameters;
-use expr::params::{GivenParameters, render_request};
+use domain::external_secrets::has_reference;
+use expr::params::{GivenParameters, has_template, render_request};
 use expr::{Context, KeySource};
-use model::Object;
 use model::rule_key::{EventRef, Firing};
+use model::{Object, PoolName};
 use serde_json::{Value, json};
 
 use super::events::Event;
@@ -22,8 +23,8 @@ pub(super) struct Renderer<'a> {
 }
 
 impl Renderer<'_> {
-    /// Renders the rule's parameters. If its action is known, they are also cast and validated.
-    pub fn render(&self, key: &str, firing: &Firing) -> Result<Object> {
+    /// Renders the rule's parameters and pool. If its action is known, the parameters are also cast and validated.
+    pub fn render(&self, key: &str, firing: &Firing) -> Result<(Object, Option<PoolName>)> {
         let (action, none) = (&self.matcher.rule.action, Object::new());
         let plan = self.pack.actions.get(&action.reference);
         if plan.is_none() && action.reference.split('.').next() == Some(self.pack.name()) {
@@ -35,9 +36,23 @@ impl Renderer<'_> {
         let context = Context { vars: &self.variables(key, firing), keys: self.keys };
         let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
         if let Some(plan) = plan {
-            check_parameters(plan, &rendered, &action.parameters).map_err(|error| error.to_string())?;
+            // Tests read no external secrets, so the type of such a default is unknown.
+            let mut plan = domain::catalog::Plan::clone(plan);
+            plan.parameters.retain(|name, schema| rendered.contains_key(name) || !has_reference(&schema["default"]));
+            check_parameters(&plan, &rendered, &action.parameters).map_err(|error| error.to_string())?;
         }
-        Ok(rendered)
+        let Some(pool) = &action.pool else { return Ok((rendered, None)) };
+        let schemas = plan.into_iter().flat_map(|plan| &plan.parameters);
+        let defaults = schemas.filter_map(|(name, schema)| Some((name, schema.get("default")?)));
+        let vars = defaults.filter(|(_, default)| !has_template(default)).chain(&rendered).chain(context.vars);
+        let pool = self.render_pool(pool, &vars.map(|(name, value)| (name.clone(), value.clone())).collect())?;
+        Ok((rendered, Some(pool)))
+    }
+
+    fn render_pool(&self, template: &str, vars: &Object) -> Result<PoolName> {
+        let name = expr::render_text(template, &Context { vars, keys: self.keys })
+            .map_err(|error| format!("Failed to render pool \"{template}\": {error}"))?;
+        name.trim().parse().map_err(|error| format!("Invalid pool \"{name}\": {error}."))
     }
 
     fn variables(&self, key: &str, firing: &Firing) -> Object {

@@ -22,6 +22,10 @@ pub(super) fn check(test: &WorkflowTest, rehearsal: &Rehearsal) -> Vec<TestFailu
     for (task, expected) in test.expected_task_inputs.iter().flatten() {
         failures.extend(check_inputs(task, expected, rehearsal));
     }
+    for (task, expected) in test.expected_task_pools.iter().flatten() {
+        let pools = rehearsal.calls.iter().filter(|call| *call.task == **task).map(|call| call.pool.clone());
+        failures.extend(compare(&format!("expected_task_pools.{task}"), &json!(expected), pools.collect()));
+    }
     if let Some(expected) = &test.expected_output {
         failures.extend(compare("expected_output", &json!(expected), state.output.clone().unwrap_or_default().into()));
     }

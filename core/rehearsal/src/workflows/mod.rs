@@ -59,6 +59,9 @@ impl TestedWorkflow {
         for name in test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys()) {
             self.task(name).map_err(|error| format!("expected_task_inputs: {error}"))?;
         }
+        for name in test.expected_task_pools.iter().flat_map(|pools| pools.keys()) {
+            self.task(name).map_err(|error| format!("expected_task_pools: {error}"))?;
+        }
         let mut failures = expectations::check(test, &rehearsal);
         if !failures.is_empty() {
             failures.extend(keys.hint().map(failure));

@@ -8,8 +8,8 @@ use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::{Code, Severity};
-use crate::lint::suggest;
 use crate::lint::templates::Scope;
+use crate::lint::{pools, suggest};
 
 pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Option<Workflow> {
     let nodes = document["chain"].as_array().into_iter().flatten();
@@ -44,6 +44,7 @@ pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Optio
     for (at, node) in definition.chain.into_iter().enumerate() {
         let keys = ["ref", if node.parameters.is_empty() { "params" } else { "parameters" }];
         calls.push(Call::new(&node.action, node.parameters().clone().into(), &file.at("chain").at(at), keys));
+        pools::check_name(node.pool.as_deref(), &file.at("chain").at(at), findings);
         assignments.extend(node.publish);
     }
     Some(Workflow { notation: Notation::Plain, inputs: Vec::new(), assignments, calls })

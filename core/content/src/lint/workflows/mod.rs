@@ -96,7 +96,15 @@ impl Workflow {
                     let hint = if variables.contains(&name) { String::new() } else { suggest::hint(name, variables) };
                     (Code::UnknownVariable, place.word(name), format!("{message}{hint}"))
                 }
-                "expression" => (Code::InvalidExpression, place.word(&expression.unwrap_or_default()), message),
+                "expression" => {
+                    let expression = expression.unwrap_or_default();
+                    let hint = pycompat::invisible::first(&expression)
+                        .map(|name| format!(". The expression contains {name}."));
+                    (Code::InvalidExpression, place.word(&expression), message + &hint.unwrap_or_default())
+                }
+                _ if message.starts_with("None is not ") => {
+                    (Code::InvalidDefinition, place, "The value is missing.".to_owned())
+                }
                 _ if message.ends_with("\" is not defined.") || message.ends_with("' not found.") => {
                     (Code::UnknownTask, place.word(name), format!("{message}{}", suggest::hint(name, tasks)))
                 }

@@ -15,7 +15,7 @@ use crate::lint::calls::Call;
 use crate::lint::code::{self, Notation};
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
-use crate::lint::{fields, suggest};
+use crate::lint::{fields, pools, suggest};
 
 /// Words of either language that a parenthesis may follow.
 const KEYWORDS: [&str; 12] = ["and", "or", "not", "in", "mod", "if", "elif", "else", "for", "set", "do", "loop"];
@@ -74,6 +74,7 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
 }
 
 fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findings) {
+    pools::check_name(written["pool"].as_str(), place, findings);
     if let Some(action) = written["action"].as_str().filter(|action| !split_pairs(action).is_empty()) {
         check_inline(action, &place.at("action"), findings);
         if !written["input"].is_null() {

@@ -1,0 +1,4 @@
+name: regional
+enabled: true
+trigger: {type: shop.order}
+action: {ref: shop.regional, pool: "{{ trigger.region }}"}
