@@ -1,4 +1,4 @@
-//! Executions and sensors stay in their pool while its node or the broker is down.
+//! Executions and sensors stay in their pool while its node or the broker is down, and users share its slots.
 
 use std::time::Duration;
 
@@ -9,6 +9,8 @@ use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 use serde_json::{Value, json};
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(90);
+
+const FLOOD: usize = 100;
 
 const SENSOR: &str = "
 from st2reactor.sensor.base import PollingSensor
@@ -34,7 +36,7 @@ async fn until(api: &Api, path: &str, holds: impl Fn(&Value) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn work_stays_in_its_pool() -> Result<()> {
+async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
     let options = TestClusterOptions { nodes: 1, mongo_members: 1, brokers: 1, ..TestClusterOptions::default() };
     let Some(mut lab) = TestCluster::start(options.with_long_sessions()).await? else { return Ok(()) };
     let zoned = lab.prepare_node(&["runner", "sensors"])?;
@@ -61,8 +63,23 @@ async fn work_stays_in_its_pool() -> Result<()> {
     until(&api, &format!("/v1/executions/{waiting}/wait"), |wait| wait["reason"] == "no_runner").await;
     until(&api, zoned_state, |sensor| sensor["last_error"].to_string().contains("waits for a node of pool")).await;
     expect_run_on(&api, &noop("default").await?, &outside).await;
+
+    // When the node is back, a user who came last doesn't wait for the flood of another.
+    let mut last = String::new();
+    for _ in 0..FLOOD {
+        last = noop("dmz").await?;
+    }
+    let other = request(&api, json!({"action": "core.noop", "pool": "dmz", "user": "ann"})).await?;
+    assert_eq!(api.get("/v1/pools/dmz").await?["waiting"], FLOOD + 2);
     lab.restart(zoned).await?;
-    expect_run_on(&api, &waiting, &inside).await;
+    for id in [&waiting, &other, &last] {
+        expect_run_on(&api, id, &inside).await;
+    }
+    let ended = api.finished(&other, TEST_TIMEOUT).await["end_timestamp"].take();
+    let all = api.get("/v1/executions?status=succeeded&limit=-1&include_attributes=end_timestamp").await?;
+    let is_earlier = |execution: &&Value| execution["end_timestamp"].as_str() < ended.as_str();
+    let earlier = all.as_array().context("no list")?.iter().filter(is_earlier).count();
+    assert!(earlier < FLOOD / 4, "{earlier} executions ran first");
     until(&api, zoned_state, |sensor| sensor["state"] == "running" && sensor["node"] == inside).await;
 
     // Without the broker, a node runs its requests itself, but only those for its own pools. The others outlast it.

@@ -5,6 +5,7 @@
 mod clock;
 mod common;
 mod dead_letters;
+mod fairness;
 mod fence_observer;
 mod flow_control;
 mod garbage;

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use budget::json::{footprint, measure, object_footprint};
-use bus::{Job, Route};
+use bus::{Job, Route, Source};
 use model::{Execution, Id, Resource, ResultValue, TriggerInstance, Versioned};
 use store::{Document, StoreError};
 
@@ -56,12 +56,18 @@ impl JobDocument for Execution {
 }
 
 pub fn execution_job(execution: Arc<Versioned<Execution>>) -> Job {
-    let route = Route { pool: execution.pool.clone() };
+    let source = match (&execution.root_action, &execution.cause) {
+        // Not each run by itself: starting many workflows must not gain a user more turns.
+        (Some(workflow), _) => Source::new(("workflow", workflow, execution.user())),
+        (None, Some(cause)) => Source::new(("rule", &cause.rule_ref)),
+        (None, None) => Source::new(("user", execution.user())),
+    };
+    let route = Route { pool: execution.pool.clone(), source: Some(source) };
     Job::Execution { id: execution.id, hint: hint(execution), route }
 }
 
 pub fn instance_job(instance: Arc<Versioned<TriggerInstance>>) -> Job {
-    let route = Route::default();
+    let route = Route { source: Some(Source::new(&instance.trigger)), ..Route::default() };
     Job::TriggerInstance { id: instance.id, hint: hint(instance), route }
 }
 

@@ -122,6 +122,8 @@ pub struct Execution {
     /// Shared by all revisions in memory, because it contains the whole event.
     pub cause: Option<Arc<TriggeredBy>>,
     pub parent: Option<Id>,
+    /// For a task: the ref of the outermost workflow.
+    pub root_action: Option<String>,
     /// Number of workflows above the execution.
     #[serde(default, skip_serializing_if = "is_default")]
     pub depth: usize,

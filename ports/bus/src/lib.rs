@@ -1,7 +1,7 @@
 //! The message port.
 //!
 //! * [`Event`]s go to every subscriber of their [`Topic`] on every node (stream, caches, timers).
-//! * [`Job`]s go to one consumer of a [`Queue`] (rules engine, scheduler, runners).
+//! * [`Job`]s go to one consumer of a [`Queue`] (rules engine, scheduler, runners). Their [`Source`]s take turns.
 //!
 //! [`Bus`] is the port; [`local`] is the in-process adapter. Every adapter passes the `contract` suite. Messages only
 //! notify: the store holds the work, and the recovery tasks find there what was lost, repeated or reordered here.
@@ -10,6 +10,7 @@
 #[path = "../tests/contract/mod.rs"]
 pub mod contract;
 mod error;
+mod fair_queue;
 mod fanout;
 pub mod local;
 pub mod message;
@@ -18,8 +19,9 @@ pub mod port;
 mod queue;
 
 pub use error::BusError;
+pub use fair_queue::FairQueue;
 pub use fanout::{Fanout, Subscription, SubscriptionItem};
 pub use local::{LocalBus, LocalBusOptions};
-pub use message::{Change, DeadLetter, Event, Job, Queue, Route, Topic};
+pub use message::{Change, DeadLetter, Event, Job, Queue, Route, Source, Topic};
 pub use port::Bus;
 pub use queue::{Consumer, Delivery, JobQueue};

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 
 use crate::error::BusError;
 use crate::fanout::{Fanout, Subscription};
-use crate::message::{DeadLetter, Event, Job, Queue, Topic};
+use crate::message::{DeadLetter, Event, Job, Queue, Route, Topic};
 use crate::port::Bus;
 use crate::queue::{Consumer, JobQueue};
 
@@ -48,14 +48,21 @@ impl Default for LocalBus {
 impl LocalBus {
     pub fn new(options: LocalBusOptions) -> Self {
         let LocalBusOptions { subscriber_buffer, queue_capacity, max_failures } = options;
-        let dead_letters = Arc::new(JobQueue::new("dead letters", MAX_DEAD_LETTERS, u32::MAX, drop));
+        let dead_letters =
+            Arc::new(JobQueue::new("dead letters", MAX_DEAD_LETTERS, u32::MAX, |_| Route::default(), drop));
         let queue = |queue: Queue| {
             let dead_letters = Arc::clone(&dead_letters);
             let give_up = move |job| {
                 let reason = DeadLetter::TOO_MANY_DELIVERIES;
                 let _ = dead_letters.push(DeadLetter { queue: Some(queue), job: Some(job), reason });
             };
-            Arc::new(JobQueue::new(queue.as_str(), queue_capacity, max_failures, give_up))
+            Arc::new(JobQueue::new(
+                queue.as_str(),
+                queue_capacity,
+                max_failures,
+                |job: &Job| job.route().clone(),
+                give_up,
+            ))
         };
         Self { fanout: Arc::new(Fanout::new(subscriber_buffer)), queues: Queue::ALL.map(queue), dead_letters }
     }

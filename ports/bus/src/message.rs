@@ -1,5 +1,6 @@
 //! Events, jobs and their queues.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use model::{ActionAlias, Execution, Id, OutputChunk, PoolName, TriggerInstance, Versioned};
@@ -100,6 +101,21 @@ impl Queue {
 pub struct Route {
     /// In [`Queue::Run`], an adapter for clusters delivers the job only to nodes of this pool.
     pub pool: PoolName,
+    /// `None` in jobs of earlier releases.
+    pub source: Option<Source>,
+}
+
+/// The origin of a job, such as a user or a rule, as a hash of its name. Sources whose jobs wait take turns.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Source(u64);
+
+impl Source {
+    /// Two releases may hash a name differently, which only gives the source a second turn during an upgrade.
+    pub fn new(name: impl Hash) -> Self {
+        let mut hasher = DefaultHasher::new();
+        name.hash(&mut hasher);
+        Self(hasher.finish())
+    }
 }
 
 /// Work on a document: its id and, within the same process, the document itself, which saves the consumer a read.

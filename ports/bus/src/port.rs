@@ -15,6 +15,7 @@ use crate::queue::Consumer;
 ///
 /// Delivery is best effort, and correctness must not depend on it. An adapter tries to deliver each event to every
 /// current subscriber in the order of publication, and each job to one consumer, and again if that consumer dropped it.
+/// A job waits behind only a few jobs of each other [`Source`](crate::Source), however many that one has.
 #[async_trait]
 pub trait Bus: Send + Sync + Debug {
     /// Publishes an event. Never blocks and never fails: a slow subscriber gets

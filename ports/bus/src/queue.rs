@@ -1,13 +1,13 @@
 //! Delivery of each job to one consumer.
 
-use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::error::BusError;
-use crate::message::Job;
+use crate::fair_queue::FairQueue;
+use crate::message::{Job, Route};
 use crate::monitor::Monitor;
 
 /// Jobs that wait for the consumers of this process. An adapter with a broker adds those that the broker delivers, and
@@ -16,13 +16,14 @@ pub struct JobQueue<T = Job> {
     name: &'static str,
     capacity: usize,
     max_failures: u32,
-    /// Gets the jobs that failed more often than that.
+    route_of: fn(&T) -> Route,
+    /// Gets the jobs that failed more often than `max_failures`.
     give_up: Box<dyn Fn(T) + Send + Sync>,
     state: Monitor<State<T>>,
 }
 
 struct State<T> {
-    jobs: VecDeque<QueuedJob<T>>,
+    jobs: FairQueue<QueuedJob<T>>,
     /// Number of slots of all consumers, and of jobs that they have.
     slots: usize,
     busy: usize,
@@ -48,33 +49,37 @@ impl<T> JobQueue<T> {
         name: &'static str,
         capacity: usize,
         max_failures: u32,
+        route_of: fn(&T) -> Route,
         give_up: impl Fn(T) + Send + Sync + 'static,
     ) -> Self {
-        let state = Monitor::new(State { jobs: VecDeque::new(), slots: 0, busy: 0, closed: false });
-        Self { name, capacity, max_failures, give_up: Box::new(give_up), state }
+        let state = Monitor::new(State { jobs: FairQueue::default(), slots: 0, busy: 0, closed: false });
+        Self { name, capacity, max_failures, route_of, give_up: Box::new(give_up), state }
     }
 
     pub fn push(&self, job: T) -> Result<(), BusError> {
+        let route = (self.route_of)(&job);
         self.state.update(|state| {
             if state.closed {
                 return Err(BusError::Closed);
             }
-            if state.jobs.len() >= self.capacity {
+            if !state.jobs.has_room(&route, self.capacity) {
                 return Err(BusError::Full(self.name));
             }
-            state.jobs.push_back(QueuedJob::new(job));
+            state.jobs.push_back(route, QueuedJob::new(job));
             Ok(())
         })
     }
 
     /// Adds a job that a broker delivered, even if the queue is full.
     pub fn accept(&self, job: T) {
-        self.state.update(|state| state.jobs.push_back(QueuedJob::new(job)));
+        self.state.update(|state| state.jobs.push_back((self.route_of)(&job), QueuedJob::new(job)));
     }
 
     /// Like [`Self::accept`], for a job that the broker had delivered to a node that was then lost.
     pub fn accept_redelivered(&self, job: T) {
-        self.state.update(|state| state.jobs.push_back(QueuedJob { is_redelivered: true, ..QueuedJob::new(job) }));
+        self.state.update(|state| {
+            state.jobs.push_back((self.route_of)(&job), QueuedJob { is_redelivered: true, ..QueuedJob::new(job) })
+        });
     }
 
     pub fn waiting(&self) -> usize {
@@ -101,17 +106,21 @@ impl<T> JobQueue<T> {
     /// Removes the jobs that have waited for `age`, except for those that can have the free slots.
     pub fn take_stalled(&self, age: Duration) -> Vec<T> {
         let mut state = self.state.lock();
-        let free = state.slots.saturating_sub(state.busy).min(state.jobs.len());
-        let is_stalled = |queued: &QueuedJob<T>| queued.since.elapsed() >= age;
-        let (stalled, waiting): (VecDeque<_>, _) = state.jobs.drain(free..).partition(is_stalled);
-        state.jobs.extend(waiting);
-        stalled.into_iter().map(|queued| queued.job).collect()
+        let (free, mut stalled) = (state.slots.saturating_sub(state.busy), Vec::new());
+        for (position, queued) in state.jobs.take_all().into_iter().enumerate() {
+            if position >= free && queued.since.elapsed() >= age {
+                stalled.push(queued.job);
+            } else {
+                state.jobs.push_back((self.route_of)(&queued.job), queued);
+            }
+        }
+        stalled
     }
 
     pub(crate) fn close(&self) {
         self.state.update(|state| {
             state.closed = true;
-            state.jobs = VecDeque::new();
+            state.jobs = FairQueue::default();
         });
     }
 
@@ -151,7 +160,7 @@ impl<T: Clone> Consumer<T> {
             if self.busy.load(Ordering::Relaxed) >= self.slots {
                 return None;
             }
-            let queued = state.jobs.pop_front()?;
+            let queued = state.jobs.pop()?;
             self.busy.fetch_add(1, Ordering::Relaxed);
             state.busy += 1;
             Some(Some(queued))
@@ -214,7 +223,8 @@ impl<T: Clone> Drop for Delivery<T> {
         self.queue.state.update(|state| {
             state.busy -= 1;
             if !self.is_done && !is_given_up && !state.closed {
-                state.jobs.push_front(QueuedJob { failures: self.failures, ..QueuedJob::new(self.job.clone()) });
+                let route = (self.queue.route_of)(&self.job);
+                state.jobs.push_front(route, QueuedJob { failures: self.failures, ..QueuedJob::new(self.job.clone()) });
             }
         });
     }

@@ -145,6 +145,7 @@ impl NodeHost {
             notify,
             notify_authors,
             parent: Some(order.parent),
+            root_action: Some(parent.root_action.as_ref().unwrap_or(&parent.action).clone()),
             depth,
             workflow_execution: Some(workflow),
             task_execution: Some(order.task_execution),

@@ -66,6 +66,8 @@ pub struct ExecutionRequest {
     pub notify_authors: Vec<String>,
     pub callback: Option<Object>,
     pub parent: Option<Id>,
+    /// For a task: the ref of the outermost workflow.
+    pub root_action: Option<String>,
     /// Number of workflows above the execution.
     pub depth: usize,
     pub cause: Option<Arc<TriggeredBy>>,
@@ -274,6 +276,7 @@ fn build(
         context: request.context,
         cause: request.cause,
         parent: request.parent,
+        root_action: request.root_action,
         depth: request.depth,
         authors: request.draft_authors,
         log: vec![StatusChange { timestamp: now, status: Status::Requested }],

@@ -76,7 +76,7 @@ impl Adapter {
                 *next += dropped;
                 metrics::counter!("squall_bus_events_dropped_total").increment(dropped);
             }
-            let body = encode_batch(first, &batch).map_err(io::Error::from)?;
+            let body = encode_batch(first, &batch, self.outboxes.counts()).map_err(io::Error::from)?;
             let properties = BasicProperties::default().with_app_id(self.process.as_str().into());
             let (exchange, options) = (self.name("events").into(), BasicPublishOptions::default());
             channel.basic_publish(exchange, "".into(), options, &body, properties).await?;
@@ -145,6 +145,7 @@ impl Adapter {
                 return self.report_lost_events(1);
             }
         };
+        self.outboxes.record_peer(from.as_str(), batch.held);
         let lost = sequences.record(from.as_str(), batch.first, batch.events.len() as u64, Instant::now());
         if lost > 0 {
             tracing::warn!(lost, %from, "events of another node were lost");

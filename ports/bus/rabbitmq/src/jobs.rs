@@ -1,6 +1,7 @@
 //! Jobs between the queues of this process, from which its consumers take them, and those of the broker.
 //!
-//! * A new job goes to this process's consumers if they have free slots, and else to the broker.
+//! * A new job goes to this process's consumers if they have free slots, and else to the broker, at once or by way
+//!   of an [outbox](crate::outbox).
 //! * The executions of all pools that this process serves share its run queue. Those of other pools never enter it.
 //! * The broker sends messages for free slots, but jobs of this process may take these first.
 //! * Jobs for which there is no slot go to the broker as new messages, and every node can have them. It would count a
@@ -41,35 +42,26 @@ impl Adapter {
     /// Returns the number of jobs that wait for the consumers of a queue.
     pub async fn waiting(&self, to: &Destination) -> usize {
         let here = if self.serves(to) { self.local.jobs(to.queue).waiting() } else { 0 };
-        here + self.broker_len(to).await.unwrap_or_default()
-    }
-
-    /// Sends the jobs for other pools once the broker is back. Never returns.
-    pub async fn send_unsent_jobs(&self) {
-        loop {
-            let next = self.unsent_jobs.lock().front().cloned();
-            match next {
-                Some(job) if self.send(Queue::Run, &job).await.is_ok() => drop(self.unsent_jobs.lock().pop_front()),
-                _ => sleep(REJECTED_RETRY_DELAY).await,
-            }
-        }
+        here + self.outboxes.held_in_cluster(to) + self.broker_len(to).await.unwrap_or_default()
     }
 
     pub async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError> {
         let local = self.local.jobs(queue);
         // Executions take long, so a node with many of them shares further ones with the other nodes.
         let shared = if queue == Queue::Run { local.slots() * 3 / 4 } else { 0 };
-        let is_served = self.serves(&Destination::for_job(queue, &job));
-        if is_served && self.options.local_first && local.free_slots() > shared {
+        let to = Destination::for_job(queue, &job);
+        let is_served = self.serves(&to);
+        let would_overtake =
+            || queue == Queue::Run && self.outboxes.with(&to, |outbox| outbox.held.len_of(job.route()) > 0);
+        if is_served && self.options.local_first && local.free_slots() > shared && !would_overtake() {
             metrics::counter!("squall_bus_local_deliveries_total", "queue" => queue.as_str()).increment(1);
             return local.push(job);
         }
+        if !self.outboxes.with(&to, |outbox| outbox.try_bypass(job.route())) {
+            return self.hold(&to, job);
+        }
         match self.send(queue, &job).await {
-            Err(BusError::Unavailable(_)) if !is_served => {
-                let mut unsent = self.unsent_jobs.lock();
-                let has_room = unsent.len() < self.options.local.queue_capacity;
-                has_room.then(|| unsent.push_back(job)).ok_or(BusError::Full(queue.as_str()))
-            }
+            Err(BusError::Unavailable(_)) if !is_served => self.hold(&to, job),
             // A consumer of this process may take it. Otherwise it goes to the broker later.
             Err(BusError::Unavailable(reason)) => local.push(job).map_err(|_| BusError::Unavailable(reason)),
             sent => sent,
@@ -105,7 +97,13 @@ impl Adapter {
     /// Sends jobs that have waited for `age` and for which there is no slot. Returns `false` if the broker rejects one.
     pub async fn send_stalled_jobs(&self, queue: Queue, age: Duration) -> bool {
         let (local, mut is_accepted) = (self.local.jobs(queue), true);
-        for job in local.take_stalled(age) {
+        for (position, job) in local.take_stalled(age).into_iter().enumerate() {
+            // The first ones have had their turn. More than that pile up only while the broker is unavailable.
+            if position >= local.slots() * self.options.pools.len() && job.route().source.is_some() {
+                // If the outbox is full, recovery finds the work.
+                let _ = self.hold(&Destination::for_job(queue, &job), job);
+                continue;
+            }
             is_accepted = is_accepted && self.send(queue, &job).await.is_ok();
             if !is_accepted {
                 // If the queue is full, recovery finds the work.

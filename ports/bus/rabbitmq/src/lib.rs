@@ -7,6 +7,7 @@
 //!        └─▶ send buffer ─▶ events exchange ─▶ queue of each other process ─▶ its subscribers
 //! enqueue ─▶ a consumer of this process with a free slot
 //!        └─▶ jobs exchange ─▶ quorum queue ─▶ a consumer of any process     (confirmed, acknowledged)
+//!        └─▶ outbox, if its source has sent many ─▶ jobs exchange, when it is the source's turn
 //!        └─▶ local queue of this process, while the broker is unavailable
 //! ```
 //!
@@ -20,6 +21,7 @@
 //! | `topology`, `destination`, `wire` | exchanges and queues on the broker; message formats |
 //! | `publish`, `consume` | publishing with confirms; receiving with acknowledgements |
 //! | `jobs` | jobs and dead letters between this process's queues and the broker's |
+//! | `outbox`, `pacing` | holding back the jobs of busy sources, which keeps the broker's queues short and fair |
 //! | `events`, `event_sequence` | events between processes, and detecting lost ones |
 
 mod connect;
@@ -30,12 +32,14 @@ mod event_sequence;
 mod events;
 mod jobs;
 mod options;
+mod outbox;
+mod pacing;
 mod publish;
 mod session;
 mod topology;
 mod wire;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -56,6 +60,7 @@ use destination::Destination;
 use events::UnsentEvents;
 use options::Broker;
 pub use options::{OptionsError, RabbitOptions, TlsOptions};
+use pacing::Outboxes;
 
 const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time that [`RabbitBus::close`] waits for buffered jobs to be sent, and again for events.
@@ -79,8 +84,7 @@ struct Adapter {
     consuming: watch::Receiver<CurrentConnection>,
     /// Last known lengths of the broker's queues.
     broker_lens: Mutex<HashMap<Destination, (Instant, usize)>>,
-    /// Jobs for the pools of other nodes, while the broker is unavailable.
-    unsent_jobs: parking_lot::Mutex<VecDeque<Job>>,
+    outboxes: Outboxes,
     tasks: TaskTracker,
     cancel: CancellationToken,
 }
@@ -100,7 +104,7 @@ impl RabbitBus {
             publishing,
             consuming,
             broker_lens: Default::default(),
-            unsent_jobs: Default::default(),
+            outboxes: Outboxes::default(),
             tasks: TaskTracker::new(),
             cancel: CancellationToken::new(),
             options,
@@ -117,7 +121,7 @@ impl RabbitBus {
         let task = adapter.clone();
         adapter.tasks.spawn(abort_on_panic("the sender of jobs to RabbitMQ", async move {
             let sending = join_all(Queue::ALL.map(|queue| task.share_jobs(queue)));
-            task.cancel.run_until_cancelled(async { tokio::join!(sending, task.send_unsent_jobs()) }).await;
+            task.cancel.run_until_cancelled(async { tokio::join!(sending, task.send_held_jobs()) }).await;
         }));
         Ok(Self(adapter))
     }
@@ -141,6 +145,7 @@ impl RabbitBus {
             for queue in Queue::ALL {
                 adapter.send_stalled_jobs(queue, Duration::ZERO).await;
             }
+            adapter.flush_held_jobs().await;
         };
         // The store has the work that is not sent by then.
         let _ = timeout(FLUSH_TIMEOUT, sending).await;

@@ -5,12 +5,14 @@
 
 use std::sync::Arc;
 
-use bus::{Event, Job, Route, Topic};
+use bus::{Event, Job, Route, Source, Topic};
 use lapin::BasicProperties;
 use model::{Id, PoolName, Versioned};
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
+
+use crate::pacing::HeldCounts;
 
 const VERSION: u32 = 1;
 
@@ -41,6 +43,8 @@ struct JobMessage<'a> {
     hint: Option<&'a RawValue>,
     #[serde(default, skip_serializing_if = "PoolName::is_default")]
     pool: PoolName,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source: Option<Source>,
 }
 
 /// Kind of a job for the message's properties, which are readable even if the body isn't.
@@ -77,13 +81,13 @@ pub(crate) fn encode_job(job: &Job, hint_limit: usize) -> serde_json::Result<Vec
         Job::TriggerInstance { hint, .. } => hint.as_deref().map(to_raw_value).transpose()?,
     };
     let hint = hint.as_deref().filter(|hint| hint.get().len() <= hint_limit);
-    let Route { pool } = job.route().clone();
-    serde_json::to_vec(&JobMessage { v: VERSION, kind: kind_name(job), id: job.id(), hint, pool })
+    let Route { pool, source } = job.route().clone();
+    serde_json::to_vec(&JobMessage { v: VERSION, kind: kind_name(job), id: job.id(), hint, pool, source })
 }
 
 pub(crate) fn decode_job(bytes: &[u8]) -> serde_json::Result<Job> {
-    let JobMessage { kind, id, hint, pool, .. } = read(bytes)?;
-    to_job(kind, id, hint, Route { pool }).ok_or_else(|| serde_json::Error::custom("unknown kind"))
+    let JobMessage { kind, id, hint, pool, source, .. } = read(bytes)?;
+    to_job(kind, id, hint, Route { pool, source }).ok_or_else(|| serde_json::Error::custom("unknown kind"))
 }
 
 // --- events ------------------------------------------------------------------------------------------------------
@@ -95,6 +99,9 @@ pub(crate) struct Batch<Events> {
     /// Number of the first event, counted from the start of the sending process.
     pub first: u64,
     pub events: Events,
+    /// The jobs in the outboxes of the process.
+    #[serde(default, skip_serializing_if = "HeldCounts::is_empty")]
+    pub held: HeldCounts,
 }
 
 /// Topics and events as they were received; either may be unknown to this version.
@@ -104,8 +111,12 @@ pub(crate) fn encode_event(event: &Event) -> serde_json::Result<(Topic, Box<RawV
     Ok((event.topic(), to_raw_value(event)?))
 }
 
-pub(crate) fn encode_batch(first: u64, events: &[(Topic, Box<RawValue>)]) -> serde_json::Result<Vec<u8>> {
-    serde_json::to_vec(&Batch { v: VERSION, first, events })
+pub(crate) fn encode_batch(
+    first: u64,
+    events: &[(Topic, Box<RawValue>)],
+    held: HeldCounts,
+) -> serde_json::Result<Vec<u8>> {
+    serde_json::to_vec(&Batch { v: VERSION, first, events, held })
 }
 
 pub(crate) fn decode_batch(bytes: &[u8]) -> serde_json::Result<Batch<RawEvents<'_>>> {
@@ -203,7 +214,7 @@ mod tests {
             Event::Announcement { route: "r".into(), payload: json!({"x": [1]}), trace_context: None },
         ];
         let encoded: Vec<_> = events.iter().map(|event| encode_event(event).unwrap()).collect();
-        let bytes = encode_batch(5, &encoded).unwrap();
+        let bytes = encode_batch(5, &encoded, HeldCounts::new()).unwrap();
         let batch = decode_batch(&bytes).unwrap();
         assert_eq!(batch.first, 5);
         for (sent, (topic, raw)) in events.iter().zip(batch.events) {

@@ -411,7 +411,7 @@ async fn jobs_of_a_pool_reach_only_its_nodes() {
     let mut idle = outside.consume(Queue::Run, 8).await.unwrap();
     options.pools = ["a", "b"].map(|name| name.parse().unwrap()).into();
     for (n, pool) in (0..).zip(&options.pools) {
-        let route = bus::Route { pool: pool.clone() };
+        let route = bus::Route { pool: pool.clone(), source: None };
         outside.enqueue(Queue::Run, Job::Execution { id: id(n), hint: None, route }).await.unwrap();
         eventually("it waits", async || outside.handle().pool_queue_len(pool).await.unwrap() == 1).await;
     }
@@ -422,4 +422,28 @@ async fn jobs_of_a_pool_reach_only_its_nodes() {
     let mut pools = [next(&mut consumer).await, next(&mut consumer).await].map(|got| got.job.route().pool.to_string());
     pools.sort();
     assert_eq!(pools, ["a", "b"]);
+}
+
+/// Two nodes hold back the jobs of a source each, and a third one works.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn floods_on_different_nodes_take_turns_and_are_counted() {
+    let Some(url) = shared() else { return };
+    let options = options(vec![url], &fresh_cluster());
+    let senders = [TestBus::open(options.clone()).await, TestBus::open(options.clone()).await];
+    let worker = TestBus::open(options).await;
+    for (sender, numbers) in senders.iter().zip([0..10_000, 10_000..10_040]) {
+        let route = bus::Route { source: Some(bus::Source::new(numbers.start)), ..Default::default() };
+        for n in numbers {
+            sender.enqueue(Queue::Rules, Job::Execution { id: id(n), hint: None, route: route.clone() }).await.unwrap();
+        }
+    }
+    eventually("held jobs are counted", async || worker.queue_len(Queue::Rules).await.unwrap() == 10_040).await;
+    let mut consumer = worker.consume(Queue::Rules, 1).await.unwrap();
+    let (mut flood, mut other) = (0, 0);
+    while other < 40 {
+        let delivery = next(&mut consumer).await;
+        *(if number(delivery.job.id()) < 10_000 { &mut flood } else { &mut other }) += 1;
+        delivery.ack();
+        assert!(flood < 1_000, "only {other} jobs of the other source were delivered");
+    }
 }

@@ -12,7 +12,9 @@ use std::time::Duration;
 use model::Id;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::{Bus, BusError, Change, Consumer, Delivery, Event, Job, Queue, Subscription, SubscriptionItem, Topic};
+use crate::{
+    Bus, BusError, Change, Consumer, Delivery, Event, Job, Queue, Route, Source, Subscription, SubscriptionItem, Topic,
+};
 
 /// Longest time that any step takes, even over a network.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
@@ -253,6 +255,26 @@ pub async fn check_succeeds(bus: impl Bus) {
     }
 }
 
+/// Behind a flood, the jobs of another source are among the next, and each source keeps its order.
+pub async fn sources_take_turns(bus: impl Bus) {
+    const FLOOD: u64 = 10_000;
+    for n in 0..FLOOD + 20 {
+        let route = Route { source: Some(Source::new(n < FLOOD)), ..Route::default() };
+        bus.enqueue(Queue::Run, Job::Execution { id: id(n), hint: None, route }).await.unwrap();
+    }
+    assert!(bus.queue_len(Queue::Run).await.unwrap() >= FLOOD as usize);
+    let mut consumer = bus.consume(Queue::Run, 60).await.unwrap();
+    let mut running = Vec::new();
+    for _ in 0..60 {
+        running.push(delivery(&mut consumer).await.ack_and_hold_slot());
+    }
+    let order: Vec<Id> = running.iter().map(|delivery| delivery.job.id()).collect();
+    assert!(order[..10].contains(&id(FLOOD)), "{order:?}");
+    let (flood, other): (Vec<Id>, Vec<Id>) = order.into_iter().partition(|job| *job < id(FLOOD));
+    assert_eq!(flood, Vec::from_iter((0..40).map(id)));
+    assert_eq!(other, Vec::from_iter((FLOOD..FLOOD + 20).map(id)));
+}
+
 /// Generates the contract tests: `bus_contract!(async { MyBus::connect().await })`, evaluated for each test. After
 /// `optional`, the expression yields an `Option`, and `None` skips the test (its server isn't available).
 #[macro_export]
@@ -267,7 +289,7 @@ macro_rules! bus_contract {
         $crate::bus_contract!(@each $bus, [
             events_reach_every_subscriber, subscribers_are_woken, receiving_is_cancel_safe, jobs_arrive_in_order,
             prefetch_limits_open_deliveries, dropped_deliveries_are_requeued, job_goes_to_one_consumer,
-            every_job_wakes_a_consumer, check_succeeds,
+            every_job_wakes_a_consumer, sources_take_turns, check_succeeds,
         ]);
     };
     (@each $bus:expr, [$($name:ident),* $(,)?]) => {

@@ -15,7 +15,8 @@ use e2e::Api;
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 
 /// Measurements that `cluster` runs by default.
-pub const ALL: [&str; 8] = ["latency", "backlog", "workflows", "packs", "failover", "ticks", "sensors", "rolling"];
+pub const ALL: [&str; 9] =
+    ["latency", "backlog", "fairness", "workflows", "packs", "failover", "ticks", "sensors", "rolling"];
 
 /// Reads a number from the environment, for shorter or longer runs.
 fn number(name: &str, default: usize) -> usize {
@@ -28,6 +29,11 @@ pub async fn run(bin_dir: &Path, names: &[String]) -> Result<()> {
         match name {
             "latency" => executions::latency(&mut lab(bin_dir, 3, &[]).await?).await?,
             "backlog" => executions::backlog(bin_dir).await?,
+            "fairness" => {
+                let lab = lab(bin_dir, 1, &[]).await?;
+                let packs: Vec<_> = lab.nodes.iter().map(|node| node.dir.join("data/packs")).collect();
+                crate::measure::fairness::run(&admins(&lab).await, &packs).await?;
+            }
             "workflows" => executions::workflows(bin_dir).await?,
             "packs" => packs::run(&mut lab(bin_dir, 1, &[]).await?).await?,
             "failover" => failover::run(&mut lab(bin_dir, 1, &[]).await?).await?,

@@ -5,6 +5,7 @@ mod chat;
 mod cli;
 mod criteria;
 mod executions;
+pub mod fairness;
 pub mod history;
 mod idle;
 mod pack_edits;
@@ -29,7 +30,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms criteria chat timers cli workflows workflow-tests validation python sensors pack-edits api history";
+const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-tests validation python sensors pack-edits api history";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -43,6 +44,10 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
             "throughput" => executions::throughput(&bench).await?,
             "rules" => rules::run(&bench).await?,
             "storms" => storms::run(&bench).await?,
+            "fairness" => {
+                let (_server, client) = bench.start().await?;
+                fairness::run(std::slice::from_ref(&client.access), &[bench.packs()]).await?;
+            }
             "criteria" => criteria::run(&bench).await?,
             "chat" => chat::run(&bench).await?,
             "timers" => timers::run(&bench).await?,
