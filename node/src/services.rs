@@ -64,6 +64,7 @@ impl NodeServices {
             settings,
             rbac: access.for_domain(),
             crypto: Some(crypto),
+            secret_resolver: config.located(config.secrets.resolver())?,
             key_distribution: config.keyvalue.encryption_key_path.is_none().then_some(key_distribution),
             nodes: Some(membership.clone()),
             observer: Some(Arc::new(observer)),

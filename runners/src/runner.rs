@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use domain::executions::draft;
+use domain::external_secrets::SecretValues;
 use domain::masking::SecretTexts;
 use domain::{Services, token_permissions};
 use expr::params::FinalParameters;
@@ -71,6 +72,8 @@ pub struct Attempt<'a> {
     pub live: LiveOutput,
     /// Texts to mask in the output and the result. A runner adds secrets that aren't among the parameters.
     pub secrets: Arc<Mutex<SecretTexts>>,
+    /// The external secrets that the pack's configuration refers to, if the runner needs Python or runs an action chain.
+    pub external_secrets: &'a SecretValues,
 }
 
 #[derive(Debug, Clone, PartialEq)]

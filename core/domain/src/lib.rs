@@ -41,6 +41,7 @@ pub mod runner_leases;
 pub mod services;
 pub mod stopped_timers;
 pub mod token_permissions;
+pub mod transaction;
 pub mod triggers;
 pub mod webhooks;
 pub mod workflows;

@@ -40,8 +40,13 @@ impl SecretTexts {
 
     /// Adds a text, and each of its lines: programs often print a key with something before each line.
     pub fn add(&mut self, text: &str) {
-        self.insert(text, MIN_SHORT_SECRET_BYTES);
+        self.add_whole(text);
         self.add_part(text);
+    }
+
+    /// Adds a text without its lines.
+    pub(crate) fn add_whole(&mut self, text: &str) {
+        self.insert(text, MIN_SHORT_SECRET_BYTES);
     }
 
     /// Like [`add`](Self::add), for a part of a secret. A short part, such as a port beside a password, is no secret.
@@ -254,16 +259,16 @@ fn occurrences<'a>(pattern: &'a str, text: &'a str) -> impl Iterator<Item = Rang
 }
 
 /// Returns the forms in which programs print a secret.
-fn forms(text: &str) -> [String; 6] {
-    let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into())];
-    let [json, python] = quoted.map(|quoted| quoted[1..quoted.len() - 1].to_owned());
+fn forms(text: &str) -> [String; 7] {
+    let quoted = [Value::from(text).to_string(), pycompat::json::dumps(&text.into()), pycompat::str_repr(text)];
+    let [json, python, repr] = quoted.map(|quoted| quoted[1..quoted.len() - 1].to_owned());
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
     let url = text.bytes().map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") });
     // What follows the text, such as a line end, changes how its last one or two bytes are encoded.
     // Too little of a short secret would be left without them.
     let end = if text.len() < MIN_SECRET_BYTES { text.len() } else { text.len() - text.len() % 3 };
     let groups = &text.as_bytes()[..end];
-    [text.to_owned(), json, python, url.collect(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
+    [text.to_owned(), json, python, repr, url.collect(), STANDARD_NO_PAD.encode(groups), URL_SAFE_NO_PAD.encode(groups)]
 }
 
 #[cfg(test)]

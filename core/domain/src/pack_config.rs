@@ -6,19 +6,54 @@ use model::schema::{MASK, item_schema, mask, property_schemas};
 use serde_json::{Value, json};
 
 use crate::datastore::DatastoreCaller;
+use crate::external_secrets::{
+    FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
+};
 use crate::masking::SecretTexts;
 use crate::{DomainError, Result, Services, rendering};
 
 /// Returns a pack's configuration for `user`: values with templates rendered and secrets decrypted, and the schema's
 /// defaults. If a template fails, the result is [`DomainError::Invalid`] with the name of its key.
 pub async fn pack_config(services: &Services, pack: &str, user: &str) -> Result<Object> {
-    render_config(Place { services, pack, user, authors: None }).await
+    pack_config_with(services, pack, user, &fetch_secrets(services, pack).await?).await
+}
+
+/// Like [`pack_config`], with the values of the external secrets that it refers to.
+pub async fn pack_config_with(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
+    render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: true }).await
+}
+
+/// Reads the external secrets that a pack's configuration refers to.
+pub async fn fetch_secrets(services: &Services, pack: &str) -> Result<SecretValues, FetchError> {
+    Ok(SecretValues::fetch(services, pack, config_references(services, pack).await?).await?)
+}
+
+pub(crate) async fn config_references(services: &Services, pack: &str) -> Result<References> {
+    references_in(keys_with_references(services, pack).await?.values())
+}
+
+/// Returns the keys of a configuration that contain secret references, with their stored values or defaults.
+pub(crate) async fn keys_with_references(services: &Services, pack: &str) -> Result<Object> {
+    let (config, schema) = (services.catalog.config(pack).await?, services.catalog.config_schema(pack).await?);
+    let none = Object::new();
+    let values = config.as_ref().map_or(&none, |config| &config.values);
+    Ok(select_references(values, schema.as_ref().map_or(&none, |schema| &schema.attributes)))
+}
+
+fn select_references(values: &Object, schemas: &Object) -> Object {
+    if !values.values().chain(schemas.values()).any(has_reference) {
+        return Object::new();
+    }
+    let mut values = values.clone();
+    fill_defaults(&mut values, schemas);
+    values.retain(|_, value| has_reference(value));
+    values
 }
 
 /// Like [`limited_config_context`] if there are authors whom roles limit, and like [`config_context`] otherwise.
 pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
     match authors {
-        [] => config_context(services, pack, user).await,
+        [] => config_context(services, pack, user, &SecretValues::default()).await,
         _ => limited_config_context(services, pack, user, authors).await,
     }
 }
@@ -26,7 +61,9 @@ pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[
 /// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
 /// and without those from keys that `user` or one of `authors` may not view.
 pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
-    let mut config = Value::Object(render_config(Place { services, pack, user, authors: Some(authors) }).await?);
+    let secrets = &SecretValues::default();
+    let at = Place { services, pack, user, authors: Some(authors), secrets, needs_all_secrets: false };
+    let mut config = Value::Object(render_config(at).await?);
     if let Some(schema) = services.catalog.config_schema(pack).await? {
         config = mask(&json!({"type": "object", "properties": schema.attributes}), &config);
     }
@@ -52,19 +89,76 @@ async fn render_config(at: Place<'_>) -> Result<Object> {
     let schema = services.catalog.config_schema(pack).await?;
     let attributes = schema.map(|schema| schema.attributes.clone()).unwrap_or_default();
     let values = config.map(|config| config.values.clone()).unwrap_or_default();
+    let with_references = select_references(&values, &attributes);
     let mut rendered = Object::new();
     for (name, value) in values {
         let schema = attributes.get(&name).cloned().unwrap_or(Value::Null);
         rendered.insert(name.clone(), render(&at, name, value, schema).await?);
     }
     fill_defaults(&mut rendered, &attributes);
+    if !with_references.is_empty() {
+        insert_into_members(&at, "", &with_references, &mut rendered, &json!({"properties": attributes}))?;
+    }
     Ok(rendered)
 }
 
+/// Puts secrets into `rendered` where `stored` has references, so that the output of a template is never taken for one.
+/// Members whose secrets are missing are removed, and a template that reads one fails.
+fn insert_into_members(
+    at: &Place<'_>,
+    prefix: &str,
+    stored: &Object,
+    rendered: &mut Object,
+    schema: &Value,
+) -> Result<()> {
+    for (name, stored) in stored {
+        if let Some(member) = rendered.get_mut(name)
+            && !insert_secrets(at, &format!("{prefix}{name}"), stored, member, &property_schema(schema, name))?
+        {
+            rendered.shift_remove(name);
+        }
+    }
+    Ok(())
+}
+
+/// Returns `false` if the value lacks a secret.
+fn insert_secrets(at: &Place<'_>, path: &str, stored: &Value, rendered: &mut Value, schema: &Value) -> Result<bool> {
+    let failed = |problem: &str| {
+        DomainError::Invalid(format!("Key \"{path}\" in the configuration of pack \"{}\" {problem}.", at.pack))
+    };
+    match (stored, rendered) {
+        (Value::Object(stored), Value::Object(rendered)) => {
+            insert_into_members(at, &format!("{path}."), stored, rendered, schema)?
+        }
+        (Value::Array(stored), Value::Array(rendered)) => {
+            for (index, (stored, item)) in stored.iter().zip(rendered).enumerate() {
+                let schema = item_schema(schema, index).unwrap_or(&Value::Null);
+                if !insert_secrets(at, &format!("{path}.{index}"), stored, item, schema)? {
+                    return Ok(false);
+                }
+            }
+        }
+        (Value::String(text), rendered) if has_reference(stored) => {
+            let text = match at.secrets.expand(text)? {
+                Some(text) => text,
+                None if at.needs_all_secrets => return Err(failed("changed during the start: try again")),
+                None => return Ok(false),
+            };
+            let kind = schema["type"].as_str().filter(|_| !contains_placeholder(&text));
+            // The error of the cast would quote the secret.
+            *rendered = expr::params::cast(text.into(), kind)
+                .map_err(|_| failed(&format!("refers to a secret that isn't of type {}", schema["type"])))?;
+            fill_below(rendered, schema);
+        }
+        _ => {}
+    }
+    Ok(true)
+}
+
 /// Returns the `config_context` for templates of parameters. It is empty if a key of the configuration is invalid, so
-/// that templates that don't use it still work.
-pub async fn config_context(services: &Services, pack: &str, user: &str) -> Result<Object> {
-    match pack_config(services, pack, user).await {
+/// that templates that don't use it still work. It lacks the values that refer to other external secrets than `secrets`.
+pub async fn config_context(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
+    match render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: false }).await {
         Err(DomainError::Invalid(reason)) => {
             tracing::warn!(pack, reason, "the pack's configuration is unavailable to templates");
             Ok(Object::new())
@@ -90,6 +184,9 @@ struct Place<'a> {
     user: &'a str,
     /// Set if roles limit what the configuration's templates may read.
     authors: Option<&'a [String]>,
+    secrets: &'a SecretValues,
+    /// Without it, values are left out whose references aren't in `secrets`.
+    needs_all_secrets: bool,
 }
 
 fn render<'a>(at: &'a Place<'a>, path: String, value: Value, schema: Value) -> BoxFuture<'a, Result<Value>> {

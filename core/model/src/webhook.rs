@@ -27,7 +27,7 @@ pub struct WebhookSettings {
     /// The `url` of the rules' triggers, without slashes at its ends.
     pub url: String,
     pub sender: WebhookSender,
-    /// Names of the system-scoped datastore keys with the secrets: one, or two during a rotation.
+    /// Names of system-scoped datastore keys, or references to external secrets: one, or two during a rotation.
     pub secret_keys: Vec<String>,
     pub signature: Option<SignatureOptions>,
     #[serde(default)]

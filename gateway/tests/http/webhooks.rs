@@ -183,6 +183,8 @@ async fn settings_give_their_author_no_further_rights() {
     });
     auth::rbac::apply(server.services.store.as_ref(), &serde_json::from_value(definitions).unwrap()).await.unwrap();
     let own = "/v1/webhooksettings/acme.own";
+    let external = settings(json!({"secret_keys": ["${secret:file:a}"]}));
+    assert!(rbac::call(&server, "ana", Method::POST, SETTINGS, Some(external)).await.text.contains("administrator"));
     for (method, path, changes, missing) in [
         (Method::POST, SETTINGS, json!({"url": "foreign"}), Some("webhook_create")),
         (Method::POST, SETTINGS, json!({"url": "receive"}), Some("webhook_send")),

@@ -24,6 +24,7 @@ pub async fn copy(
 ) {
     let mut source = BufReader::new(source);
     while let Some(line) = next_line(&mut source).await {
+        let line = recent.mask(sensor, &line);
         recent.add(sensor, level, &line);
         if level == SensorLogLevel::Info {
             tracing::info!(target: "sensor", sensor, "{line}");
@@ -46,6 +47,7 @@ async fn next_line(source: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
 
 /// Logs a record of the sensor's own logging. `level` is a level of Python's `logging`.
 pub fn log(sensor: &str, level: &str, logger: &str, message: &str, recent: &RecentOutput) {
+    let message = recent.mask(sensor, message);
     let level = match level.to_ascii_uppercase().as_str() {
         "CRITICAL" | "FATAL" | "ERROR" => {
             tracing::error!(target: "sensor", sensor, logger, "{message}");

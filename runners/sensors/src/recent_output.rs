@@ -30,10 +30,15 @@ impl RecentOutput {
         self.maskers.lock().insert(sensor.to_owned(), Arc::new(Masker::new(secrets)));
     }
 
+    /// Masks a sensor's secrets in a text.
+    pub fn mask(&self, sensor: &str, text: &str) -> String {
+        let masker = self.maskers.lock().get(sensor).cloned();
+        masker.map_or_else(|| text.to_owned(), |masker| masker.mask_text(text))
+    }
+
     /// Adds a line. If a sensor prints faster than its lines are stored, the oldest ones are dropped.
     pub fn add(&self, sensor: &str, level: SensorLogLevel, text: &str) {
-        let masker = self.maskers.lock().get(sensor).cloned();
-        let text = masker.map_or_else(|| text.to_owned(), |masker| masker.mask_text(text));
+        let text = self.mask(sensor, text);
         let line = SensorLine { at: self.clock.now(), level, text: text.chars().take(MAX_LINE_CHARS).collect() };
         let mut all = self.lines.lock();
         let lines = all.entry(sensor.to_owned()).or_default();

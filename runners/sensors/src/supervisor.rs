@@ -27,6 +27,7 @@ use super::launch::{Launched, Launcher};
 use super::output::{self, LastLine};
 use super::recent_output::RecentOutput;
 use super::respawn::Respawn;
+use super::secret_watch::changed_secret;
 use super::specs::{SensorSpecs, Spec, Triggers};
 use super::{Owned, SensorStates, changed};
 use domain::Services;
@@ -265,10 +266,14 @@ impl SensorSupervisor {
     }
 
     async fn watch_process(&mut self, spec: &Arc<Spec>, launched: Launched, lease_end: Instant) -> (ProcessEnd, bool) {
-        let Launched { started, start, command, files, secrets } = launched;
+        let Launched { started, start, command, files, secrets, external_secrets } = launched;
+        let mut hidden = external_secrets.texts();
         if self.shared.services.settings.mask_secrets {
-            self.shared.output.hide(&self.reference, &secrets);
+            hidden.extend(&secrets);
         }
+        self.shared.output.hide(&self.reference, &hidden);
+        let mut changed_secret =
+            Box::pin(changed_secret(self.shared.services.clone(), &spec.row.pack, external_secrets));
         let (read, on_read) = watch::channel(BTreeSet::new());
         let mut changed_file = pin!(changed_file(files, on_read, self.known.clone()));
         let mut process = started.process;
@@ -317,6 +322,10 @@ impl SensorSupervisor {
                     tracing::info!(sensor = self.reference, file = %path.display(), "the sensor's code changed");
                     break ProcessEnd::Changed;
                 }
+                () = &mut changed_secret => {
+                    tracing::info!(sensor = self.reference, "a secret of the sensor changed");
+                    break ProcessEnd::Changed;
+                }
                 Some(event) = events.recv() => match event {
                     ConnectionEvent::Ready => states.set(&self.reference, SensorState::Running, Some(pid)),
                     ConnectionEvent::Files(paths) => read.send_modify(|read| {
@@ -330,6 +339,8 @@ impl SensorSupervisor {
                 },
             }
         };
+        // A read that it has begun would hold up the other readers of the secret.
+        drop(changed_secret);
         if matches!(end, ProcessEnd::Left | ProcessEnd::Killed | ProcessEnd::Changed) {
             states.set(&self.reference, SensorState::Stopping, Some(pid));
         }

@@ -2,6 +2,7 @@
 
 mod attempt;
 mod claims;
+mod external_secrets;
 mod memory;
 mod running;
 mod sessions;

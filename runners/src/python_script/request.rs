@@ -19,7 +19,7 @@ pub async fn build(
 ) -> Result<Vec<u8>, AttemptError> {
     let pack = &run.action.pack;
     let file = run.entry_file(pack_directory)?;
-    let config = pack_config::pack_config(run.services, pack, run.user()).await?;
+    let config = pack_config::pack_config_with(run.services, pack, run.user(), run.external_secrets).await?;
     let secrets = pack_config::config_secrets(run.services, pack, &config).await?;
     run.secrets.lock().extend(&secrets);
     let options = &run.host.options.python;

@@ -2,7 +2,7 @@
 //!
 //! * [`Mongo`], [`Rabbit`], [`Postgres`], [`Redis`], [`ZooKeeper`]: one process each, with its data directory. It can
 //!   be stopped, killed, paused and restarted at the same address. Dropping it kills the process and removes its data.
-//! * [`Slapd`]: an LDAP server for logins. [`PgBouncer`]: a pooler in front of PostgreSQL.
+//! * [`Slapd`]: an LDAP server for logins. [`PgBouncer`]: a pooler in front of PostgreSQL. [`Vault`]: a source of secrets.
 //! * [`ReplicaSet`], [`RabbitCluster`]: several servers that form a cluster.
 //! * [`shared`]: the servers that a whole test run shares. Environment variables contain their addresses (`make test`
 //!   sets them), and every test uses a database, virtual host or prefix of its own.
@@ -23,6 +23,7 @@ mod rabbit;
 mod redis;
 pub mod shared;
 pub mod slapd;
+mod vault;
 mod zookeeper;
 
 pub use mongo::{Mongo, ReplicaSet};
@@ -33,4 +34,5 @@ pub use process::{Process, private_dir, sweep, wait_for};
 pub use rabbit::{Rabbit, RabbitCluster};
 pub use redis::Redis;
 pub use slapd::Slapd;
+pub use vault::Vault;
 pub use zookeeper::ZooKeeper;

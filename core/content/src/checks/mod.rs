@@ -5,6 +5,7 @@
 mod pack;
 mod resources;
 pub mod runner_names;
+mod secret_references;
 mod webhooks;
 
 pub use pack::{config_values, pack};

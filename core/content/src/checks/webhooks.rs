@@ -1,6 +1,7 @@
 //! Checks of the settings of webhooks.
 
 use api::definitions;
+use domain::external_secrets::reference;
 use domain::{DomainError, Result};
 use model::webhook::{GENERIC_URL, SignatureOptions, WebhookSender};
 use model::{Object, Timestamp, WebhookSettings};
@@ -17,6 +18,10 @@ pub fn webhook_settings(source: &Object, default_pack: &str, now: Timestamp) -> 
     }
     if settings.url == GENERIC_URL {
         return Err(invalid("url", "can't be st2: that webhook dispatches any trigger, and always needs a login"));
+    }
+    for key in &settings.secret_keys {
+        reference::parse_whole(key)
+            .map_err(|error| invalid("secret_keys", &format!("has an invalid entry. {error}")))?;
     }
     check_signature(settings.sender, &settings.signature.clone().unwrap_or_default())?;
     Ok(settings)

@@ -284,6 +284,10 @@ impl Catalog {
         self.caches.forget(T::COLLECTION.name);
     }
 
+    pub(crate) fn forget_collection(&self, name: &str) {
+        self.caches.forget(name);
+    }
+
     /// Removes resources that other nodes changed, until canceled. Clears the whole cache after lost events, and at an
     /// interval.
     pub async fn follow(&self, bus: &dyn Bus, cancel: CancellationToken) {

@@ -33,6 +33,9 @@ pub(super) fn begin_attempt(
         }
         advance(execution, Status::Running, now)?;
     }
+    if execution.secret_wait.take().is_some() {
+        (execution.result, execution.result_size) = (None, 0);
+    }
     execution.attempt += 1;
     execution.claim = Some(claim.clone());
     execution.runner_info = Some(runner_info.clone());

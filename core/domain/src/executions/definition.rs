@@ -1,5 +1,6 @@
 //! The action and runner type of an execution, as they were when it was requested.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use expr::params::{FinalParameters, ParamError, render_final};
@@ -10,8 +11,9 @@ use super::authorship::limited_authors_of_defaults;
 use super::secrets;
 use crate::catalog::Plan;
 use crate::datastore::DatastoreCaller;
+use crate::external_secrets::{AttemptSecrets, DeferredDefaults, SecretValues};
 use crate::masking::SecretTexts;
-use crate::pack_config::config_for;
+use crate::pack_config::{config_context, limited_config_context};
 use crate::{DomainError, Result, Services, execution_mask, rendering};
 
 impl Plan {
@@ -37,6 +39,7 @@ impl Plan {
     }
 
     /// Returns the effective parameters: with the defaults of action and runner, rendered and converted to their types.
+    /// Defaults that need an external secret are left out.
     ///
     /// # Errors
     ///
@@ -46,27 +49,56 @@ impl Plan {
         services: &Services,
         execution: &Execution,
     ) -> Result<Result<FinalParameters, ParamError>> {
-        let (action, runner) = (&self.action.parameters, &self.runner.runner_parameters);
-        if runner.is_empty() && action.is_empty() && execution.parameters.is_empty() {
-            return Ok(Ok(FinalParameters::default()));
-        }
         let given = match secrets::parameters(services, execution) {
             Ok(given) => given,
             Err(error) => return Ok(Err(ParamError::Invalid(error.to_string()))),
         };
+        let schemas = DeferredDefaults::find(services, self, &given).await?.other_schemas(self);
+        Ok(self.render(services, execution, &schemas, &given, &SecretValues::default()).await?.0)
+    }
+
+    /// Like [`final_parameters`](Self::final_parameters), with external secrets. Also returns what defaults have decrypted.
+    pub async fn attempt_parameters(
+        &self,
+        services: &Services,
+        execution: &Execution,
+        external: &AttemptSecrets,
+    ) -> Result<(FinalParameters, SecretTexts)> {
+        let (mut schemas, mut given) =
+            (Cow::Borrowed(&self.action.parameters), secrets::parameters(services, execution)?);
+        external.insert(&mut schemas, &mut given)?;
+        let (rendered, decrypted) = self.render(services, execution, &schemas, &given, external.values()).await?;
+        let mut parameters = rendered.map_err(|error| external.explain(&error))?;
+        external.complete(&mut parameters)?;
+        Ok((parameters, decrypted))
+    }
+
+    async fn render(
+        &self,
+        services: &Services,
+        execution: &Execution,
+        action: &Object,
+        given: &Object,
+        external: &SecretValues,
+    ) -> Result<(Result<FinalParameters, ParamError>, SecretTexts)> {
+        let runner = &self.runner.runner_parameters;
+        if runner.is_empty() && action.is_empty() && given.is_empty() {
+            return Ok((Ok(FinalParameters::default()), SecretTexts::default()));
+        }
         let user = execution.user().unwrap_or(&services.settings.system_user);
         let authors = limited_authors_of_defaults(services, &self.action).await?;
         let config = match self.wants_config {
-            true => Box::pin(config_for(services, &self.action.pack, user, &authors)).await?,
+            true if authors.is_empty() => Box::pin(config_context(services, &self.action.pack, user, external)).await?,
+            true => Box::pin(limited_config_context(services, &self.action.pack, user, &authors)).await?,
             false => Object::new(),
         };
         let mut vars = Object::new();
         vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = execution.datastore_user().unwrap_or(user);
-        let render = |context: &expr::Context<'_>| render_final([action, runner], &given, context);
+        let render = |context: &expr::Context<'_>| render_final([action, runner], given, context);
         let reader = DatastoreCaller { user: key_user, trusted: false };
-        Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await.map(|(rendered, _)| rendered)
+        Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await
     }
 
     /// Returns the values of secret parameters, except defaults, which everybody can read in the action's metadata.

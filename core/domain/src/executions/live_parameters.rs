@@ -11,6 +11,7 @@ use super::request::{ExecutionRequest, Origin};
 use super::rights;
 use crate::catalog::{Plan, mentions_config};
 use crate::datastore::DatastoreCaller;
+use crate::external_secrets::DeferredDefaults;
 use crate::masking::{Masker, SecretTexts};
 use crate::pack_config::{config_for, config_secrets, limited_config_context};
 use crate::{Result, Services, execution_mask, rendering};
@@ -32,6 +33,8 @@ pub enum ParameterSource {
 struct Rendering<'a> {
     services: &'a Services,
     plan: &'a Plan,
+    /// The action's parameters, except those whose defaults need an external secret.
+    action_schemas: &'a Object,
     request: &'a ExecutionRequest,
     user: &'a str,
     reader: DatastoreCaller<'a>,
@@ -45,6 +48,7 @@ struct Rendering<'a> {
 pub(super) async fn live_parameters(
     services: &Services,
     plan: &Plan,
+    deferred: &DeferredDefaults,
     request: &mut ExecutionRequest,
 ) -> Result<Result<Object, ParamError>> {
     let mut vars = std::mem::take(&mut request.vars);
@@ -66,7 +70,8 @@ pub(super) async fn live_parameters(
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
     vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.to_object()));
     let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
-    let rendering = Rendering { services, plan, request, user, reader, wants_config };
+    let action_schemas = &*deferred.other_schemas(plan);
+    let rendering = Rendering { services, plan, action_schemas, request, user, reader, wants_config };
     let given = GivenParameters {
         values: &request.parameters,
         is_rendered: matches!(request.origin, Origin::ChainNode { .. }),
@@ -82,9 +87,11 @@ pub(super) async fn live_parameters(
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
         // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
-        let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && !live.untrusted.is_empty();
+        let has_untrusted = !live.untrusted.is_empty() || (untrusted.in_context && !deferred.is_empty());
+        let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && has_untrusted;
         untrusted.in_result |= is_unexpected && (!is_limited || untrusted.in_context || plan.is_workflow());
         untrusted.parameters = live.untrusted;
+        deferred.mark_untrusted(plan, &mut untrusted);
         request.untrusted = untrusted;
         live.values
     }))
@@ -92,7 +99,7 @@ pub(super) async fn live_parameters(
 
 impl Rendering<'_> {
     fn schemas(&self) -> [&Object; 2] {
-        [&self.plan.action.parameters, &self.plan.runner.runner_parameters]
+        [self.action_schemas, &self.plan.runner.runner_parameters]
     }
 
     /// Renders the parameters of users whom roles limit: first their templates, then the defaults.

@@ -27,6 +27,10 @@ pub async fn next_step(services: &Services, execution: &Execution) -> Result<Nex
     if !matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
         return Ok(NextStep::Nothing);
     }
+    // It keeps its permits while it waits for a secret.
+    if let Some(wait) = execution.secret_wait.as_ref().filter(|wait| wait.retry_at > services.now()) {
+        return Ok(NextStep::Delay(wait.retry_at));
+    }
     // The commit that stored its permits also let it run.
     if !execution.permits.is_empty() {
         return Ok(NextStep::Run);

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::update::update;
+use crate::external_secrets::Placeholder;
 use crate::masking::{Masker, SecretTexts};
 use crate::{DomainError, Result, Services, execution_mask};
 
@@ -23,6 +24,9 @@ pub struct ExecutionSecrets {
     /// Texts that are masked: values of secret parameters, and what templates decrypted for the execution.
     #[serde(default)]
     pub texts: SecretTexts,
+    /// Placeholders of external secrets that are valid in the execution.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub placeholders: Vec<Placeholder>,
 }
 
 impl ExecutionSecrets {
@@ -102,6 +106,22 @@ pub fn add_texts(services: &Services, execution: &mut Execution, texts: &SecretT
         return Ok(false);
     }
     protect(services, execution, [None, None], texts)
+}
+
+/// Makes placeholders valid in an execution, and masks them. Returns `false` if it has them already.
+pub(crate) fn add_placeholders(services: &Services, execution: &mut Execution, added: &[Placeholder]) -> Result<bool> {
+    if added.is_empty() {
+        return Ok(false);
+    }
+    let mut secrets = ExecutionSecrets::open(services, execution)?;
+    let new: Vec<Placeholder> = added.iter().filter(|one| !secrets.placeholders.contains(one)).cloned().collect();
+    if new.is_empty() {
+        return Ok(false);
+    }
+    new.iter().for_each(|placeholder| secrets.texts.add(&placeholder.text));
+    secrets.placeholders.extend(new);
+    execution.secrets = secrets.seal(services)?;
+    Ok(true)
 }
 
 /// Stores texts that are masked in an execution from now on, such as a workflow's whose task has decrypted them.

@@ -142,7 +142,7 @@ pub(super) fn require_attempt(execution: &Execution, claimed: &Execution) -> Res
 }
 
 /// Sets a result that is small enough to be part of the document.
-pub(super) fn set_result(execution: &mut Execution, result: Value) {
+pub(crate) fn set_result(execution: &mut Execution, result: Value) {
     execution.result_size = result.to_string().len() as u64;
     execution.result = Some(ResultValue::Inline(result));
 }

@@ -142,9 +142,18 @@ impl Services {
 
     /// Publishes a committed change of a resource. Every node then drops what it has cached of the collection.
     pub fn publish_change<T: Resource>(&self, id: Id) {
-        self.catalog.forget::<T>();
-        let (change, collection, reference) = (Change::Update, T::COLLECTION.name.to_owned(), String::new());
-        self.bus.publish(Arc::new(Event::Content { change, collection, id, reference }));
+        self.publish_changes(&[(T::COLLECTION, id)]);
+    }
+
+    /// Like [`publish_change`](Self::publish_change), for all documents of a commit.
+    pub(crate) fn publish_changes(&self, changed: &[(&'static model::Collection, Id)]) {
+        for alike in changed.chunk_by(|a, b| a.0.name == b.0.name) {
+            self.catalog.forget_collection(alike[0].0.name);
+        }
+        for &(collection, id) in changed {
+            let (change, collection, reference) = (Change::Update, collection.name.to_owned(), String::new());
+            self.bus.publish(Arc::new(Event::Content { change, collection, id, reference }));
+        }
     }
 
     /// Enqueues a job for an execution. If the bus rejects it, recovery finds the execution.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bus::{Bus, LocalBus};
 use coordinator::{Coordinator, LocalCoordinator};
 use model::{Clock, SystemClock};
+use secret_source::SecretResolver;
 use store::Store;
 
 use super::{ClusterNodes, ExecutionObserver, Settings};
@@ -22,6 +23,7 @@ pub struct Parts {
     pub settings: Settings,
     pub rbac: Rbac,
     pub crypto: Option<Crypto>,
+    pub secret_resolver: SecretResolver,
     pub key_distribution: Option<Arc<dyn KeyDistribution>>,
     pub nodes: Option<Arc<dyn ClusterNodes>>,
     pub observer: Option<Arc<dyn ExecutionObserver>>,
@@ -39,6 +41,7 @@ impl Parts {
             settings,
             rbac,
             crypto: None,
+            secret_resolver: SecretResolver::default(),
             key_distribution: None,
             nodes: None,
             observer: None,

@@ -7,13 +7,14 @@ use api::webhooks::{
 };
 use auth::{Permission, Target};
 use content::checks;
+use domain::external_secrets::reference;
 use domain::webhooks;
 use model::{KeyValue, Scope, Versioned, WebhookSettings};
 use store::Order;
 
 use crate::api::refuse_system_pack;
 use crate::http::route::RouteAccess::CheckedByHandler;
-use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View};
+use crate::http::{ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View};
 
 const LIST: ListSpec = ListSpec {
     order: &[Order::Asc("pack"), Order::Asc("name")],
@@ -93,6 +94,9 @@ fn parse(ctx: &RequestContext, definition: &WebhookSettingsDefinition, default_p
     ctx.require(Permission::WebhookSend, Target::webhook(&settings.url))?;
     // The webhook's responses tell whether a guess at a key's value is right.
     for key in &settings.secret_keys {
+        if reference::occurs_in(key) && !ctx.identity.is_admin() {
+            return Err(ApiError::forbidden("Only an administrator can put a secret reference in \"secret_keys\"."));
+        }
         ctx.require(Permission::KeyValuePairView, Target::plain(KeyValue::uid_of(Scope::System, key)))?;
     }
     Ok(settings)

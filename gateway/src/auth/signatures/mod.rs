@@ -7,6 +7,7 @@ mod formats;
 
 use std::sync::Arc;
 
+use domain::external_secrets::reference;
 use domain::{Services, datastore, triggers};
 use http::{HeaderMap, StatusCode};
 use model::webhook::WebhookSender;
@@ -112,13 +113,22 @@ fn check(
 async fn read_secrets(services: &Services, settings: &WebhookSettings) -> Result<Vec<String>> {
     let mut secrets = Vec::new();
     for key in &settings.secret_keys {
-        let pair = datastore::get(services, Scope::System, "", key).await?;
+        let read = match reference::parse_whole(key) {
+            Ok(Some(reference)) => {
+                let read = services.secret_resolver.resolve(&settings.pack, &reference).await;
+                Some(read.map_err(|error| error.to_string()))
+            }
+            _ => {
+                let pair = datastore::get(services, Scope::System, "", key).await?;
+                pair.map(|pair| datastore::decrypt_value(services, &pair).map_err(|error| error.to_string()))
+            }
+        };
         let is_malformed = |secret: &str| {
             settings.sender == WebhookSender::Standard && formats::signing_key(settings.sender, secret).is_none()
         };
-        let problem = match pair.map(|pair| datastore::decrypt_value(services, &pair)) {
+        let problem = match read {
             None => "the key doesn't exist".to_owned(),
-            Some(Err(error)) => error.to_string(),
+            Some(Err(error)) => error,
             Some(Ok(secret)) if secret.is_empty() => "the value is empty".to_owned(),
             Some(Ok(secret)) if is_malformed(&secret) => "the value isn't whsec_ followed by Base64".to_owned(),
             Some(Ok(secret)) => {
@@ -129,7 +139,7 @@ async fn read_secrets(services: &Services, settings: &WebhookSettings) -> Result
         tracing::warn!(settings = settings.reference, key, problem, "a webhook's secret can't be used");
     }
     if secrets.is_empty() {
-        return Err(ApiError::unavailable("The datastore has no usable secret for this webhook: see the node's log."));
+        return Err(ApiError::unavailable("There is no usable secret for this webhook: see the node's log."));
     }
     Ok(secrets)
 }

@@ -3,6 +3,7 @@
 
 mod cluster;
 mod host;
+mod references;
 mod secrets;
 
 use std::fmt;
@@ -78,6 +79,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             let api = access.client()?;
             let mut findings = cluster::check(&api).await;
             findings.push(secrets::check(&api, &key_file).await);
+            findings.extend(references::check(&api).await);
             findings
         }
         Ok(None) => vec![Finding::failure(
