@@ -109,6 +109,8 @@ async fn a_pack_reaches_every_node_and_what_runs_keeps_its_own() -> Result<()> {
         assert_eq!(last_line(&api.finished(&id, IN_FORCE).await), Some("two"));
     }
 
+    manifests_and_overrides_reach_every_node(&lab, &apis).await?;
+
     let id = apis[2].run("packs.uninstall", json!({"packs": ["wide"]})).await?;
     assert_eq!(apis[2].finished(&id, IN_FORCE).await["status"], "succeeded");
     for (node, api) in lab.nodes.iter().zip(&apis) {
@@ -118,6 +120,47 @@ async fn a_pack_reaches_every_node_and_what_runs_keeps_its_own() -> Result<()> {
             gone.then_some(())
         })
         .await;
+    }
+    Ok(())
+}
+
+/// Applies a manifest, and returns the completed run.
+async fn apply(api: &Api, manifest: &Value) -> Result<Value> {
+    let run = api.post("/v1/apply", &json!({"manifest": manifest})).await?;
+    let path = format!("/v1/apply/runs/{}", run["id"].as_str().context("id")?);
+    let is_completed = |run: &Value| run["status"] == "succeeded" || run["status"] == "failed";
+    Ok(eventually("the run completes", IN_FORCE, || async { api.get(&path).await.ok().filter(is_completed) }).await)
+}
+
+async fn manifests_and_overrides_reach_every_node(lab: &TestCluster, apis: &[Api]) -> Result<()> {
+    let repo = Repo::pack(lab.dir.join("shop"), "shop", "1.0.0", "one")?;
+    let publish = |name: &str| {
+        let rest = "enabled: true\ntrigger: {type: core.st2.webhook, parameters: {url: o}}\naction: {ref: core.noop}";
+        repo.write("rules/order.yaml", &format!("name: {name}\n{rest}"))?;
+        repo.commit(name)?;
+        let overrides = json!({"shop": {"rules": {"defaults": {"enabled": false}}}});
+        anyhow::Ok(json!({"packs": [{"source": repo.source()}], "keys": {"rule": name}, "overrides": overrides}))
+    };
+    for (api, name) in apis.iter().zip(["old", "new"]) {
+        let manifest = publish(name)?;
+        let run = apply(api, &manifest).await?;
+        assert_eq!(run["status"], "succeeded", "{run}");
+        assert_eq!(apply(&apis[2], &manifest).await?["plan"]["changes"], json!([]));
+    }
+    // Only the registration finds that these policies exclude each other.
+    for name in ["a", "b"] {
+        let rest = "resource_ref: shop.say\npolicy_type: action.concurrency\nparameters: {threshold: 1}";
+        repo.write(&format!("policies/{name}.yaml"), &format!("name: {name}\n{rest}"))?;
+    }
+    let run = apply(&apis[2], &publish("bad")?).await?;
+    assert!(run["error"].to_string().contains("All changes were rolled back"), "{run}");
+    assert_eq!(apis[0].get("/v1/keys/rule").await?["value"], "new");
+    for (node, api) in lab.nodes.iter().zip(apis) {
+        api.post("/v1/packs/register", &json!({"packs": ["shop"]})).await?;
+        let rules = api.get("/v1/rules?pack=shop").await?;
+        assert_eq!(json!([rules[0]["name"], rules[0]["enabled"], rules[1]]), json!(["new", false, null]));
+        let file = node.dir.join("data/overrides/shop.yaml");
+        eventually("the node has the overrides", IN_FORCE, || async { file.exists().then_some(()) }).await;
     }
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use content::former_actions;
 use content::install::sync::VIRTUALENV_BUILD_TIMEOUT;
 use content::install::virtualenv::{self, BuildRequest};
 use content::install::{activation, revision_of};
@@ -20,24 +21,50 @@ impl Attempt<'_> {
     /// Returns the directory of the execution's revision, given the `active` one. A local override takes precedence.
     pub(crate) async fn pinned_directory(&self, active: PathBuf) -> Result<PathBuf, AttemptError> {
         let pack = &self.action.pack;
-        match (self.pinned_revision(), revision_of(pack, &active)) {
-            (pinned, current) if pinned == current => {}
-            (_, current) if self.execution.parent.is_none() && self.execution.action_is_workflow => {
-                // The pack has changed since the request. The workflow starts now, with the active revision.
-                let packs = BTreeMap::from_iter(current.map(|current| (pack.clone(), current)));
-                Box::pin(executions::update(self.services, self.execution.id, |execution, since| {
-                    execution.pinned = Some(Box::new(PinnedRevisions { since, packs: packs.clone() }));
-                    Ok(true)
-                }))
-                .await?;
+        let is_root_workflow = self.execution.parent.is_none() && self.execution.action_is_workflow;
+        let Some(current) = revision_of(pack, &active) else {
+            if is_root_workflow {
+                self.pin(None).await?;
             }
-            (Some(pinned), Some(_)) => match Box::pin(activation::unpacked(self.services, pack, pinned)).await? {
+            return Ok(active);
+        };
+        // A workflow that starts now runs the active revision, even if the pack has changed since the request.
+        let revision = match self.pinned_revision().filter(|_| !is_root_workflow) {
+            Some(pinned) => pinned,
+            None if self.has_entry_point(&active).await => current,
+            None => Box::pin(former_actions::last_revision(self.services, self.action)).await?.unwrap_or(current),
+        };
+        if is_root_workflow {
+            self.pin(Some(revision)).await?;
+        }
+        if revision != current {
+            match Box::pin(activation::unpacked(self.services, pack, revision)).await? {
                 Some(directory) => return Ok(tokio::fs::canonicalize(directory).await?),
-                None => tracing::warn!(pack, %pinned, "a task runs with the current revision, because its own is gone"),
-            },
-            _ => {}
+                None => {
+                    tracing::warn!(pack, %revision, "a task runs with the current revision, because its own is gone")
+                }
+            }
         }
         Ok(active)
+    }
+
+    async fn has_entry_point(&self, directory: &Path) -> bool {
+        let file = &self.action.entry_point;
+        file.is_empty() || tokio::fs::try_exists(directory.join("actions").join(file)).await.unwrap_or(true)
+    }
+
+    /// Records the revision with which a workflow starts.
+    async fn pin(&self, revision: Option<Id>) -> Result<(), AttemptError> {
+        if self.pinned_revision() != revision {
+            let packs = BTreeMap::from_iter(revision.map(|revision| (self.action.pack.clone(), revision)));
+            Box::pin(executions::update(self.services, self.execution.id, |execution, _| {
+                let since = execution.start_timestamp;
+                execution.pinned = Some(Box::new(PinnedRevisions { since, packs: packs.clone() }));
+                Ok(true)
+            }))
+            .await?;
+        }
+        Ok(())
     }
 
     /// Returns the Python interpreter for the files in `pack_directory`. A pinned revision with other requirements than

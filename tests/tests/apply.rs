@@ -63,7 +63,7 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     write(root, "shop/README.md", "from git")?;
     write(root, "shop/config.schema.yaml", "token: {type: string, secret: true, required: true}\nsize: {default: 3}")?;
     let full = format!("packs: [{{source: ./shop}}, {{source: '{}', version: stable}}]{SETTINGS}", tools.source());
-    project.put("/v1/keys/adopted", json!({"value": "1"})).await?;
+    project.put("/v1/keys/adopted", json!({"name": "adopted", "value": "1"})).await?;
 
     // Neither a plan nor a mistake changes anything.
     project.apply(&full, &["--dry-run"], 0, &["+ pack shop", "~ key adopted", "\"token\", which doesn't exist"]);
@@ -85,7 +85,7 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     let mut rule = api.get("/v1/rules/shop.order").await?;
     rule["enabled"] = false.into();
     project.put(&format!("/v1/rules/{}", rule["id"].as_str().unwrap()), rule.clone()).await?;
-    project.put("/v1/keys/region", json!({"value": "us"})).await?;
+    project.put("/v1/keys/region", json!({"name": "region", "value": "us"})).await?;
     project.put("/v1/packs/shop/files", json!({"files": {"README.md": "edited"}})).await?;
     write(root, "shop/rules/order.yaml", &format!("{RULE}description: new\n"))?;
     project.apply(&full, &["--yes"], 0, &["key region was changed outside", "README.md was changed", "stays disabled"]);
@@ -93,6 +93,12 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     assert_eq!((&rule["enabled"], &rule["description"]), (&json!(false), &json!("new")));
     assert_eq!(api.get("/v1/keys/region").await?["value"], "eu");
     project.apply(&full, &["--yes"], 0, &["No changes.", "stays disabled"]);
+    api.post("/v1/packs/register", &json!({"packs": ["shop"], "keep_disabled": true})).await?;
+    assert_eq!(api.get("/v1/rules/shop.order").await?["enabled"], false);
+    project.put("/v1/packs/shop/files", json!({"files": {"README.md": "exported"}})).await?;
+    write(root, "shop/README.md", "exported")?;
+    project.apply(&full, &["--yes"], 0, &["README.md: the source now has its edit"]);
+    assert_eq!(api.get("/v1/packs/shop/drift").await?, json!([]));
     let enabling = format!("{full}overrides: {{shop: {{rules: {{exceptions: {{order: {{enabled: true}}}}}}}}}}");
     project.apply(&enabling, &["--yes"], 0, &["+ overrides shop"]);
     assert_eq!(api.get("/v1/rules/shop.order").await?["enabled"], true);

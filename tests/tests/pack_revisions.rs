@@ -99,7 +99,7 @@ async fn pinned_folder_is_updated_and_rolled_back() -> Result<()> {
     bed.prints("diff shop", &["+++ b/rules/order.yaml", "-name: old +name: new"]).await?;
     bed.prints("rollback shop", &["removed rule shop.new", "pinned to v1"]).await?;
     assert_eq!(rules().await?, json!(["old"]));
-    bed.prints("history shop", &[&format!("| 1.0.0 | {} | rollback | st2admin |", &commit[..8])]).await?;
+    bed.prints("history shop", &[&format!("| 1.0.0 | v1 | {} | rollback | st2admin |", &commit[..8])]).await?;
 
     bed.repo.write("shop/pack.yaml", &manifest("shop", "3.0.0", ""))?;
     bed.repo.write("shop/rules/bad.yaml", "name: [")?;
@@ -107,6 +107,12 @@ async fn pinned_folder_is_updated_and_rolled_back() -> Result<()> {
     assert_eq!(bed.column("/v1/audit?resource=shop&outcome=failed", "version").await?, json!(["3.0.0"]));
     let succeeded = bed.column("/v1/audit?resource=shop&outcome=succeeded", "version").await?;
     assert_eq!(succeeded, json!(["1.0.0", "2.0.0", "1.0.0", "1.0.0"]));
+
+    // The web UI installs the commit of its plan, although the branch has moved on.
+    bed.pack("update shop --latest").await?;
+    bed.pack(&format!("install squall://packs/shop@{}", commit.trim())).await?;
+    assert_eq!(rules().await?, json!(["old"]));
+    assert_eq!(bed.column("/v1/packs/shop/revisions", "pin").await?[0], Value::Null);
 
     for status in [201, 409] {
         let reply = bed.api.call(Method::POST, "/v1/packs", Some(&json!({"ref": "fresh"}))).await?;
@@ -121,6 +127,8 @@ async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
     bed.repo.write(".gitignore", ".env\n")?;
     bed.repo.write("shop/.env", "TOKEN=1")?;
     bed.fails("install .", "no pack.yaml").await;
+    let guard = "diff shop ./shop --edits --exit-code";
+    bed.pack(guard).await?;
     bed.pack("install ./shop").await?;
     assert_eq!(
         bed.api.get("/v1/packs/shop").await?["files"],
@@ -133,6 +141,7 @@ async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
     let drift = async || bed.column("/v1/packs/shop/drift", "change").await;
     assert_eq!(drift().await?, json!(["added", "changed", "removed"]));
 
+    bed.fails(guard, "actions/say.yaml").await;
     let warnings = ["actions/say.yaml, rules/order.yaml. To get them back", "API: actions/mine.yaml. To add"];
     bed.prints("install ./shop", &warnings).await?;
     assert_eq!(drift().await?, json!(["added"]));
@@ -145,11 +154,18 @@ async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
     bed.repo.write("shop/pack.yaml", &manifest("shop", "1.1.0", ""))?;
     bed.prints("export shop shop", &["added actions/mine.yaml changed actions/say.yaml removed rules/order.yaml"])
         .await?;
+    bed.pack(guard).await?;
     bed.pack("export shop copy").await?;
     bed.pack("diff shop ./copy --exit-code").await?;
     let text = bed.pack("install ./shop").await?;
     assert!(text.ends_with("shop 1.0.0 -> 1.1.0 changed file pack.yaml"), "{text}");
     assert_eq!(drift().await?, json!([]));
+
+    bed.repo.write("shop/model.bin", &"x".repeat(7 << 20))?;
+    bed.fails("install ./shop", "the largest is model.bin").await;
+    std::fs::remove_dir_all(bed.repo.path.join(".git"))?;
+    bed.repo.write("shop/.gitignore", "*.bin\n")?;
+    bed.pack("install ./shop --dry-run").await?;
     Ok(())
 }
 
@@ -197,5 +213,48 @@ async fn running_workflow_finishes_with_its_revision() -> Result<()> {
     assert_eq!(done["result"]["output"]["said"], "one shop other", "{done}");
     let later = api.run("shop.say", json!({})).await?;
     assert_eq!(api.finished(&later, DEADLINE).await["result"]["stdout"], "two");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_event_fires_once_while_its_rule_and_action_are_renamed() -> Result<()> {
+    let bed = Bed::new().await?;
+    bed.pack("install ./shop").await?;
+    let mut sent = 0;
+    for number in 1..=4 {
+        let name = format!("v{number}");
+        let mut files = json!({
+            "actions/say.yaml": format!("name: {name}\nrunner_type: local-shell-script\nentry_point: {name}.sh\n"),
+            "rules/order.yaml": rule(&name).replace("say", &name),
+        });
+        files[format!("actions/{name}.sh")] = "#!/bin/sh\n".into();
+        if number > 1 {
+            files[format!("actions/v{}.sh", number - 1)] = Value::Null;
+        }
+        let is_renamed = std::sync::OnceLock::new();
+        let renaming = async { bed.edit(files).await.map(|()| is_renamed.set(()).is_ok()) };
+        let sending = async {
+            while is_renamed.get().is_none() {
+                bed.api.post("/v1/webhooks/o", &json!({})).await?;
+                sent += 1;
+            }
+            anyhow::Ok(())
+        };
+        tokio::try_join!(renaming, sending)?;
+    }
+    let succeeded = || async {
+        let statuses = bed.column("/v1/ruleenforcements?limit=-1", "status").await.ok()?;
+        (statuses.as_array()?.len() >= sent).then_some(statuses)
+    };
+    assert_eq!(eventually("all events are processed", DEADLINE, succeeded).await, json!(vec!["succeeded"; sent]));
+    for id in bed.column("/v1/ruleenforcements?limit=-1", "execution_id").await?.as_array().unwrap() {
+        let done = bed.api.finished(id.as_str().unwrap(), DEADLINE).await;
+        assert_eq!(done["status"], "succeeded", "{}", done["result"]);
+    }
+    let events = bed.column("/v1/ruleenforcements?limit=-1", "trigger_instance_id").await?;
+    assert_eq!(
+        std::collections::BTreeSet::from_iter(events.as_array().into_iter().flatten().map(Value::as_str)).len(),
+        sent
+    );
     Ok(())
 }

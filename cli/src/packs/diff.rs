@@ -22,7 +22,7 @@ const DIFF_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub fn command() -> Command {
     let args = [
-        flag("--edits", "Show only the edits since the installation"),
+        flag("--edits", "Show only the edits since the installation; with a source, those that it would overwrite"),
         flag("--exit-code", "Exit with 1 if there are differences"),
         installed_pack(),
         argument(
@@ -37,12 +37,12 @@ pub fn command() -> Command {
 
 async fn run(context: &Context) -> Result<()> {
     let differences = match context.matches.one("other") {
-        Some(_) if context.matches.has("edits") => return Err(Error::failed("--edits takes no revision or source.")),
         Some(source)
             if context.matches.one("to").is_none() && (upload::is_local(source) || source.contains(['/', '='])) =>
         {
             with_source(context, source).await?
         }
+        Some(_) if context.matches.has("edits") => return Err(Error::failed("--edits takes no revision.")),
         from => between_revisions(context, from).await?,
     };
     match context.style.format.data(&json!(differences)) {
@@ -61,8 +61,18 @@ async fn with_source(context: &Context, source: &str) -> Result<Vec<FileDifferen
     let (pack, packs) = (context.argument("pack")?, vec![upload::to_source(context, source).await?]);
     let input = PackInstallInput { packs, force: Some(true), skip_dependencies: Some(true), ..Default::default() };
     let plans = context.client.call(PlanPacks.query(&PackPlanQuery { diff: Some(true) }).body(&input)).await?;
-    let diff = plans.into_iter().find(|plan| plan.pack == pack).and_then(|plan| plan.diff);
-    diff.ok_or_else(|| Error::failed(format!("The source contains a pack other than \"{pack}\".")))
+    let plan = plans.into_iter().find(|plan| plan.pack == pack);
+    let plan = plan.ok_or_else(|| Error::failed(format!("The source contains a pack other than \"{pack}\".")))?;
+    let mut differences = plan.diff.unwrap_or_default();
+    if context.matches.has("edits") {
+        let is_edited = |path: &str| plan.drift.iter().any(|edit| edit.path == path);
+        differences.retain(|file| is_edited(&file.path));
+        // The texts cover only the first files.
+        if let Some(file) = plan.files.iter().find(|file| differences.is_empty() && is_edited(&file.path)) {
+            return Err(Error::failed(format!("The source would overwrite the edit of {}.", file.path)));
+        }
+    }
+    Ok(differences)
 }
 
 async fn between_revisions(context: &Context, from: Option<&str>) -> Result<Vec<FileDifference>> {

@@ -97,13 +97,14 @@ async fn list(context: &Context) -> Result<()> {
         if is_table {
             row["revision"] = short_commit(&revision.id.to_string()).into();
             row["commit"] = revision.commit.as_deref().map(short_commit).unwrap_or_default().into();
+            row["pin"] = revision.pin.clone().unwrap_or_default().into();
             row["timestamp"] = time::display(&revision.active_since.to_string(), context.style.zone).into();
         }
         row
     };
     let rows: Vec<Value> = history.revisions.iter().map(row).collect();
     let usual = if is_table {
-        vec!["revision", "version", "commit", "cause", "user", "timestamp"]
+        vec!["revision", "version", "pin", "commit", "cause", "user", "timestamp"]
     } else {
         value::union(&rows)
     };

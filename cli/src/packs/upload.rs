@@ -33,11 +33,26 @@ pub async fn upload(context: &Context, directory: &Path) -> Result<String> {
     let root = directory.to_owned();
     let read = tokio::task::spawn_blocking(move || read(&root)).await.unwrap_or_else(|error| Err(error.into()));
     let failed = |reason: String| Error::failed(format!("Can't upload {}: {reason}", directory.display()));
-    match context.client.call(UploadPack.body(&read.map_err(|error| failed(error.to_string()))?)).await {
-        Err(error @ Error::Http { status: 400 | 413, .. }) => Err(failed(error.fault())),
+    let input = read.map_err(|error| failed(error.to_string()))?;
+    match context.client.call(UploadPack.body(&input)).await {
+        Err(error @ Error::Http { status: 413, .. }) => {
+            Err(failed(format!("{}\n{}", error.fault(), size_advice(&input))))
+        }
+        Err(error @ Error::Http { status: 400, .. }) => Err(failed(error.fault())),
         Err(Error::Http { status: 404 | 405, .. }) => Err(failed("the server is too old for uploads".to_owned())),
         uploaded => Ok(uploaded?.source),
     }
+}
+
+/// Explains an upload that is too large for the node.
+fn size_advice(input: &PackUploadInput) -> String {
+    let size = |file: &TransferredFile| file.content.as_ref().map_or(0, String::len);
+    let mebibytes = input.files.iter().map(size).sum::<usize>() as f64 / (1024.0 * 1024.0);
+    let largest = input.files.iter().max_by_key(|file| size(file)).map_or("", |file| file.path.as_str());
+    format!(
+        "The encoded files take {mebibytes:.1} MiB; the largest is {largest}. List files in .gitignore to leave them \
+         out, install the pack from a repository, or raise api.max_body_size on the nodes."
+    )
 }
 
 fn read(root: &Path) -> io::Result<PackUploadInput> {
@@ -82,15 +97,19 @@ pub(super) fn read_file(root: &Path, path: &str) -> io::Result<Option<Transferre
     Ok(Some(TransferredFile { path: path.to_owned(), content, target }))
 }
 
-/// Returns the files and directories that git ignores; `None` outside a repository, or if it ignores the whole pack.
+/// Returns the files and directories that git ignores; `None` if it can't tell, or ignores the whole pack.
 fn ignored(root: &Path) -> Option<Vec<PathBuf>> {
     if git(root, &["check-ignore", "--quiet", "pack.yaml"]).is_some() {
         return None;
     }
-    let listed = git(root, &["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"]);
+    let list = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"];
+    let mut listed = git(root, &list);
     if listed.is_none() && root.join(".gitignore").exists() {
-        let text = "git can't read it as part of a repository, so its .gitignore doesn't apply";
-        crate::terminal::print_line_to_stderr(&format!("Warning: {}: {text}.", root.display()));
+        listed = git_without_repository(root, &list);
+        if listed.is_none() {
+            let text = "git is missing or has failed, so .gitignore doesn't apply";
+            crate::terminal::print_line_to_stderr(&format!("Warning: {}: {text}.", root.display()));
+        }
     }
     Some(listed?.split_terminator('\0').map(PathBuf::from).collect())
 }
@@ -99,6 +118,14 @@ fn ignored(root: &Path) -> Option<Vec<PathBuf>> {
 fn commit(root: &Path) -> Option<String> {
     let suffix = if git(root, &["status", "--porcelain", "--", "."])?.is_empty() { "" } else { "-dirty" };
     Some(format!("{}{suffix}", git(root, &["rev-parse", "--verify", "HEAD"])?.trim()))
+}
+
+/// Runs git on a directory as the working tree of an empty, temporary repository.
+fn git_without_repository(directory: &Path, args: &[&str]) -> Option<String> {
+    let empty = tempfile::tempdir().ok()?;
+    let path = empty.path().to_str()?;
+    git(directory, &["init", "--quiet", "--bare", path])?;
+    git(directory, &[&["--git-dir", path, "--work-tree", "."], args].concat())
 }
 
 fn git(directory: &Path, args: &[&str]) -> Option<String> {

@@ -5,9 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use domain::{DomainError, Result, Services};
-use model::{Action, DroppedAction, Execution, Id, Key, PinnedRevisions, Resource, Status, WorkflowLanguage};
+use model::{
+    Action, Backoff, DroppedAction, Execution, Id, Key, PinnedRevisions, Resource, Rule, Status, Timestamp,
+    WorkflowLanguage,
+};
 use quick_cache::sync::Cache;
 use store::{Condition, Query, StoreExt};
 
@@ -20,6 +24,12 @@ use crate::upsert::upsert;
 
 const MAX_CACHED_REVISIONS: usize = 32;
 const PAGE_SIZE: u64 = 500;
+
+/// Minimum time for which a dropped action is kept, for executions of it that haven't started yet.
+const MIN_RETENTION: Duration = Duration::from_secs(24 * 3600);
+
+/// Maximum time for which an execution whose files are gone waits for the registration of its pack.
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
 
 type ActionsByRef = Arc<HashMap<String, Action>>;
 
@@ -64,6 +74,20 @@ pub async fn resolve(services: &Services, workflow: &Execution, reference: &str)
     Ok(task)
 }
 
+/// Returns the last revision with the files of an action that was dropped after an execution of it was requested. New
+/// files are active before they are registered, so this waits for a registration that is under way.
+pub async fn last_revision(services: &Services, action: &Action) -> Result<Option<Id>> {
+    let mut backoff = Backoff::new(Duration::from_millis(20), Duration::from_secs(1));
+    let deadline = tokio::time::Instant::now() + REGISTRATION_TIMEOUT;
+    while tokio::time::Instant::now() < deadline
+        && activation::desired_deployment(services, &action.pack).await?.is_some_and(|now| now.registering.is_some())
+    {
+        tokio::time::sleep(backoff.next_delay()).await;
+    }
+    let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", action.reference.as_str())).await?;
+    Ok(dropped.filter(|dropped| dropped.action.id == action.id).and_then(|dropped| dropped.revision))
+}
+
 /// Returns the actions that the files of a revision define; none if it is no longer stored.
 async fn defined(services: &Services, pack: &str, revision: Id) -> Result<ActionsByRef> {
     let Some(path) = activation::unpacked(services, pack, revision).await? else {
@@ -91,21 +115,45 @@ pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<
     upsert(services, &Query::eq("ref", action.reference.as_str()), dropped).await
 }
 
+/// Keeps the definition of an action that a user deletes, if rules or aliases use it: it tells which of their parameters
+/// are secret. No workflow can call it.
+pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()> {
+    let query = Query::eq("ref", action.reference.as_str());
+    if !is_referenced(services, action).await? {
+        return crate::unregister::all::<DroppedAction>(services, &query).await;
+    }
+    let (id, dropped_at) = (Id::fresh(services.now()), Timestamp::from_micros(0));
+    upsert(services, &query, DroppedAction { id, action: action.clone(), revision: None, dropped_at }).await
+}
+
+async fn is_referenced(services: &Services, action: &Action) -> Result<bool> {
+    let rules = Query::eq("action", action.reference.as_str());
+    Ok(services.store.count_up_to(Rule::COLLECTION, &rules, 1).await? > 0
+        || services.catalog.aliases().await?.iter().any(|alias| alias.action_ref == action.reference))
+}
+
 fn running_workflows() -> Query {
     let statuses = Status::ALL.into_iter().filter(|status| !status.is_completed()).map(Key::from).collect();
     let runners = WorkflowLanguage::all_runner_types().map(Key::from).collect();
     Query::filter(Condition::In("status", statuses)).and(Condition::In("runner", runners))
 }
 
-/// Deletes the dropped actions of a pack that no running workflow can call. Returns the revisions of the others.
+pub(crate) fn running_workflows_of(pack: &str) -> Query {
+    running_workflows().and(Condition::Prefix("action", format!("{pack}.")))
+}
+
+/// Deletes the dropped actions of a pack that no running workflow, rule or alias needs. Returns the revisions of those
+/// that workflows can call.
 pub(crate) async fn prune(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
     let mut revisions = BTreeSet::new();
     for dropped in services.store.find_all::<DroppedAction>(&Query::eq("pack", pack)).await? {
         let older = running_workflows().and(Condition::Le("start_timestamp", dropped.dropped_at.into()));
-        if services.store.count_up_to(Execution::COLLECTION, &older, 1).await? == 0 {
-            services.store.remove::<DroppedAction>(dropped.id).await?;
-        } else {
+        if services.store.count_up_to(Execution::COLLECTION, &older, 1).await? > 0 {
             revisions.extend(dropped.revision);
+        } else if dropped.dropped_at.saturating_add(MIN_RETENTION) < services.now()
+            && !is_referenced(services, &dropped.action).await?
+        {
+            services.store.remove::<DroppedAction>(dropped.id).await?;
         }
     }
     Ok(revisions)
@@ -114,7 +162,7 @@ pub(crate) async fn prune(services: &Services, pack: &str) -> Result<BTreeSet<Id
 /// Returns the revisions of a pack that running workflows may need.
 pub(crate) async fn revisions_in_use(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
     let mut revisions = prune(services, pack).await?;
-    let query = running_workflows().and(Condition::Prefix("action", format!("{pack}."))).limit(PAGE_SIZE);
+    let query = running_workflows_of(pack).limit(PAGE_SIZE);
     let mut after = None;
     while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
         revisions.extend(page.iter().filter_map(|workflow| workflow.pinned.as_ref()?.packs.get(pack)));

@@ -86,11 +86,13 @@ impl Overrides {
         kinds.flat_map(|(kind, own)| own.exceptions.keys().map(move |name| (kind, name)))
     }
 
+    /// Returns the state of a resource that `st2 apply` preserves.
+    pub(crate) fn pinned(&self, kind: Kind, name: &str) -> Option<bool> {
+        self.pinned.iter().find(|pinned| pinned.name == name && pinned.kind == kind.name()).map(|pinned| pinned.enabled)
+    }
+
     /// Returns `true` or `false` if the overrides enable or disable the resource, and `None` if they don't cover it.
     pub fn enabled(&self, kind: Kind, name: &str) -> Option<bool> {
-        if let Some(pinned) = self.pinned.iter().find(|pinned| pinned.name == name && pinned.kind == kind.name()) {
-            return Some(pinned.enabled);
-        }
         let own = of_kind(&self.own, kind).and_then(|own| own.exceptions.get(name).copied().or(own.defaults));
         own.or_else(|| of_kind(&self.global, kind)?.defaults).map(|found| found.enabled)
     }
@@ -112,7 +114,7 @@ pub(crate) fn of_kind(values: &OverrideValues, kind: Kind) -> Option<&KindOverri
     }
 }
 
-async fn stored(services: &Services, pack: &str) -> Result<Option<OverrideValues>> {
+pub(crate) async fn stored(services: &Services, pack: &str) -> Result<Option<OverrideValues>> {
     Ok(services.store.find_first::<PackOverrides>(&Query::eq("pack", pack)).await?.map(|found| found.doc.values))
 }
 

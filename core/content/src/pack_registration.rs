@@ -1,6 +1,7 @@
 //! Registration of one pack's files.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::OnceLock;
 
 use domain::rules::RuleInput;
 use domain::{DomainError, Result, Services, rules, triggers, webhooks};
@@ -12,6 +13,7 @@ use model::{
 use serde_json::Value;
 use store::{Condition, Query, StoreError, StoreExt};
 
+use crate::checks;
 use crate::kind::Kind;
 use crate::overrides::Overrides;
 use crate::pack_dir::PackDir;
@@ -19,7 +21,6 @@ use crate::pack_resource::{PackResource, ResourceKey};
 use crate::read::{Metadata, PackFiles, read};
 use crate::register::runner_types;
 use crate::upsert::{Upsert, upsert};
-use crate::{checks, config_sync};
 
 /// Maximum number of resources of one kind that are registered concurrently.
 const MAX_CONCURRENT_FILES: usize = 32;
@@ -37,8 +38,10 @@ pub struct PackRegistration<'a> {
     pub only: Option<&'a BTreeSet<String>>,
     /// Paths of the files that are known to differ from those of the previous revision.
     pub changed_files: BTreeSet<String>,
-    /// Resources that stay disabled, whatever their files say.
-    pub kept_disabled: BTreeSet<ResourceKey>,
+    /// Resources that stay enabled or disabled, whatever their files say.
+    pub kept_states: BTreeMap<ResourceKey, bool>,
+    /// The configuration, once it is registered from this node's file.
+    pub registered_config: OnceLock<Config>,
     /// Fails at the first bad file, instead of skipping it.
     pub strict: bool,
     /// Only checks the files, and registers nothing.
@@ -62,7 +65,8 @@ impl<'a> PackRegistration<'a> {
             kinds: None,
             only,
             changed_files: BTreeSet::new(),
-            kept_disabled: BTreeSet::new(),
+            kept_states: BTreeMap::new(),
+            registered_config: OnceLock::new(),
             strict: false,
             dry: true,
         })
@@ -164,7 +168,7 @@ impl<'a> PackRegistration<'a> {
             groups.retain(|files| files.iter().any(|file| only.contains(&file.path)));
         }
         let mut done = 0;
-        // Resources of one kind don't depend on each other: they are registered concurrently, to share commits.
+        // Resources of one kind don't depend on each other: they are registered concurrently.
         for some in groups.chunks(MAX_CONCURRENT_FILES) {
             let registering = some.iter().map(|files| self.last_of(kind, files));
             for (file, outcome) in join_all(registering).await.into_iter().flatten() {
@@ -285,8 +289,8 @@ impl<'a> PackRegistration<'a> {
         };
         domain::pools::require_support(services, has_pool)?;
         for mut resource in resources {
-            if self.kept_disabled.contains(&resource.key()) {
-                resource.disable();
+            if let Some(&enabled) = self.kept_states.get(&resource.key()) {
+                resource.set_enabled(enabled);
             }
             match resource {
                 PackResource::Trigger(_) | PackResource::Sensor(_) | PackResource::Rule(_) if dry => {}
@@ -381,7 +385,7 @@ impl<'a> PackRegistration<'a> {
         let config = Config { id: Id::fresh(self.services.now()), pack: self.name().to_owned(), values };
         self.store(file, Query::eq("pack", self.name()), config.clone(), self.dry).await?;
         if !self.dry {
-            config_sync::mark_synced(self.services, &config).await;
+            self.registered_config.get_or_init(|| config);
         }
         Ok(())
     }

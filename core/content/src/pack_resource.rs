@@ -95,15 +95,15 @@ impl PackResource {
         }
     }
 
-    pub fn disable(&mut self) {
+    pub fn set_enabled(&mut self, enabled: bool) {
         match self {
             Self::Trigger(_) => {}
-            Self::Sensor(sensor) => sensor.enabled = false,
-            Self::Action(action) => action.enabled = false,
-            Self::Rule(input) => input.rule.enabled = false,
-            Self::Alias(alias) => alias.enabled = false,
-            Self::Policy(policy) => policy.enabled = false,
-            Self::Webhook(settings) => settings.enabled = false,
+            Self::Sensor(sensor) => sensor.enabled = enabled,
+            Self::Action(action) => action.enabled = enabled,
+            Self::Rule(input) => input.rule.enabled = enabled,
+            Self::Alias(alias) => alias.enabled = enabled,
+            Self::Policy(policy) => policy.enabled = enabled,
+            Self::Webhook(settings) => settings.enabled = enabled,
         }
     }
 

@@ -1,9 +1,12 @@
-//! Registration: updates the store from the files of packs, and removes the resources whose files are gone.
+//! Registration: updates the store from the files of packs, and removes the resources whose files are gone. It is
+//! one transaction, so it takes effect whole or not at all.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use api::packs::{RegisteredCounts, ResourceChanges};
+use domain::conflict_retries::ConflictRetries;
+use domain::transaction::Transaction;
 use domain::{DomainError, Result, Services, triggers};
 use futures::future::BoxFuture;
 use model::{Id, Pack, PackDeployment, RunnerType};
@@ -12,7 +15,6 @@ use store::{Query, StoreExt};
 use crate::bootstrap::DEMO_PACK;
 use crate::install::error::blocking;
 use crate::install::pack_path::is_revision;
-use crate::install::registration_backup::RegistrationBackup;
 use crate::install::{activation, edit, packs_root};
 use crate::kind::Kind;
 use crate::overrides::Overrides;
@@ -20,7 +22,7 @@ use crate::pack_dir::{self, PackDir};
 use crate::pack_registration::PackRegistration;
 use crate::registration_plan::{RegistrationPlan, plan_all};
 use crate::upsert::{announce, upsert};
-use crate::{builtin, checks, removal, resource_origins};
+use crate::{builtin, checks, config_sync, removal, resource_origins};
 
 #[derive(Debug, Clone)]
 pub struct RegisterRequest {
@@ -107,44 +109,52 @@ pub fn register_changes<'a>(
 ) -> BoxFuture<'a, Result<RegistrationCounts>> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
-        let mut counts = register_builtin(services, request).await?;
-        let only = files.only.as_ref();
-        let (mut runs, mut plans) = prepare(services, request, options, only, only).await?;
-        if only.is_some() && plans.iter().any(|plan| plan.has_moves) {
-            // Files that haven't changed may define the same resources.
-            (runs, plans) = prepare(services, request, options, only, None).await?;
-        }
-        // A registration that removes something takes effect whole or not at all.
-        let mut backups = Vec::new();
-        if request.fail_on_failure && plans.iter().any(|plan| !plan.dropped.is_empty()) {
-            reject_problems(&plans)?;
-            for plan in &plans {
-                backups.push(RegistrationBackup::read(services, &plan.pack).await?);
+        let builtin = register_builtin(services, request).await?;
+        let (only, mut retries) = (files.only.as_ref(), ConflictRetries::default());
+        loop {
+            let transaction = Transaction::begin(services);
+            let (mut runs, mut plans) = prepare(services, request, options, only, only).await?;
+            if only.is_some() && plans.iter().any(|plan| plan.has_moves) {
+                // Files that haven't changed may define the same resources.
+                (runs, plans) = prepare(services, request, options, only, None).await?;
             }
-        }
-        let outcome = Box::pin(apply(&runs, &plans, files, &mut counts)).await;
-        if let Err(error) = &outcome
-            && !backups.is_empty()
-        {
-            for backup in backups.iter().rev() {
-                let failed = |cause| DomainError::Internal(format!("{error}; could not roll back: {cause}"));
-                Box::pin(backup.restore(services)).await.map_err(failed)?;
+            for run in &mut runs {
+                run.services = transaction.services();
             }
-            return Err(error.clone());
-        }
-        for (run, mut plan) in runs.iter().zip(plans) {
-            plan.record(run).await?;
-            counts.changes.append(plan.changes);
-            counts.warnings.extend(plan.warnings);
-            if outcome.is_ok()
-                && !options.overrides.contains_key(run.name())
-                && let Ok(overrides) = &run.overrides
-            {
-                overrides.store(services).await?;
+            let mut counts = builtin.clone();
+            let outcome = Box::pin(apply(&runs, &mut plans, files, &mut counts)).await;
+            if !transaction.finish(outcome, &mut retries).await? {
+                continue;
             }
+            for (run, plan) in runs.iter().zip(plans) {
+                Box::pin(after_commit(services, run, &plan, options)).await?;
+                counts.changes.append(plan.changes);
+                counts.warnings.extend(plan.warnings);
+            }
+            return Ok(counts);
         }
-        outcome.map(|()| counts)
     })
+}
+
+/// Takes the steps that involve this node's files, or that a later registration can repeat.
+async fn after_commit(
+    services: &Services,
+    run: &PackRegistration<'_>,
+    plan: &RegistrationPlan,
+    options: &RegisterOptions,
+) -> Result<()> {
+    if let Some(config) = run.registered_config.get() {
+        config_sync::mark_synced(services, config).await;
+    }
+    if !options.overrides.contains_key(run.name())
+        && let Ok(overrides) = &run.overrides
+    {
+        overrides.store(services).await?;
+    }
+    if run.includes_kind(Kind::Sensor) {
+        announce(services, run.name()).await?;
+    }
+    removal::clean_up(services, plan).await
 }
 
 /// Fails if a file can't be registered.
@@ -175,14 +185,10 @@ async fn prepare<'a>(
     }
     let mut plans = plan_all(&runs, options).await?;
     for (run, plan) in runs.iter_mut().zip(&mut plans) {
-        run.kept_disabled = std::mem::take(&mut plan.kept_disabled);
+        run.kept_states = std::mem::take(&mut plan.kept_states);
         let before = deployments.iter().find(|one| one.pack == plan.pack).map(|one| one.content);
         let now = activation::desired_deployment(services, &plan.pack).await?.map(|one| one.content);
-        if run.overrides.is_err() || run.pack().is_err() {
-            // The whole pack is skipped.
-            plan.keep_dropped();
-            plan.changes = ResourceChanges::default();
-        } else if only.is_none() && before != now {
+        if only.is_none() && before != now {
             // The store may have resources of a later revision than the one that was read.
             plan.keep_dropped();
         }
@@ -209,7 +215,7 @@ async fn register_builtin(services: &Services, request: &RegisterRequest) -> Res
 
 async fn apply(
     runs: &[PackRegistration<'_>],
-    plans: &[RegistrationPlan],
+    plans: &mut [RegistrationPlan],
     files: &FileChanges,
     counts: &mut RegistrationCounts,
 ) -> Result<()> {
@@ -217,15 +223,16 @@ async fn apply(
     for (run, plan) in runs.iter().zip(plans) {
         if run.pack_row(&mut counts.skipped).await? {
             resource_origins::complete(run.services, run.name()).await?;
+            removal::before(run.services, plan).await?;
             accepted.push((run, plan));
+        } else {
+            plan.keep_dropped();
+            plan.changes = ResourceChanges::default();
         }
     }
     // Each kind is registered for all packs before the next one, because a rule may refer to a trigger type of another
     // pack.
     for kind in Kind::IN_PACKS {
-        for (run, plan) in &accepted {
-            removal::before(run.services, plan, kind).await?;
-        }
         for (run, _) in &accepted {
             if run.includes_kind(kind) {
                 let done = run.kind(kind, &mut counts.skipped).await?;
@@ -235,9 +242,7 @@ async fn apply(
     }
     for (run, plan) in accepted {
         removal::after(run.services, plan, files.replaced.get(run.name()).copied()).await?;
-        if run.includes_kind(Kind::Sensor) {
-            announce(run.services, run.name()).await?;
-        }
+        plan.record(run).await?;
     }
     Ok(())
 }

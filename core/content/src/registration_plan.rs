@@ -1,12 +1,13 @@
 //! Comparison of a pack's files with the store: what a registration adds, changes and removes.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::packs::{ChangedResource, ResourceChanges};
 use domain::{DomainError, Result, Services, rules};
 use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, Trigger};
 use store::{Query, StoreExt};
 
+use crate::apply::switches;
 use crate::install::SYSTEM_PACKS;
 use crate::kind::Kind;
 use crate::pack_registration::{PackRegistration, resource_name};
@@ -22,11 +23,12 @@ pub struct RegistrationPlan {
     pub problems: BTreeMap<String, String>,
     pub warnings: Vec<String>,
     /// Valid definitions of resources that don't exist yet.
-    pub added: Vec<PackResource>,
+    added: Vec<PackResource>,
     /// Stored resources to remove.
     pub dropped: Vec<PackResource>,
     pub dropped_schema: Option<Id>,
-    pub kept_disabled: BTreeSet<ResourceKey>,
+    /// Resources that stay enabled or disabled, whatever their files say.
+    pub kept_states: BTreeMap<ResourceKey, bool>,
     /// A resource is defined by another file than before, or by none.
     pub has_moves: bool,
     /// The last valid definition of each resource.
@@ -106,6 +108,10 @@ impl RegistrationPlan {
                 _ if differs => check_rule(run.services, new, old, triggers).await,
                 _ => Ok(()),
             };
+            let is_switched_off = old.is_some_and(|old| self.is_switched_off(old, new));
+            let pinned = run.overrides.as_ref().ok().and_then(|overrides| overrides.pinned(kind, new.name()));
+            let kept = pinned.or((is_switched_off && options.keep_disabled).then_some(false));
+            self.kept_states.extend(kept.map(|enabled| (key.clone(), enabled)));
             match (checked, old) {
                 (Err(error @ DomainError::Store(_)), _) => return Err(error),
                 (Err(error), _) => rejected.push((kind, new.file().to_owned(), error)),
@@ -115,16 +121,24 @@ impl RegistrationPlan {
                 }
                 (Ok(()), Some(old)) => {
                     self.has_moves |= old.file() != new.file();
-                    let was_enabled = self.origins.get(&old.id()).is_none_or(|origin| origin.enabled);
-                    let is_switched_off = was_enabled && new.is_enabled() && !old.is_enabled();
-                    if is_switched_off && options.keep_disabled {
-                        self.kept_disabled.insert(key.clone());
+                    // Only the plan of an installation knows which files change.
+                    if differs && run.dry && !run.changed_files.contains(new.file()) {
+                        let (kind, reference, file) = (new.kind().as_str(), new.reference(), new.file());
+                        self.warnings.push(format!(
+                            "The {kind} {reference} loses changes that were made in the web UI or through the API. To \
+                             keep such changes, make them in {file}."
+                        ));
+                    }
+                    if kept == Some(false) {
                         self.changes.kept_disabled.push(new.to_changed());
                     } else if is_switched_off {
                         self.changes.enabled_again.push(new.to_changed());
                     }
                     let has_new_code = new.code_file().is_some_and(|file| run.changed_files.contains(&file));
-                    if differs || has_new_code || (!is_switched_off && old.is_enabled() != new.is_enabled()) {
+                    if differs
+                        || has_new_code
+                        || (!is_switched_off && old.is_enabled() != kept.unwrap_or(new.is_enabled()))
+                    {
                         self.changes.changed.push(new.to_changed());
                     }
                 }
@@ -134,6 +148,25 @@ impl RegistrationPlan {
             self.reject(kind, &path, &error);
         }
         Ok(())
+    }
+
+    fn is_switched_off(&self, old: &PackResource, new: &PackResource) -> bool {
+        let was_enabled = self.origins.get(&old.id()).is_none_or(|origin| origin.enabled);
+        switches::is_switched_off(old.is_enabled(), was_enabled, new.is_enabled())
+    }
+
+    /// Returns a warning if a rule that an operator has disabled seems to come back under another name.
+    fn warn_of_successor(&self, dropped: &PackResource) -> Option<String> {
+        let PackResource::Rule(old) = dropped else { return None };
+        let has_same_trigger = |new: &PackResource| {
+            matches!(new, PackResource::Rule(new)
+                if new.trigger_type == old.trigger_type && new.trigger_parameters == old.trigger_parameters)
+        };
+        let new = self.added.iter().find(|new| self.is_switched_off(dropped, new) && has_same_trigger(new))?;
+        let (old, new) = (dropped.reference(), new.reference());
+        Some(format!(
+            "The removed rule {old} was disabled, but the new rule {new} has the same trigger and is enabled."
+        ))
     }
 
     /// Returns `true` if a stored resource came from a file, and no file defines it any more. A mistake in a file
@@ -158,7 +191,16 @@ impl RegistrationPlan {
         let dropped: Vec<PackResource> =
             self.stored.values().filter(|one| self.is_dropped(run, one)).cloned().collect();
         self.has_moves |= !dropped.is_empty();
-        if options.keep_removed {
+        // The workflows on nodes of earlier releases can't run dropped actions.
+        let is_upgrading = run.services.require_upgraded_nodes("Removal").is_err();
+        if is_upgrading && !options.keep_removed && !dropped.is_empty() {
+            let pack = &self.pack;
+            self.warnings.push(format!(
+                "Pack \"{pack}\" keeps the resources whose files are gone, and its old rules keep firing, because not \
+                 all nodes are upgraded. After the upgrade, run: st2 pack register {pack}"
+            ));
+        }
+        if options.keep_removed || is_upgrading {
             self.changes.kept = dropped.iter().map(PackResource::to_changed).collect();
             return Ok(());
         }
@@ -172,6 +214,7 @@ impl RegistrationPlan {
             if !rules.is_empty() {
                 self.warnings.push(format!("Action {reference} is removed, but rules still use it: {rules}"));
             }
+            self.warnings.extend(self.warn_of_successor(&resource));
             self.changes.removed.push(resource.to_changed());
             self.dropped.push(resource);
         }

@@ -7,6 +7,7 @@ use model::{
 };
 use store::{Condition, Query, StoreExt};
 
+use crate::former_actions::keep_for_masking;
 use crate::install::SYSTEM_PACKS;
 use crate::resource_origins;
 
@@ -28,8 +29,13 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
         all::<Trigger>(services, &of_pack).await?;
         all::<Policy>(services, &of_pack).await?;
         all::<ActionAlias>(services, &of_pack).await?;
-        all::<Action>(services, &of_pack).await?;
-        all::<DroppedAction>(services, &of_pack).await?;
+        for dropped in services.store.find_all::<DroppedAction>(&of_pack).await? {
+            keep_for_masking(services, &dropped.action).await?;
+        }
+        for action in services.store.find_all::<Action>(&of_pack).await? {
+            keep_for_masking(services, &action).await?;
+            remove::<Action>(services, action.id).await?;
+        }
         let origins = services.store.ids(ResourceOrigin::COLLECTION, &of_pack).await?;
         resource_origins::write(services, &[], &origins).await?;
         all::<ConfigSchema>(services, &of_pack).await?;

@@ -6,11 +6,11 @@
 use api::executions::ExecutionParameters;
 use expr::criteria::CompiledCriteria;
 use model::schema::{MASK, restore};
-use model::{Id, Invocation, Object, Rule, RuleBreaker, Trigger, Versioned};
+use model::{Action, DroppedAction, Id, Invocation, Object, Rule, RuleBreaker, Trigger, Versioned};
 use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
-use crate::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::conflict_retries::ConflictRetries;
 use crate::execution_mask::masked_parameters;
 use crate::flow_control::keys::start_watching;
 use crate::stopped_timers;
@@ -110,36 +110,16 @@ pub async fn delete(services: &Services, id: Id, expected: Option<u64>) -> Resul
     }
 }
 
-/// Deletes and creates rules that all have the same trigger, in one commit: each event finds either the old rules or
-/// the new ones. Does nothing if there are no new ones, or if a rule or the trigger is changed at the same time.
-pub async fn exchange(services: &Services, old: &[Id], new: &[&RuleInput]) -> Result<()> {
-    let (mut batch, mut shared, mut changed) = (Batch::new(), None, Vec::new());
-    for input in new {
-        let (rule, trigger) = draft(services, input, None).await?;
-        let trigger: &mut Versioned<Trigger> = shared.get_or_insert(trigger);
-        stopped_timers::restart(services, &rule, trigger).await?;
-        trigger.doc.ref_count += 1;
-        batch.insert(&rule);
-        start_watching(services, &mut batch, None, &rule).await?;
-        changed.push(rule.id);
+/// Fails with [`StoreError::Stale`] if a cached rule was deleted or has another action now, and clears the cache then.
+pub async fn require_current(services: &Services, cached: &Rule) -> Result<()> {
+    let stored = services.store.read::<Rule>(cached.id).await?;
+    if stored.is_some_and(|stored| stored.action == cached.action) {
+        return Ok(());
     }
-    let Some(mut trigger) = shared.filter(|trigger| trigger.rev > 0) else { return Ok(()) };
-    for &id in old {
-        if let Some(rule) = services.store.read::<Rule>(id).await?.filter(|rule| rule.trigger == trigger.reference) {
-            trigger.doc.ref_count -= 1;
-            batch.delete::<Rule>(id, Some(rule.rev)).delete::<RuleBreaker>(id, None);
-            changed.push(id);
-        }
-    }
-    if !trigger.parameters.is_empty() {
-        batch.update(&trigger);
-    }
-    match services.store.commit(batch).await {
-        Ok(_) => changed.into_iter().for_each(|rule| publish(services, rule, changed_id(&trigger))),
-        Err(error) if is_overtaken(&error) => {}
-        Err(error) => return Err(error.into()),
-    }
-    Ok(())
+    services.catalog.forget::<Rule>();
+    services.catalog.forget::<Action>();
+    let collection = <Rule as model::Resource>::COLLECTION.name;
+    Err(StoreError::Stale { collection, id: cached.id, expected: 0 }.into())
 }
 
 async fn read(services: &Services, id: Id, expected: Option<u64>) -> Result<Versioned<Rule>> {
@@ -257,13 +237,20 @@ async fn masked(services: &Services, invocation: &Invocation) -> Result<Option<V
     }
 }
 
-/// Returns the action's parameters with secrets masked, or `None` if the action doesn't exist.
+/// Returns the action's parameters with secrets masked, or `None` if the action is unknown. A removed action's last
+/// definition still tells which parameters are secret.
 pub(crate) async fn without_secrets(
     services: &Services,
     reference: &str,
     parameters: &Object,
 ) -> Result<Option<Value>> {
-    let Some(action) = services.catalog.action(reference).await? else { return Ok(None) };
+    let action = match services.catalog.action(reference).await? {
+        Some(action) => action,
+        None => match services.store.find_first::<DroppedAction>(&Query::eq("ref", reference)).await? {
+            Some(dropped) => dropped.doc.action.into(),
+            None => return Ok(None),
+        },
+    };
     let runner = services.catalog.runner_type(&action.runner_type).await?;
     let of_runner = runner.as_ref().map(|runner| &runner.runner_parameters);
     Ok(Some(masked_parameters(Some(&action.parameters), of_runner, parameters)))

@@ -28,10 +28,10 @@ pub(super) async fn process(engine: &RulesEngine, instance: Arc<Versioned<Trigge
         if matches!(instance.status, InstanceStatus::Processed | InstanceStatus::ProcessingFailed) {
             return Ok(());
         }
-        match attempt(engine, &instance, apart).await {
+        match Box::pin(attempt(engine, &instance, apart)).await {
             Err(DomainError::Store(StoreError::TooLarge { .. })) if !apart => apart = true,
             Err(DomainError::Store(error)) if error.is_stale() => {
-                // Another engine works on the instance, or did.
+                // Another engine works on the instance, or did, or its rules have changed.
                 match engine.services.store.read::<TriggerInstance>(instance.id).await? {
                     Some(found) => instance = Arc::new(found),
                     None => return Ok(()),
@@ -81,6 +81,10 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         let cause = Cause { instance, item: None, lineage: &lineage, rule_key: None };
         let enforced =
             enforce(services, &rules, rule, cause, execution_request(services, &rule.rule, instance)).await?;
+        if enforced.0.status == EnforcementStatus::Failed {
+            // A pack may have replaced the rule together with its action. The event then belongs to the new rules.
+            domain::rules::require_current(services, &rule.rule).await?;
+        }
         if apart {
             records.extend(store_individually(services, enforced).await?);
             before.refund();

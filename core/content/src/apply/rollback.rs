@@ -10,8 +10,8 @@ use crate::install::{InstallContext, activation, history, sync};
 use crate::pack_resource::PackResource;
 use crate::register::{RegisterRequest, register};
 use crate::registration_plan::RegistrationPlan;
+use crate::removal;
 use crate::unregister::all;
-use crate::{removal, resource_origins};
 
 /// How far the installation of a pack has got, judging by its desired revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,10 +57,9 @@ async fn added_resources(services: &Services, step: &PackStep) -> Result<Vec<Pac
 async fn unregister(services: &Services, step: &PackStep) -> Result<()> {
     let mut plan = RegistrationPlan::default();
     (plan.pack, plan.dropped) = (step.pack.clone(), added_resources(services, step).await?);
-    for kind in registered_kinds() {
-        removal::before(services, &plan, kind).await?;
-    }
+    removal::before(services, &plan).await?;
     removal::after(services, &plan, None).await?;
+    removal::clean_up(services, &plan).await?;
     let of_pack = Query::eq("pack", step.pack.as_str());
     all::<ResourceOrigin>(services, &of_pack).await?;
     all::<ConfigSchema>(services, &of_pack).await?;
@@ -78,17 +77,7 @@ pub async fn keep_previous_revision(services: &Services, step: &PackStep) -> Res
 /// Registers the restored files, of all packs together because they may use each other's triggers. Returns the reasons
 /// why files were skipped.
 pub async fn restore_resources(services: &Services, steps: &[PackStep]) -> Result<Vec<String>> {
-    let mut packs = Vec::new();
-    for step in steps {
-        if !step.was_registered {
-            continue;
-        }
-        // Only resources with an origin are removed, which an interrupted registration hasn't recorded.
-        let added = added_resources(services, step).await?;
-        let origins: Vec<_> = added.iter().map(|one| resource_origins::new(&step.pack, one.id(), one)).collect();
-        resource_origins::write(services, &origins, &[]).await?;
-        packs.push(step.pack.clone());
-    }
+    let packs = steps.iter().filter(|step| step.was_registered).map(|step| step.pack.clone()).collect();
     let request = RegisterRequest { packs: Some(packs), kinds: Some(registered_kinds()), fail_on_failure: false };
     Ok(register(services, &request).await?.skipped)
 }

@@ -81,6 +81,11 @@ pub struct Comparison {
     pub changed: Vec<Switch>,
 }
 
+/// Returns `true` if only an operator has disabled a resource: its files and overrides enable it before and after a change.
+pub const fn is_switched_off(is_enabled: bool, declared_before: bool, declared_after: bool) -> bool {
+    !is_enabled && declared_before && declared_after
+}
+
 pub fn compare(pack: &str, stored: &[(Kind, StoredState)], before: Side<'_>, after: Side<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     for &(kind, StoredState { ref name, enabled }) in stored {
@@ -96,7 +101,7 @@ pub fn compare(pack: &str, stored: &[(Kind, StoredState)], before: Side<'_>, aft
         }
         let Some((new, is_overridden)) = value(after).filter(|(new, _)| *new != enabled) else { continue };
         // A new override counts as a change even if it repeats the file: it is the way to enable a resource from Git.
-        if enabled || new != old || (is_overridden && !was_overridden) {
+        if !is_switched_off(enabled, old, new) || (is_overridden && !was_overridden) {
             comparison.changed.push(switch(new));
         } else {
             comparison.kept.push(switch(false));

@@ -76,7 +76,9 @@ pub(super) fn installation(deployment: &PackDeployment) -> String {
 pub async fn retire(services: &Services, pack: &str, old: Option<PackDeployment>) {
     let (Some(old), Ok(now)) = (old, desired_deployment(services, pack).await) else { return };
     match now {
-        Some(now) if now.content == old.content => drop_bundles(services, old.content, &old.origin).await,
+        Some(now) if now.content == old.content && now.origin.pin == old.origin.pin => {
+            drop_bundles(services, old.content, &old.origin).await
+        }
         Some(_) => {
             if let Err(error) = history::add(services, old).await {
                 tracing::warn!(pack, %error, "the pack's revision history is incomplete");

@@ -57,13 +57,18 @@ pub(super) async fn stored(services: &Services, content: Id) -> Result<Vec<u8>> 
     bytes.ok_or_else(|| InstallError::refused(format!("revision {content} is no longer stored")))
 }
 
+/// Returns `true` if an edit may outlast an installation whose source lacks it.
+pub(crate) fn can_carry_over(edit: &ChangedFile) -> bool {
+    edit.change == FileChangeKind::Added && edit.path.starts_with("actions/")
+}
+
 /// Copies the files that were added below `actions/` into a new version of the pack, because actions that were created
 /// through the API consist of them. Files and actions that the new version has itself aren't copied, nor are files that
 /// can't be registered. Returns the bundle with them, or `None` if there are none.
 pub(super) async fn carry_over(new: &PackRegistration<'_>, published: &[u8]) -> Result<Option<Vec<u8>>> {
     let (services, pack) = (new.services, new.name());
     let mut added = of_pack(services, pack).await?;
-    added.retain(|file| file.change == FileChangeKind::Added && file.path.starts_with("actions/"));
+    added.retain(can_carry_over);
     let current = activation::desired_deployment(services, pack).await?;
     let Some(current) = current.filter(|_| !added.is_empty()) else { return Ok(None) };
     let paths = added.iter().map(|file| file.path.clone()).collect();

@@ -11,7 +11,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use domain::Services;
-use model::{Id, PackDeployment, RevisionCause, RevisionOrigin, Versioned};
+use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 
 use super::activation::{Obstacle, SHIPPED};
@@ -20,7 +20,7 @@ use super::draft::Draft;
 use super::error::{InstallError, Result, blocking};
 use super::expiry::sweep;
 use super::pack_path::{PackPath, TURN, Turn};
-use super::{activation, bundle, drift, resolution};
+use super::{activation, bundle, drift, registration_lease, resolution};
 use crate::pack_dir;
 
 /// Copies the files of a pack.
@@ -44,6 +44,7 @@ pub struct PackEdit {
     origin: RevisionOrigin,
     before: Option<Versioned<PackDeployment>>,
     after: Option<PackDeployment>,
+    lease: Option<RegistrationLease>,
     _turn: Turn,
 }
 
@@ -93,7 +94,24 @@ pub async fn begin(services: &Services, pack: &str) -> Result<Option<PackEdit>> 
             path.blocking(copy).await?
         }
     };
-    Ok(Some(PackEdit { pack: pack.to_owned(), files, base, source, origin, before, after: None, _turn: turn }))
+    Ok(Some(PackEdit {
+        pack: pack.to_owned(),
+        files,
+        base,
+        source,
+        origin,
+        before,
+        after: None,
+        lease: None,
+        _turn: turn,
+    }))
+}
+
+/// Records that the files of an edit are registered.
+pub async fn end_registration(services: &Services, pack: &str, lease: &RegistrationLease) -> Result<()> {
+    // Otherwise the next edit on this node could fail with a conflict.
+    let _turn = TURN.lock().await;
+    registration_lease::release(services, pack, lease).await
 }
 
 /// Returns `base` with the `changed` files as the directory has them, and makes them executable, as on every other node.
@@ -144,6 +162,12 @@ impl PackEdit {
         self.before.as_ref().map(|before| before.content)
     }
 
+    /// Makes a node register the new revision, unless the caller does so in time and calls [`end_registration`].
+    pub fn begin_registration(&mut self, services: &Services, keep_removed: bool) -> RegistrationLease {
+        let (renewed_at, removes_dropped) = (services.now(), !keep_removed);
+        self.lease.insert(RegistrationLease { kinds: None, renewed_at, removes_dropped, keeps_disabled: true }).clone()
+    }
+
     /// Stages the current files: they become the pack's when the batch is committed. `changed` are the real paths,
     /// relative to the pack, of all files that `user` has written or removed.
     pub async fn stage(
@@ -175,8 +199,15 @@ impl PackEdit {
                 shipped
             }
         };
-        let deployment =
-            PackDeployment { content, size: bytes.len() as u64, source: self.source.clone(), origin, ..before };
+        let registering = before.registering.clone().or(self.lease.take());
+        let deployment = PackDeployment {
+            content,
+            size: bytes.len() as u64,
+            source: self.source.clone(),
+            origin,
+            registering,
+            ..before
+        };
         services.store.put_blob(deployment.content, bytes).await?;
         batch.put(self.before.as_ref(), &deployment);
         self.after = Some(deployment);

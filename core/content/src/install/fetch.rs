@@ -189,8 +189,7 @@ impl Git<'_> {
         let tags = self.run(Some(repo), &["tag", "--list", "v*"]).await.unwrap_or_default();
         let versions: Vec<&str> = tags
             .lines()
-            .filter_map(|tag| tag.strip_prefix('v'))
-            .filter(|tag| semver::Version::parse(tag).is_ok())
+            .map(|tag| tag.strip_prefix('v').filter(|number| semver::Version::parse(number).is_ok()).unwrap_or(tag))
             .collect();
         Err(InstallError::refused(format!(
             "\"{version}\" is not a valid version, hash, tag or branch in {}. Available versions are: {}.",

@@ -3,8 +3,10 @@
 
 use std::collections::HashMap;
 
+use domain::conflict_retries::ConflictRetries;
 use domain::rules::{self, RuleInput};
-use domain::{DomainError, Result, Services, triggers};
+use domain::transaction::Transaction;
+use domain::{Result, Services, triggers};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, ResourceOrigin, Rule, SensorType, Trigger,
     TriggerType, WebhookSettings,
@@ -61,19 +63,30 @@ impl RegistrationBackup {
         })
     }
 
-    /// Restores the resources, and removes any others of the pack.
+    /// Restores the resources, and removes any others of the pack, in one transaction.
     pub async fn restore(&self, services: &Services) -> Result<()> {
+        let mut retries = ConflictRetries::default();
+        loop {
+            let transaction = Transaction::begin(services);
+            let outcome = Box::pin(self.write_back(transaction.services())).await;
+            if transaction.finish(outcome, &mut retries).await? {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn write_back(&self, services: &Services) -> Result<()> {
         let of_pack = Query::eq("pack", self.pack.as_str());
-        // Sensors and rules come first, so that nothing starts actions that are being replaced.
         back(services, &of_pack, &self.sensors).await?;
+        self.trigger_types_back(services, &of_pack).await?;
+        back(services, &of_pack, &self.actions).await?;
+        // The other rules go afterwards, so that the triggers that they share stay.
+        self.rules_back(services).await?;
         for rule in all::<Rule>(services, &of_pack).await? {
-            if self.rules.iter().all(|kept| kept.rule.id != rule.id) {
+            if self.rules.iter().all(|kept| kept.rule.reference != rule.reference) {
                 unregister::remove_rule(services, rule.id).await?;
             }
         }
-        self.trigger_types_back(services, &of_pack).await?;
-        back(services, &of_pack, &self.actions).await?;
-        self.rules_back(services).await?;
         back(services, &of_pack, &self.policies).await?;
         back(services, &of_pack, &self.webhooks).await?;
         back(services, &of_pack, &self.aliases).await?;
@@ -112,16 +125,10 @@ impl RegistrationBackup {
 
     async fn rules_back(&self, services: &Services) -> Result<()> {
         for kept in &self.rules {
-            let now = services.store.read::<Rule>(kept.rule.id).await?;
-            if now.is_none() {
-                rules::create_with_id(services, kept.rule.id, kept.clone()).await?;
-            }
-            if now.is_none_or(|now| now.doc == kept.rule) {
-                continue;
-            }
-            match rules::replace(services, kept.rule.id, None, kept.clone()).await {
-                Ok(_) | Err(DomainError::NotFound(_)) => {}
-                Err(error) => return Err(error),
+            match services.store.find_first::<Rule>(&Query::eq("ref", kept.rule.reference.as_str())).await? {
+                None => drop(rules::create_with_id(services, kept.rule.id, kept.clone()).await?),
+                Some(now) if now.doc == kept.rule => {}
+                Some(now) => drop(rules::replace(services, now.id, None, kept.clone()).await?),
             }
         }
         Ok(())

@@ -85,6 +85,11 @@ pub(super) async fn end_lease(services: &Services, mine: &PackDeployment) -> Res
     .await
 }
 
+/// Ends a lease, unless another one has taken its place.
+pub(super) async fn release(services: &Services, pack: &str, lease: &RegistrationLease) -> Result<()> {
+    change(services, pack, |now| drop(now.registering.take_if(|current| current == lease))).await
+}
+
 /// Requests that the desired revision is registered again, because the store may contain resources of two revisions.
 pub(super) async fn request_registration(services: &Services, pack: &str) -> Result<()> {
     change(services, pack, |now| now.registering = anew()).await

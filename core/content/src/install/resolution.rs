@@ -32,6 +32,7 @@ pub async fn resolve(
 ) -> Result<ResolvedSource> {
     let services = &context.services;
     let mut origin = RevisionOrigin { cause: Some(RevisionCause::Install), ..RevisionOrigin::default() };
+    let planned = if let SourceLocation::Installed { commit, .. } = &source.place { commit.clone() } else { None };
     let mut source = match &source.place {
         SourceLocation::Upload(_) | SourceLocation::Installed { revision: Some(_), .. } if source.version.is_some() => {
             return Err(InstallError::refused("An upload or a stored revision has no other versions."));
@@ -41,8 +42,10 @@ pub async fn resolve(
             origin.commit = upload.commit;
             return Ok(ResolvedSource { files: FileSource::Stored(upload.content), shown: UPLOADS.to_owned(), origin });
         }
-        SourceLocation::Installed { pack, revision: Some(id) } => return former(services, pack, id).await,
-        SourceLocation::Installed { pack, revision: None } => recorded(services, pack, source.version.clone()).await?,
+        SourceLocation::Installed { pack, revision: Some(id), .. } => return former(services, pack, id).await,
+        SourceLocation::Installed { pack, revision: None, .. } => {
+            recorded(services, pack, source.version.clone()).await?
+        }
         _ => source.clone(),
     };
     origin.pin = source.version.clone().filter(|version| version != UNPINNED);
@@ -52,6 +55,7 @@ pub async fn resolve(
         origin.index_name = Some(name);
     }
     source.version.take_if(|version| version == UNPINNED);
+    source.version = planned.or(source.version);
     Ok(ResolvedSource { shown: source.to_display(), files: FileSource::Fetched(source), origin })
 }
 

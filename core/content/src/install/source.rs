@@ -33,8 +33,8 @@ pub enum SourceLocation {
     Directory(String),
     /// Id of an upload.
     Upload(String),
-    /// The source of an installed pack, or one of its stored revisions.
-    Installed { pack: String, revision: Option<String> },
+    /// The source of an installed pack, perhaps at the commit that a plan has shown, or one of its stored revisions.
+    Installed { pack: String, revision: Option<String>, commit: Option<String> },
 }
 
 impl Source {
@@ -97,7 +97,8 @@ impl SourceLocation {
         }
         if let Some(rest) = text.strip_prefix(INSTALLED_SOURCE) {
             let (pack, revision) = rest.split_once('/').map_or((rest, None), |(pack, id)| (pack, Some(id.to_owned())));
-            return Self::Installed { pack: pack.to_owned(), revision };
+            let (pack, commit) = pack.split_once('@').map_or((pack, None), |(pack, id)| (pack, Some(id.to_owned())));
+            return Self::Installed { pack: pack.to_owned(), revision, commit };
         }
         if let Some(path) = text.strip_prefix("file://") {
             return Self::Directory(path.to_owned());

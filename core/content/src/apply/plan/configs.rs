@@ -1,6 +1,7 @@
 //! Plans the configurations of a manifest, and checks them against the schemas that their packs will have.
 
 use api::apply::Manifest;
+use domain::external_secrets::reference;
 use domain::{DomainError, Result, Services};
 use model::apply::{ManagedKind, Setting};
 use model::schema::{MASK, mask};
@@ -91,7 +92,8 @@ async fn check_secrets(
     collect_leaves(format!("configs.{pack}"), &values, &masked, &mut leaves);
     for Leaf { path, value, is_secret } in leaves {
         let text = value.as_str().unwrap_or_default();
-        if is_secret && !(text.contains("{{") && text.contains("st2kv")) {
+        let is_reference = (text.contains("{{") && text.contains("st2kv")) || reference::occurs_in(text);
+        if is_secret && !is_reference {
             return Err(DomainError::Invalid(format!(
                 "{path} is a secret, which doesn't belong in a manifest. Store it with `st2 key set NAME VALUE \
                  --encrypt`, and refer to it as \"{{{{ st2kv.system.NAME }}}}\"."

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use domain::{DomainError, Result, Services};
 use model::apply::{ApplyChange, ApplyOperation, ManagedKind};
-use model::{Id, Pack, PackDeployment};
+use model::{Execution, Id, Pack, PackDeployment, Resource};
 
 use super::all_by;
 use super::ledger::{Ledger, State};
 use crate::apply::switches::{Declared, stored_states};
+use crate::former_actions::running_workflows_of;
 use crate::install::source::Source;
 use crate::install::staging::StagedPack;
 use crate::install::{drift, edit};
@@ -50,10 +51,10 @@ impl Inventory {
     async fn prune(&mut self, services: &Services, ledger: &mut Ledger) -> Result<()> {
         let mut unlisted = ledger.take_unlisted(ManagedKind::Pack);
         unlisted.retain(|pack| self.deployments.get(&pack.name).is_some_and(|found| Some(found.id) == pack.document));
-        let mut additions = BTreeMap::new();
+        let mut obstacles = BTreeMap::new();
         for pack in &unlisted {
-            if let Some(addition) = find_addition(services, &pack.name).await? {
-                additions.insert(pack.name.clone(), addition);
+            if let Some(obstacle) = find_obstacle(services, &pack.name).await? {
+                obstacles.insert(pack.name.clone(), obstacle);
             } else {
                 self.prunable.insert(pack.name.clone());
             }
@@ -68,7 +69,7 @@ impl Inventory {
             }
             if self.is_dependency(&name) {
                 ledger.resources.push(pack);
-            } else if ledger.decide_removal(pack, additions.get(&name).map(String::as_str)) {
+            } else if ledger.decide_removal(pack, obstacles.get(&name).map(String::as_str)) {
                 self.removed.insert(name.clone());
                 let (operation, kind) = (ApplyOperation::Remove, ManagedKind::Pack);
                 ledger.changes.push(ApplyChange { operation, kind, name, details: Vec::new() });
@@ -119,9 +120,12 @@ pub async fn declared_now(services: &Services, pack: &str) -> Result<Declared> {
     }
 }
 
-/// Describes something that people have added to a pack, and that its removal would destroy.
-async fn find_addition(services: &Services, pack: &str) -> Result<Option<String>> {
+/// Describes something that the removal of a pack would destroy: a running workflow, or what people have added.
+async fn find_obstacle(services: &Services, pack: &str) -> Result<Option<String>> {
     let advice = format!("`st2 pack remove {pack}` removes it anyway");
+    if let Some(id) = services.store.ids(Execution::COLLECTION, &running_workflows_of(pack).limit(1)).await?.first() {
+        return Ok(Some(format!("its workflow {id} hasn't finished; {advice}")));
+    }
     if let Some(file) = drift::of_pack(services, pack).await?.first() {
         return Ok(Some(format!("{} was edited in the UI or through the API; {advice}", file.path)));
     }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use api::apply::{Manifest, ManifestPack};
-use api::packs::{ChangedResource, PackPlan};
+use api::packs::{ChangedFile, ChangedResource, PackPlan};
 use domain::{DomainError, Result, Services};
 use model::Id;
 use model::apply::{ApplyChange, ApplyOperation, ManagedKind, PackStep, Switch};
@@ -16,7 +16,7 @@ use crate::apply::registered_kinds;
 use crate::apply::switches::{Comparison, Declared, compare, describe, stored_states};
 use crate::install::error::blocking;
 use crate::install::staging::StagedPack;
-use crate::install::{InstallContext, InstallRequest, installer, plan};
+use crate::install::{InstallContext, InstallRequest, drift, installer, plan};
 use crate::overrides::Overrides;
 
 pub fn request(manifest: &Manifest, user: &str) -> InstallRequest {
@@ -68,8 +68,9 @@ pub async fn plan_staged(
     plan::fill(services, &mut packs.staged, request).await?;
     let mut steps = Vec::new();
     for (mut staged, (comparison, warnings)) in std::mem::take(&mut packs.staged).into_iter().zip(compared) {
+        let adopted = take_adopted_edits(&mut staged);
         report_drift(&staged.plan, &comparison, ledger);
-        if staged.plan.is_unchanged() {
+        if staged.plan.is_unchanged() && adopted.is_empty() {
             continue;
         }
         let (bundle, content) = hash(std::mem::take(&mut staged.bundle)).await?;
@@ -79,7 +80,9 @@ pub async fn plan_staged(
         // Two clones of a commit differ in the files of Git.
         let published = plan.commit.clone().unwrap_or_else(|| content.to_string());
         ledger.fingerprints.push(digest(json!([plan.previous_revision, published])));
-        ledger.changes.push(to_change(plan, &comparison));
+        let mut change = to_change(plan, &comparison);
+        change.details.extend(adopted.iter().map(|file| format!("file {}: the source now has its edit", file.path)));
+        ledger.changes.push(change);
         ledger.warnings.extend(warnings);
         steps.push(PackStep {
             pack: plan.pack.clone(),
@@ -93,6 +96,15 @@ pub async fn plan_staged(
         packs.staged.push(staged);
     }
     Ok(steps)
+}
+
+/// Takes the edits that the source now has too out of the plan's drift. Installing the pack ends that drift.
+fn take_adopted_edits(staged: &mut StagedPack) -> Vec<ChangedFile> {
+    let (has_carried_files, files) = (staged.published.is_some(), &staged.plan.files);
+    let is_adopted = |edit: &mut ChangedFile| {
+        files.iter().all(|file| file.path != edit.path) && !(has_carried_files && drift::can_carry_over(edit))
+    };
+    staged.plan.drift.extract_if(.., is_adopted).collect()
 }
 
 async fn hash(bundle: Vec<u8>) -> Result<(Vec<u8>, Id)> {
