@@ -15,7 +15,7 @@ use crate::error::RaftError;
 use crate::state::NodeId;
 
 const FORMAT_VERSION: u16 = 1;
-const FILE_NAME: &str = "identity.json";
+pub(crate) const FILE_NAME: &str = "identity.json";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {

@@ -74,6 +74,11 @@ pub struct ClusterOptions {
     pub join_token: Option<Secret>,
     /// The authority's key, on nodes that issue certificates for join tokens.
     pub ca_key: Option<PathBuf>,
+    /// The node issues its own certificate with `ca_key`, into the files of `tls`.
+    pub is_self_issued: bool,
+    /// Makes a learner ephemeral: it joins as a new member at each start and leaves when it stops. The leader removes
+    /// it after this time without contact.
+    pub ephemeral_timeout: Option<Duration>,
     /// Certificates that are refused in addition to those that the group knows: a former group has removed their nodes.
     pub refused_certificates: RefusedCertificates,
 }
@@ -101,6 +106,8 @@ impl ClusterOptions {
             max_voters: 5,
             join_token: None,
             ca_key: None,
+            is_self_issued: false,
+            ephemeral_timeout: None,
             refused_certificates: RefusedCertificates::default(),
         }
     }
@@ -126,6 +133,10 @@ impl Options {
             cache_bytes: 2 << 20,
             cluster: None,
         }
+    }
+
+    pub(crate) fn is_ephemeral(&self) -> bool {
+        self.cluster.as_ref().is_some_and(|cluster| cluster.ephemeral_timeout.is_some())
     }
 
     /// Interval between renewals. It is short compared with the lease, so that the leases of other nodes outlast the
@@ -154,7 +165,9 @@ impl Options {
     pub(crate) fn validate(&self) -> Result<(), RaftError> {
         let margins = [self.lease_margin, self.session_margin];
         let has_margins = margins.iter().all(|margin| self.lease >= *margin * 2 && !margin.is_zero());
+        let is_voter = self.cluster.as_ref().is_none_or(|cluster| cluster.voter);
         let rules = [
+            ("ephemeral_timeout", !(is_voter && self.is_ephemeral()), "a voter can't be ephemeral"),
             ("node_name", (1..=255).contains(&self.node_name.len()), "must have 1 to 255 bytes"),
             ("heartbeat", self.heartbeat >= Duration::from_millis(10), "must be at least 10 ms"),
             ("election_min", self.election_min > self.heartbeat * 2, "must be more than two heartbeats"),

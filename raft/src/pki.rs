@@ -11,6 +11,9 @@
 //!
 //! All functions block for short file operations.
 
+mod authority_key;
+mod self_issued;
+
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,11 +26,13 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, SerialNumber,
 };
-use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use self::authority_key::AuthorityKey;
+pub(crate) use self::self_issued::SelfIssued;
 use crate::network::tls::fingerprint;
 
 /// Validity of an authority's certificate and of a node's.
@@ -152,7 +157,7 @@ fn split(token: &str) -> Result<(&str, &str), PkiError> {
 }
 
 pub(crate) struct Authority {
-    issuer: Issuer<'static, KeyPair>,
+    issuer: Issuer<'static, AuthorityKey>,
     pem: String,
     der: CertificateDer<'static>,
     secret: [u8; 32],
@@ -163,9 +168,17 @@ impl Authority {
         let read = |path: &Path| fs::read_to_string(path).map_err(|error| file_error(path, &error));
         let (pem, key) = (read(&files.ca)?, read(&files.key)?);
         let bad = |path: &Path, reason: String| PkiError::File { path: path.to_owned(), reason };
-        let key = KeyPair::from_pem(&key).map_err(|error| bad(&files.key, error.to_string()))?;
-        let der = CertificateDer::from_pem_slice(pem.as_bytes()).map_err(|error| bad(&files.ca, error.to_string()))?;
-        let secret = Sha256::digest(key.serialized_der()).into();
+        let unusable = || {
+            let types = "RSA (2048 to 4096 bits), ECDSA (P-256, P-384) or Ed25519";
+            bad(&files.key, format!("must be an unencrypted private key in PEM format: {types}"))
+        };
+        let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|_| unusable())?;
+        let secret = Sha256::digest(key.secret_der()).into();
+        let key = AuthorityKey::new(&key).ok_or_else(unusable)?;
+        // While the authority is being replaced, the file has several certificates.
+        let der = CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok).find(|der| key.belongs_to(der));
+        let der =
+            der.ok_or_else(|| bad(&files.key, format!("doesn't match any certificate in {}", files.ca.display())))?;
         let issuer = Issuer::from_ca_cert_der(&der, key).map_err(|error| bad(&files.ca, error.to_string()))?;
         Ok(Self { issuer, pem, der, secret })
     }

@@ -27,6 +27,9 @@ pub struct Peer {
     /// Time at which the group was created, in seconds since 1970. Set only in the first entry of the log.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub founded: u64,
+    /// Time without contact after which the leader removes the member; `None` if it stays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ephemeral_timeout_ms: Option<u64>,
 }
 
 fn yes() -> bool {
@@ -40,7 +43,14 @@ fn is_yes(value: &bool) -> bool {
 
 impl Default for Peer {
     fn default() -> Self {
-        Self { name: String::new(), address: None, voter: true, reads: SupportedVersions::default(), founded: 0 }
+        Self {
+            name: String::new(),
+            address: None,
+            voter: true,
+            reads: SupportedVersions::default(),
+            founded: 0,
+            ephemeral_timeout_ms: None,
+        }
     }
 }
 

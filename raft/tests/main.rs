@@ -8,6 +8,7 @@ mod coordinator;
 mod crash;
 mod crash_cluster;
 mod disk_full;
+mod ephemeral;
 mod group;
 mod linearizable;
 mod tls;

@@ -104,7 +104,7 @@ async fn remove_former_node(core: &Core, other: &NodeInfo) -> Result<(), JoinRep
     remove_id(core, former.id).await
 }
 
-async fn remove_id(core: &Core, id: NodeId) -> Result<(), JoinReply> {
+pub(super) async fn remove_id(core: &Core, id: NodeId) -> Result<(), JoinReply> {
     let voter = core.raft.voter_ids().any(|voter| voter == id);
     if voter {
         if core.raft.voter_ids().count() == 1 {
@@ -166,13 +166,19 @@ pub async fn admin(inner: &Arc<Inner>, by: &str, call: AdminRequest) -> AdminRep
             inner.set_removed().await;
             AdminReply::Done
         }
-        AdminRequest::Remove { .. } | AdminRequest::Transfer { .. } if core.leading_term().is_none() => {
+        AdminRequest::Remove { .. } | AdminRequest::Transfer { .. } | AdminRequest::Deregister { .. }
+            if core.leading_term().is_none() =>
+        {
             AdminReply::NotLeader(core.leader_contact().filter(|leader| leader.id != inner.identity.node_id))
         }
         AdminRequest::Remove { node } => {
             tracing::info!(by, node, "node removal requested");
             let _one_at_a_time = cluster.changing.lock().await;
             remove(inner, cluster, &core, &node).await
+        }
+        AdminRequest::Deregister { id } => {
+            tracing::info!(node = by, "an ephemeral node leaves");
+            super::ephemeral::remove(cluster, &core, id, by).await
         }
         AdminRequest::Transfer { to } => {
             tracing::info!(by, to, "leadership transfer requested");

@@ -9,12 +9,14 @@
 //! * [`session_expiry`]: the leader's task that ends sessions. [`leader_contact`]: how much of its waiting time a new
 //!   leader can skip.
 //! * [`client_calls`]: calls for sensors and agreed values. [`permits`]: the coordination port.
-//! * [`membership`]: joins, promotions and removals of nodes, on the leader.
+//! * [`membership`]: joins, promotions and removals of nodes, on the leader. [`ephemeral`]: members that leave by
+//!   themselves.
 //! * [`runtime`]: the threads on which a cluster's consensus runs.
 
 mod client_calls;
 pub(crate) mod core;
 mod deadlines;
+mod ephemeral;
 mod leader_contact;
 mod leases;
 pub(crate) mod membership;
@@ -218,6 +220,12 @@ impl RaftGroup {
         }
     }
 
+    /// Waits until this node learns that it was removed from the group.
+    pub async fn removed(&self) {
+        // The sender lives as long as this handle.
+        let _ = self.changes().wait_for(|()| self.inner.is_removed()).await;
+    }
+
     /// Notified after every change of the replicated state.
     pub fn changes(&self) -> watch::Receiver<()> {
         self.inner.notifier.changed.subscribe()
@@ -282,17 +290,28 @@ type OpenedNode = (Identity, Option<Cluster>, Option<Server>);
 
 /// Opens certificates, identity and listener of a node in a cluster.
 async fn open_cluster(options: &Options, cluster: ClusterOptions) -> Result<OpenedNode, RaftError> {
+    if options.is_ephemeral() {
+        let dir = options.data_dir.clone();
+        blocking(move || ephemeral::discard_state(&dir)).await?;
+    }
     join::enroll::if_needed(&options.node_name, &cluster).await?;
     let (files, enrolls) = (cluster.tls.clone(), cluster.ca_key.is_some());
-    let tls = Arc::new(blocking(move || Tls::load(files, enrolls)).await?);
+    let (name, issuing_key) = (options.node_name.clone(), cluster.ca_key.clone().filter(|_| cluster.is_self_issued));
+    let loading = blocking(move || match issuing_key {
+        Some(ca_key) => Tls::issue(&name, files, ca_key),
+        None => Tls::load(files, enrolls),
+    });
+    let tls = Arc::new(loading.await?);
     if tls.name() != options.node_name {
         let reason = format!("is the certificate of node '{}', this one is '{}'", tls.name(), options.node_name);
         return Err(RaftError::Certificate { path: cluster.tls.cert, reason });
     }
     tls.refuse(cluster.refused_certificates.clone());
     let mut cluster_id = None;
-    if !Identity::exists(&options.data_dir) {
-        cluster_id = join::cluster_to_join(&cluster, &options.node_name, tls.clone()).await.or(tls.authority());
+    if options.is_ephemeral() {
+        cluster_id = Some(join::wait_for_cluster(&cluster, &options.node_name, &tls).await?);
+    } else if !Identity::exists(&options.data_dir) {
+        cluster_id = join::cluster_to_join(&cluster, &options.node_name, tls.clone()).await.ok().or(tls.authority());
     }
     let identity = load_identity(options, cluster_id).await?;
     let server = Server::bind(cluster.listen, tls.clone()).await?;
@@ -345,6 +364,7 @@ async fn run(inner: Arc<Inner>, server: Option<Server>, _runtime: ConsensusRunti
         tasks.spawn(server.run(inner.clone()));
         tasks.spawn(abort_on_panic("joining the group", join::run(inner.clone())));
         tasks.spawn(abort_on_panic("the group's members", membership::run(inner.clone())));
+        tasks.spawn(abort_on_panic("the group's ephemeral members", ephemeral::expire(inner.clone())));
     }
     // A panic in it ends the process.
     let _ = tokio::spawn(abort_on_panic("the group's session", session::run(inner))).await;
@@ -354,6 +374,11 @@ async fn run(inner: Arc<Inner>, server: Option<Server>, _runtime: ConsensusRunti
 impl Inner {
     pub(crate) fn is_removed(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| cluster.joining.is_removed())
+    }
+
+    /// Returns `true` if this node has requested a session and has none.
+    pub(crate) fn lacks_session(&self) -> bool {
+        *self.session_requested.borrow() && self.session.borrow().is_none()
     }
 
     /// Withdraws the session and all leases permanently.

@@ -120,7 +120,8 @@ impl SessionManager {
             core.raft.runtime_config().elect(false);
         }
         let text = RaftError::Removed.to_string();
-        if self.inner.trouble.lock().replace(text.clone()).as_ref() != Some(&text) {
+        if self.inner.trouble.lock().replace(text.clone()).as_ref() != Some(&text) && !self.inner.options.is_ephemeral()
+        {
             tracing::error!("{text}");
         }
         self.sleep(MAX_REOPEN_BACKOFF).await;
@@ -264,6 +265,9 @@ impl SessionManager {
             if let Err(error) = core.propose(command, END_SESSION_TIMEOUT).await {
                 tracing::warn!(%error, "the session couldn't be ended; it is left to expire");
             }
+        }
+        if self.inner.options.is_ephemeral() && !self.inner.is_removed() {
+            super::ephemeral::leave(&self.inner).await;
         }
         self.inner.core.write().take();
         core.close().await;

@@ -59,6 +59,7 @@ mod tests {
             expect: 3,
             initialized: false,
             reads: SupportedVersions::current(),
+            ephemeral_timeout_ms: None,
         }
     }
 

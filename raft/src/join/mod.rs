@@ -31,7 +31,7 @@ use crate::network::tls::Tls;
 use crate::network::wire::{
     BootstrapVoteReply, BootstrapVoteRequest, DiscoveryReply, JoinReply, NodeInfo, PeerAddress,
 };
-use crate::options::ClusterOptions;
+use crate::options::{ClusterOptions, millis};
 use crate::state::NodeId;
 use crate::types::{Peer, SupportedVersions};
 
@@ -98,6 +98,7 @@ fn new_node_info(name: &str, options: &ClusterOptions) -> NodeInfo {
         expect: options.bootstrap_expect,
         initialized: false,
         reads: SupportedVersions::current(),
+        ephemeral_timeout_ms: options.ephemeral_timeout.map(millis),
     }
 }
 
@@ -108,6 +109,7 @@ pub fn to_peer(node_info: &NodeInfo) -> Peer {
         voter: node_info.voter,
         reads: node_info.reads,
         founded: 0,
+        ephemeral_timeout_ms: node_info.ephemeral_timeout_ms,
     }
 }
 
@@ -162,6 +164,11 @@ pub async fn run(inner: Arc<Inner>) {
                 for member in members.iter().filter(|member| !known.contains(member)) {
                     cluster.peers.update_address(member);
                 }
+                // The leader drops the members that it removes, once it has told them.
+                if core.leader() != Some(me.id) {
+                    let has = |all: &[PeerAddress], id| all.iter().any(|member| member.id == id);
+                    cluster.peers.retain_members(|id| has(&members, id) || !has(&known, id));
+                }
                 known = members;
                 refresh_members(&inner, cluster, &core, &me).await.map(|()| MEMBER_REFRESH_INTERVAL)
             } else {
@@ -195,7 +202,9 @@ async fn discover(inner: &Inner, cluster: &Cluster, core: &Core, me: &NodeInfo) 
 /// One round of a member, which checks that its entry in the membership is correct.
 async fn refresh_members(inner: &Inner, cluster: &Cluster, core: &Core, me: &NodeInfo) -> Result<(), RaftError> {
     let leader = core.leader_contact();
-    if leader.is_some() && core.member(me.id).as_ref() == Some(&to_peer(me)) {
+    // A learner that was removed hears of no new leader, so it has to ask.
+    let may_be_removed = inner.options.is_ephemeral() && inner.lacks_session();
+    if leader.is_some() && !may_be_removed && core.member(me.id).as_ref() == Some(&to_peer(me)) {
         return Ok(());
     }
     // After a restart, the leader is known only from the log. If it has moved too, only discovery calls find its new
@@ -236,14 +245,39 @@ async fn say_hello(peers: &PeerPool, address: &str, me: &NodeInfo) -> Result<Dis
 }
 
 /// Returns the id of the cluster that a new node is about to join, if a seed belongs to one. The id can differ from the
-/// authority's name, because a single node that is extended to a cluster keeps its id.
-pub async fn cluster_to_join(options: &ClusterOptions, name: &str, tls: Arc<Tls>) -> Option<String> {
+/// authority's name, because a single node that is extended to a cluster keeps its id. The error has the
+/// reason for each seed.
+pub async fn cluster_to_join(options: &ClusterOptions, name: &str, tls: Arc<Tls>) -> Result<String, String> {
     let peers = &PeerPool::new(0, tls.name(), String::new(), tls, tokio::runtime::Handle::current());
     let me = &new_node_info(name, options);
     let seeds = options.peers.iter().filter(|seed| **seed != options.advertise);
-    let replies = join_all(seeds.map(|seed| say_hello(peers, seed, me))).await;
-    let mut replies = replies.into_iter().filter_map(Result::ok);
-    replies.find(|hello| hello.me.initialized).map(|hello| hello.me.cluster)
+    let mut reasons = Vec::new();
+    for (seed, reply) in seeds.clone().zip(join_all(seeds.map(|seed| say_hello(peers, seed, me))).await) {
+        match reply {
+            Ok(hello) if hello.me.initialized => return Ok(hello.me.cluster),
+            Ok(_) => reasons.push(format!("{seed}: not a member yet")),
+            Err(error) => reasons.push(format!("{seed}: {error}")),
+        }
+    }
+    Err(reasons.join("; "))
+}
+
+/// Like [`cluster_to_join`], but waits until a seed belongs to a cluster.
+pub async fn wait_for_cluster(options: &ClusterOptions, name: &str, tls: &Arc<Tls>) -> Result<String, RaftError> {
+    let mut last_logged: Option<Instant> = None;
+    loop {
+        let reasons = match cluster_to_join(options, name, tls.clone()).await {
+            Ok(cluster) => return Ok(cluster),
+            Err(reasons) => reasons,
+        };
+        if last_logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
+            tracing::warn!(reasons, "waiting for a peer that is a member of a group");
+            last_logged = Some(Instant::now());
+        }
+        tokio::time::sleep(model::jittered(MEMBER_REFRESH_INTERVAL)).await;
+        let tls = tls.clone();
+        crate::group::blocking(move || Ok(tls.refresh())).await?;
+    }
 }
 
 async fn ask_to_join(

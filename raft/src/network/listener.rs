@@ -89,10 +89,15 @@ async fn reload_certificates(tls: &Arc<Tls>, inner: &Inner) {
             tls.refuse(refused);
         }
         tokio::time::sleep(RELOAD_INTERVAL).await;
+        // A new authority reaches the nodes at different times. Until all have it, only open connections work.
+        let must_reconnect = !tls.is_self_issued();
         let tls = tls.clone();
         // The runtime reports a panic, and the files are checked again anyway.
         let is_new = tokio::task::spawn_blocking(move || tls.refresh()).await.unwrap_or(false);
-        if is_new && let Some(peers) = inner.peers() {
+        if is_new
+            && must_reconnect
+            && let Some(peers) = inner.peers()
+        {
             peers.reconnect();
         }
     }

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
@@ -22,7 +22,7 @@ use sha2::{Digest, Sha256};
 
 use crate::error::RaftError;
 use crate::options::TlsFiles;
-use crate::pki;
+use crate::pki::{self, PkiError, SelfIssued};
 use crate::state::RefusedCertificates;
 
 /// Interval between checks of the files.
@@ -39,6 +39,8 @@ pub struct Tls {
     current: RwLock<Arc<Loaded>>,
     /// Certificates that this node doesn't accept from the nodes that it connects to.
     refused: RwLock<RefusedCertificates>,
+    /// `None` if the node is given its certificate.
+    self_issued: Option<Mutex<SelfIssued>>,
 }
 
 struct Loaded {
@@ -59,12 +61,31 @@ impl Tls {
     /// Reads the files. Blocks.
     pub fn load(files: TlsFiles, enrolls: bool) -> Result<Self, RaftError> {
         let loaded = read(&files, enrolls)?;
-        Ok(Self { files, enrolls, current: RwLock::new(Arc::new(loaded)), refused: RwLock::default() })
+        let current = RwLock::new(Arc::new(loaded));
+        Ok(Self { files, enrolls, current, refused: RwLock::default(), self_issued: None })
+    }
+
+    /// Issues the node's certificate with the authority's key, then reads the files. Blocks.
+    pub fn issue(node: &str, files: TlsFiles, ca_key: PathBuf) -> Result<Self, RaftError> {
+        let mut own = SelfIssued::new(node, files.clone(), ca_key);
+        own.renew_if_due(SystemTime::now()).map_err(|error| match error {
+            PkiError::File { path, reason } => RaftError::Certificate { path, reason },
+            other => RaftError::Certificate { path: files.cert.clone(), reason: other.to_string() },
+        })?;
+        Ok(Self { self_issued: Some(Mutex::new(own)), ..Self::load(files, true)? })
+    }
+
+    pub fn is_self_issued(&self) -> bool {
+        self.self_issued.is_some()
     }
 
     /// Reloads the files if they have changed; invalid ones are ignored. Returns `true` if there is a new certificate.
     /// Blocks.
     pub fn refresh(&self) -> bool {
+        if let Some(Err(error)) = self.self_issued.as_ref().map(|own| own.lock().renew_if_due(SystemTime::now())) {
+            tracing::warn!(%error, "can't renew the node's certificate; keeping the previous one");
+            return false;
+        }
         let changed = modification_times(&self.files);
         if self.current.read().changed == changed {
             return false;
@@ -146,7 +167,7 @@ fn read(files: &TlsFiles, enrolls: bool) -> Result<Loaded, RaftError> {
     let mut roots = RootCertStore::empty();
     let authorities = certificates(&files.ca)?;
     let first_authority = authorities[0].clone();
-    let authority = common_name(&first_authority);
+    let authority = common_name(&first_authority).or_else(|| subject(&first_authority));
     let authority_ends = expiry_of(&first_authority);
     for certificate in authorities {
         roots.add(certificate).map_err(|error| refuse(&files.ca, error.to_string()))?;
@@ -182,6 +203,11 @@ fn expiry_of(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let seconds = u64::try_from(parsed.validity().not_after.timestamp()).ok()?;
     SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds))
+}
+
+fn subject(certificate: &CertificateDer<'_>) -> Option<String> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    Some(format!("[{}]", parsed.subject()))
 }
 
 fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {

@@ -217,6 +217,8 @@ pub struct NodeInfo {
     pub initialized: bool,
     #[serde(default)]
     pub reads: SupportedVersions,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ephemeral_timeout_ms: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -292,6 +294,10 @@ pub enum AdminRequest {
     },
     /// Sent to a node that was removed: it must withdraw all its leases.
     Leave,
+    /// Sent by an ephemeral member that stops, with its own id.
+    Deregister {
+        id: NodeId,
+    },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
