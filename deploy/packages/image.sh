@@ -12,10 +12,16 @@ trap 'rm -rf "$work"' EXIT
 
 cp "$packages/squall_${version}_$architecture.deb" "$packages/squall-cli_${version}_$architecture.deb" "$work/"
 chmod 755 "$work"
+# The node runs as stanley, with a fixed id. It writes to its data directory through group 0, so that actions can't when
+# the container is started as root. A node runs commands of its own user with /bin/sh, and packs expect Bash.
+sed 's/^u stanley - /u stanley 10001 /' "$here/files/squall.sysusers" >"$work/users.conf"
 mmdebstrap --variant=essential --architectures="$architecture" --aptopt='APT::Install-Recommends "false"' \
     --include=ca-certificates,git,openssh-client,python3,python3-venv,sudo,systemd-standalone-sysusers \
     --customize-hook="copy-in $work/squall_${version}_$architecture.deb $work/squall-cli_${version}_$architecture.deb /tmp" \
+    --customize-hook='mkdir -p "$1"/etc/sysusers.d' \
+    --customize-hook="upload $work/users.conf /etc/sysusers.d/squall.conf" \
     --customize-hook="chroot \"\$1\" sh -c 'dpkg -i /tmp/squall*.deb && rm /tmp/squall*.deb'" \
+    --customize-hook='install -d -m 775 "$1"/var/lib/squall && ln -sf bash "$1"/bin/sh' \
     --customize-hook='rm -rf "$1"/usr/share/doc "$1"/usr/share/man "$1"/var/log/* "$1"/var/cache/*' \
     bookworm "$work/rootfs.tar" "${DIST_MIRROR:-http://deb.debian.org/debian}"
 gzip -n <"$work/rootfs.tar" >"$out/$name"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The container image. The hosts have no Docker: systemd runs the image's command in its root file system, with the
-# variables of the Dockerfile.
+# user and the variables of the Dockerfile.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 
@@ -10,7 +10,8 @@ unit() {
 RootDirectory=/srv/image
 MountAPIVFS=yes
 $(sed -n 's/^ENV /Environment=/p' "$packages/Dockerfile")
-ExecStart=/usr/bin/squall server --config /etc/squall/squall.toml
+Environment=HOME=/home/stanley
+ExecStart=/usr/sbin/chroot --userspec=$(sed -n 's/^USER //p' "$packages/Dockerfile") / /usr/bin/squall server --config /etc/squall/squall.toml
 END
 }
 
