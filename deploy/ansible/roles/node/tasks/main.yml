@@ -20,6 +20,20 @@
   no_log: true
   when: node_password_files | length > 0
 
+- name: Write the configurations of packs
+  ansible.builtin.include_tasks: pack_settings.yml
+  vars:
+    node_settings_dir: "{{ node_config_dir }}/configs"
+    node_settings: "{{ squall_pack_configs }}"
+  when: squall_pack_configs is not none
+
+- name: Write the overrides of packs
+  ansible.builtin.include_tasks: pack_settings.yml
+  vars:
+    node_settings_dir: "{{ node_config_dir }}/overrides"
+    node_settings: "{{ squall_pack_overrides }}"
+  when: squall_pack_overrides is not none
+
 # Nodes trust IP addresses, and the inventory may have names.
 - name: Look up the addresses of the load balancers
   ansible.builtin.command:
