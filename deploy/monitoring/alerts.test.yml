@@ -339,3 +339,16 @@ tests:
             exp_annotations:
               summary: "Workflows were out of step with their executions"
               runbook: docs/operations/alerts.md#squallworkflowsoutofstep
+  - interval: 1m
+    input_series:
+      - series: squall_mounted_file_errors{instance="n1"}
+        values: 0x9 1x9
+    alert_rule_test:
+      - {alertname: SquallMountedFileInvalid, eval_time: 12m}
+      - alertname: SquallMountedFileInvalid
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "n1 can't apply a mounted file"
+              runbook: docs/operations/alerts.md#squallmountedfileinvalid

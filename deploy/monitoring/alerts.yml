@@ -98,6 +98,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is still cordoned"
           runbook: docs/operations/alerts.md#squallnodecordoned
+      - alert: SquallMountedFileInvalid
+        expr: squall_mounted_file_errors > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} can't apply a mounted file"
+          runbook: docs/operations/alerts.md#squallmountedfileinvalid
       - alert: SquallCertificateExpires
         expr: (squall_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
         labels:

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::activity::Activity;
+use crate::auth::address_range::AddressRange;
 use crate::auth::trusted_proxies::network;
 
 /// Number of connections over a limit that are served all the same: health checks tell a busy node from a dead one.
@@ -21,7 +22,7 @@ pub struct ConnectionLimits {
     pub total: usize,
     pub per_address: usize,
     /// Addresses to which `per_address` doesn't apply.
-    pub proxies: Vec<IpAddr>,
+    pub proxies: Vec<AddressRange>,
 }
 
 /// The limit that a connection exceeds.
@@ -86,7 +87,8 @@ impl Connections {
     /// Adds a connection. One without a peer, from the local socket, is never closed for another.
     pub fn add(self: &Arc<Self>, peer: Option<SocketAddr>) -> ConnectionGuard {
         let address = peer.map(|peer| peer.ip().to_canonical());
-        let address = address.filter(|address| !self.limits.proxies.contains(address)).map(network);
+        let address =
+            address.filter(|address| !self.limits.proxies.iter().any(|range| range.contains(*address))).map(network);
         let mut table = self.table.lock();
         let excess = table.make_room(address, &self.limits).err();
         if excess.is_some() && table.reserved >= RESERVED_CONNECTIONS {

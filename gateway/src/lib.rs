@@ -36,6 +36,7 @@ mod tls;
 mod web;
 
 pub use auth::access::Access;
+pub use auth::address_range::AddressRange;
 pub use auth::trusted_proxies::TrustedProxies;
 pub use auth::{AuthMode, AuthOptions, SameSite};
 pub use gateway::Gateway;

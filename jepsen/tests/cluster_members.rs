@@ -47,6 +47,7 @@ async fn nodes_join_with_roles_return_empty_and_are_removed() -> Result<()> {
     .await;
     runs_somewhere_on(&lab, &api, "n5").await?;
     lab.stop(worker, TEST_TIMEOUT).await?;
+    ephemeral_runner_leaves(&mut lab, &api, worker).await?;
 
     // A voter returns with an empty disk and catches up.
     lab.kill(1);
@@ -71,6 +72,27 @@ async fn nodes_join_with_roles_return_empty_and_are_removed() -> Result<()> {
     })
     .await;
     lost_majority_is_replaced(&mut lab, &api).await
+}
+
+/// Makes a stopped runner ephemeral. It leaves the group after a stop, and after a crash.
+async fn ephemeral_runner_leaves(lab: &mut TestCluster, api: &Api, index: usize) -> Result<()> {
+    let name = lab.nodes[index].name.clone();
+    for (timeout, crashes) in [("1h", false), ("5s", true)] {
+        lab.nodes[index].env =
+            vec![("SQUALL_CLUSTER__EPHEMERAL", "true"), ("SQUALL_CLUSTER__EPHEMERAL_TIMEOUT", timeout)];
+        lab.restart(index).await?;
+        eventually("the runner is a member", TEST_TIMEOUT, || member(lab, api, &name)).await;
+        match crashes {
+            true => lab.kill(index),
+            false => lab.stop(index, TEST_TIMEOUT).await?,
+        }
+        eventually("the runner has left", TEST_TIMEOUT, || async {
+            let status = lab.status(api).await?;
+            status["members"].as_array()?.iter().all(|member| member["name"] != name.as_str()).then_some(())
+        })
+        .await;
+    }
+    Ok(())
 }
 
 /// Checks that some of many executions run on this node. None ends before all have begun, because a node keeps the

@@ -3,9 +3,10 @@
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use domain::crypto::Crypto;
 use nix::sys::statfs::{NFS_SUPER_MAGIC, statfs};
+use nix::unistd::{AccessFlags, access, geteuid};
 
 /// Cost of password hashes: about 15 ms each on current servers.
 const BCRYPT_COST: u32 = 8;
@@ -23,7 +24,7 @@ pub struct DataDir {
 pub enum AdminPassword {
     /// The administrator existed already.
     Existing,
-    /// The password comes from the environment.
+    /// The password comes from the environment or a file.
     Given,
     /// The password was generated and written to this file.
     Generated { password: String, file: PathBuf },
@@ -36,6 +37,12 @@ impl DataDir {
             std::fs::create_dir_all(path).with_context(|| format!("can't create the data directory {}", path.display()))
         };
         prepare(root)?;
+        ensure!(
+            access(root, AccessFlags::W_OK).is_ok(),
+            "user {} can't write to the data directory {}: give it to this user (`chown -R`), or run as its owner",
+            geteuid(),
+            root.display()
+        );
         let root = root.canonicalize().with_context(|| format!("can't use {}", root.display()))?;
         for name in ["packs", "configs", "overrides", "virtualenvs"] {
             prepare(&root.join(name))?;

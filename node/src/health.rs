@@ -46,6 +46,8 @@ pub struct NodeReadiness {
     pub actions: OnceLock<String>,
     /// Resource limits of actions that this host can't enforce, with the reasons.
     pub unenforced_limits: OnceLock<String>,
+    /// Tells which mounted files aren't applied.
+    pub mounted_files: OnceLock<watch::Receiver<String>>,
     pub runners: OnceLock<RunnerLoad>,
     /// Time of this node's cordon.
     pub cordon: watch::Sender<Option<Timestamp>>,
@@ -77,6 +79,7 @@ impl NodeReadiness {
             base_packages: OnceLock::new(),
             actions: OnceLock::new(),
             unenforced_limits: OnceLock::new(),
+            mounted_files: OnceLock::new(),
             runners: OnceLock::new(),
             cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
@@ -167,6 +170,9 @@ impl NodeReadiness {
         }
         if let Some(summary) = self.actions.get() {
             note("actions", summary.clone());
+        }
+        if let Some(summary) = self.mounted_files.get() {
+            note(crate::mounted::TOPIC, summary.borrow().clone());
         }
         if let Some(limits) = self.unenforced_limits.get() {
             note("limits", limits.clone());

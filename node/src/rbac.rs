@@ -43,8 +43,7 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     }
     let config = config::load_local(target.data_dir.as_deref(), target.config.as_deref())?
         .context("no target for the roles: specify --config, --data-dir or --url")?;
-    let base = config.content.base_path.as_ref().unwrap_or(&config.node.data_dir);
-    let dir = dir.or_else(|| config.rbac.definitions_dir.clone()).unwrap_or_else(|| base.join("rbac"));
+    let dir = dir.unwrap_or_else(|| config.rbac_dir());
     let definitions = read_definitions(&dir)?;
     if config.store.is_embedded()
         && let Some(node) = LocalAccess::find(&config.node.data_dir, TOKEN_TTL)?
@@ -61,7 +60,7 @@ pub async fn run(command: RbacCommand) -> Result<()> {
 }
 
 /// Writes the entry of the audit log that the API would write.
-async fn record(store: &dyn Store) -> Result<(), StoreError> {
+pub async fn record(store: &dyn Store) -> Result<(), StoreError> {
     let now = SystemClock.now();
     let request = AuditedRequest {
         event: AuditEvent::Change,

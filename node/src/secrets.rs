@@ -11,6 +11,7 @@ use domain::action_token::ActionTokens;
 use domain::crypto::Crypto;
 use serde::{Deserialize, Serialize};
 
+use crate::config::{Config, read_file};
 use crate::data_dir::{AdminPassword, DataDir, hash_password, random_password, write_private};
 use crate::key_files::AGREED_KEY;
 use crate::membership::Membership;
@@ -21,13 +22,19 @@ pub struct Secrets {
     pub admin: AdminPassword,
 }
 
-fn given_password() -> Option<String> {
-    std::env::var("SQUALL_ADMIN_PASSWORD").ok().filter(|password| !password.is_empty())
+/// Returns the administrator's password from its file or from the environment.
+pub fn given_password(config: &Config) -> Result<Option<String>> {
+    let variable = std::env::var("SQUALL_ADMIN_PASSWORD").ok().filter(|password| !password.is_empty());
+    let Some(file) = &config.auth.admin_password_file else { return Ok(variable) };
+    if variable.is_some() {
+        tracing::warn!("SQUALL_ADMIN_PASSWORD is ignored, because `auth.admin_password_file` is set");
+    }
+    Ok(Some(config.located(read_file("auth.admin_password_file", file))?))
 }
 
 /// Returns the secrets of a node on its own. Blocks.
-pub fn load_local(data: &DataDir, key_path: Option<&Path>) -> Result<Secrets> {
-    let admin = data.admin(given_password().as_deref())?;
+pub fn load_local(data: &DataDir, key_path: Option<&Path>, password: Option<&str>) -> Result<Secrets> {
+    let admin = data.admin(password)?;
     let crypto = data.crypto(key_path)?;
     let tokens = ActionTokens::open(&data.action_token_secret())?;
     Ok(Secrets { crypto, tokens, admin })
@@ -46,9 +53,14 @@ struct AgreedAdmin {
 ///
 /// # Errors
 /// Fails if the group rejects a proposal, or if a file can't be read or written.
-pub async fn load_shared(membership: &Membership, data: &DataDir, key_path: Option<PathBuf>) -> Result<Secrets> {
-    let (own, needs_key) = (data.clone(), key_path.is_none());
-    let Proposals { token_secret, admin, key } = blocking(move || Proposals::new(&own, needs_key)).await?;
+pub async fn load_shared(
+    membership: &Membership,
+    data: &DataDir,
+    key_path: Option<PathBuf>,
+    password: Option<String>,
+) -> Result<Secrets> {
+    let (own, needs_key, proposed) = (data.clone(), key_path.is_none(), password.clone());
+    let Proposals { token_secret, admin, key } = blocking(move || Proposals::new(&own, needs_key, proposed)).await?;
     let secret = membership.agree("action-token-secret", token_secret).await?;
     let admin = membership.agree("first-administrator", admin).await?;
     let key = match key {
@@ -66,7 +78,7 @@ pub async fn load_shared(membership: &Membership, data: &DataDir, key_path: Opti
         }
         let crypto = data.crypto(key_path.as_deref())?;
         let admin: AgreedAdmin = serde_json::from_slice(&admin).context("the agreed administrator")?;
-        let admin = match given_password() {
+        let admin = match password {
             Some(password) => data.admin(Some(&password))?,
             None => data.adopt_admin(&admin.hash, admin.password.as_deref())?,
         };
@@ -84,12 +96,12 @@ struct Proposals {
 
 impl Proposals {
     /// Returns the secrets in the data directory, and new ones in place of those that are missing.
-    fn new(data: &DataDir, needs_key: bool) -> Result<Self> {
+    fn new(data: &DataDir, needs_key: bool, password: Option<String>) -> Result<Self> {
         let token_secret = match std::fs::read(data.action_token_secret()) {
             Ok(secret) if secret.len() == 32 => secret,
             _ => rand::random::<[u8; 32]>().to_vec(),
         };
-        let admin = match (given_password(), data.admin_hash()?) {
+        let admin = match (password, data.admin_hash()?) {
             (None, Some(hash)) => AgreedAdmin { hash, password: None },
             (Some(password), _) => AgreedAdmin { hash: hash_password(&password)?, password: None },
             (None, None) => {

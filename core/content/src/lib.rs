@@ -22,6 +22,7 @@ pub mod former_actions;
 pub mod install;
 mod kind;
 pub mod lint;
+pub mod mounted;
 pub mod overrides;
 pub mod pack_dir;
 mod pack_registration;

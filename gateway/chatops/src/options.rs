@@ -44,4 +44,6 @@ pub struct ChatOptions {
     pub default_user: Option<String>,
     /// Addresses that take the messages to channels, for Teams and webhooks; `*` for all other channels.
     pub channels: BTreeMap<String, Secret>,
+    #[serde(default)]
+    pub channel_files: BTreeMap<String, PathBuf>,
 }

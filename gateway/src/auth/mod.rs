@@ -12,6 +12,7 @@
 //! * [`access`] returns what an identity's roles grant; [`authorization`] checks each request against it.
 
 pub mod access;
+pub mod address_range;
 pub mod authenticator;
 pub mod authorization;
 pub mod host;

@@ -9,20 +9,26 @@ use http::HeaderMap;
 use model::Secret;
 use subtle::ConstantTimeEq;
 
+use super::address_range::AddressRange;
+
 /// Header in which proxies send their secret.
 pub const SECRET_HEADER: &str = "x-proxy-secret";
 
 #[derive(Debug, Clone, Default)]
 pub struct TrustedProxies {
     /// If empty, any address is accepted with the right secret.
-    pub addresses: Vec<IpAddr>,
+    pub addresses: Vec<AddressRange>,
     pub secret: Option<Secret>,
 }
 
 impl TrustedProxies {
+    fn has_address(&self, address: IpAddr) -> bool {
+        self.addresses.iter().any(|range| range.contains(address))
+    }
+
     pub fn is_trusted(&self, peer: Option<SocketAddr>, headers: &HeaderMap) -> bool {
         let from = peer.map(|peer| peer.ip().to_canonical());
-        let is_known = from.is_some_and(|from| self.addresses.contains(&from));
+        let is_known = from.is_some_and(|from| self.has_address(from));
         match &self.secret {
             None => is_known,
             Some(secret) => {
@@ -47,7 +53,7 @@ impl TrustedProxies {
         for address in lines.iter().flat_map(|line| line.split(',')).rev() {
             let Some(address) = parse(address.trim()) else { break };
             client_ip = address;
-            if !self.addresses.contains(&address) {
+            if !self.has_address(address) {
                 break;
             }
         }
@@ -81,7 +87,8 @@ mod tests {
     }
 
     fn front(secret: Option<&str>) -> TrustedProxies {
-        let addresses = ["10.0.0.1", "10.0.0.2"].map(|text| text.parse().unwrap()).to_vec();
+        let addresses =
+            ["10.0.0.1", "10.0.0.2", "10.244.0.0/16", "fd00::/64"].map(|text| text.parse().unwrap()).to_vec();
         TrustedProxies { addresses, secret: secret.map(Secret::new) }
     }
 
@@ -97,6 +104,8 @@ mod tests {
             ("::ffff:10.0.0.1", "192.0.2.7", "192.0.2.7"),
             // The client's own entries come first; a second proxy is skipped.
             ("10.0.0.1", "198.51.100.1, 192.0.2.7:4711, 10.0.0.2", "192.0.2.7"),
+            ("10.244.3.9", "192.0.2.7, fd00::5", "192.0.2.7"),
+            ("10.245.0.1", "192.0.2.7", "10.245.0.1"),
             ("10.0.0.1", "unknown", "10.0.0.1"),
             ("192.0.2.9", "192.0.2.7", "192.0.2.9"),
         ] {

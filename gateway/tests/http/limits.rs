@@ -43,7 +43,7 @@ async fn idle_connections_without_login_make_room() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn connections_of_an_address_are_limited_except_for_proxies() {
-    let by_address = TrustedProxies { addresses: vec![[127, 0, 0, 1].into()], secret: None };
+    let by_address = TrustedProxies { addresses: vec!["127.0.0.0/8".parse().unwrap()], secret: None };
     let by_secret = TrustedProxies { addresses: Vec::new(), secret: Some(Secret::new("s3cret")) };
     for (proxies, status) in [(TrustedProxies::default(), 503), (by_address, 200), (by_secret, 200)] {
         let server = Server::start_options(|options| {

@@ -77,7 +77,11 @@ pub fn prepare(staged: &Path, installation: &Installation) -> Result<()> {
     for path in [STORE, WORKFLOWS, KEY].map(|name| staged.join(name)).iter().filter(|path| path.is_file()) {
         fs::set_permissions(path, Permissions::from_mode(0o600))?;
     }
-    let owner = fs::metadata(data_dir)?.uid();
+    // A container's volume belongs to root, and the node writes to it through its group.
+    let owner = match fs::metadata(data_dir)?.uid() {
+        0 => nix::unistd::geteuid().as_raw(),
+        owner => owner,
+    };
     for found in WalkDir::new(staged).min_depth(1) {
         let found = found?;
         if found.metadata()?.uid() != owner {

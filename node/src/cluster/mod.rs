@@ -5,10 +5,12 @@
 //! * [`status_json`], [`status_text`]: the status as JSON and as text. [`gauges`]: as metrics.
 //! * [`store_owner`], [`fences`], [`revocations`]: the group's relation to the store. [`reset`]: replacing a group.
 //! * [`cordon`], [`drain`]: nodes that take no new work, and the commands for that.
+//! * [`former_nodes`]: deletes the reports of nodes that have left.
 
 pub mod cordon;
 mod drain;
 pub mod fences;
+pub mod former_nodes;
 pub mod gauges;
 pub mod peer_client;
 pub mod port;

@@ -1,11 +1,10 @@
 //! Authentication and role-based access control.
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 
 use auth::SsoOptions;
 use auth::backend::{HelperOptions, LdapOptions};
-use gateway::TrustedProxies;
+use gateway::{AddressRange, TrustedProxies};
 use model::{ConfigDuration, Secret};
 use serde::{Deserialize, Serialize};
 
@@ -42,13 +41,15 @@ pub struct Auth {
     pub mode: Mode,
     /// Addresses of trusted proxies. Their headers are believed: for the client's address (`X-Forwarded-For`) and, in
     /// proxy mode, for the user.
-    pub trusted_proxies: Vec<IpAddr>,
+    pub trusted_proxies: Vec<AddressRange>,
     /// Secret that proxies must send in `X-Proxy-Secret` to be trusted.
     pub proxy_secret: Option<Secret>,
     pub proxy_secret_file: Option<PathBuf>,
     pub backend: Backend,
     /// flat_file: file with users and password hashes (bcrypt, apr1, SHA); `<data_dir>/htpasswd` by default.
     pub htpasswd_file: Option<PathBuf>,
+    /// flat_file: file with the password of `st2admin`. It is read again when it changes.
+    pub admin_password_file: Option<PathBuf>,
     /// Maximum lifetime of a token.
     pub token_ttl: ConfigDuration,
     /// Lifetime of the tokens that actions and sensors get.
@@ -65,7 +66,7 @@ pub struct Auth {
 impl Auth {
     pub fn front_ends(&self) -> Result<TrustedProxies, ConfigError> {
         let secret = read_secret("auth.proxy_secret", &self.proxy_secret, &self.proxy_secret_file)?;
-        let addresses = self.trusted_proxies.iter().map(IpAddr::to_canonical).collect();
+        let addresses = self.trusted_proxies.clone();
         Ok(TrustedProxies { addresses, secret: secret.map(Secret::new) })
     }
 
@@ -93,6 +94,8 @@ pub struct Rbac {
     /// Directory that `squall rbac apply` reads, with roles/, assignments/ and mappings/; `<content.base_path>/rbac` by
     /// default.
     pub definitions_dir: Option<PathBuf>,
+    /// Apply that directory at the start and whenever it changes.
+    pub watch: bool,
 }
 
 /// Checks the rules that the types can't express.
@@ -156,7 +159,13 @@ fn check_proxies(auth: &Auth) -> Result<(), ConfigError> {
     }
     let (key, proxies) = ("auth.trusted_proxies", &auth.trusted_proxies);
     require(!proxies.is_empty(), key, "`auth.mode = \"proxy\"` requires this key or `auth.proxy_secret`")?;
-    let is_remote = proxies.iter().all(|address| !address.to_canonical().is_loopback());
+    let are_single = proxies.iter().all(|range| range.as_single().is_some());
+    require(
+        are_single,
+        key,
+        "a range may include hosts that run actions: in proxy mode it requires `auth.proxy_secret`",
+    )?;
+    let is_remote = proxies.iter().filter_map(AddressRange::as_single).all(|address| !address.is_loopback());
     require(is_remote, key, "actions come from this host as well: a proxy on it requires `auth.proxy_secret`")
 }
 
@@ -179,7 +188,9 @@ mod tests {
         check(&auth, &Rbac { sync_remote_groups: true, ..Rbac::default() }).unwrap();
         let flat = Config::default().auth;
         assert!(check(&flat, &Rbac { sync_remote_groups: true, ..Rbac::default() }).is_err());
-        for (proxies, is_enough) in [(vec![], false), (vec!["127.0.0.1"], false), (vec!["10.0.0.1"], true)] {
+        for (proxies, is_enough) in
+            [(vec![], false), (vec!["127.0.0.1"], false), (vec!["10.0.0.1"], true), (vec!["10.0.0.0/8"], false)]
+        {
             let trusted_proxies = proxies.iter().map(|text| text.parse().unwrap()).collect();
             let proxy = Auth { mode: Mode::Proxy, trusted_proxies, ..Config::default().auth };
             assert_eq!(check(&proxy, &Rbac::default()).is_ok(), is_enough, "{proxies:?}");

@@ -4,25 +4,24 @@ use chatops::{ChatOptions, ServiceKind};
 use model::Secret;
 
 use super::error::require;
-use super::secret::read_file;
+use super::secret::read_secrets;
 use super::{ConfigError, read_secret};
 
 /// Returns the options with the secrets from their files.
 pub fn chat_options(options: &ChatOptions) -> Result<ChatOptions, ConfigError> {
     let token = read_secret("chatops.token", &options.token, &options.token_file)?;
     let app_token = read_secret("chatops.app_token", &options.app_token, &options.app_token_file)?;
-    let mut team_tokens = options.team_tokens.clone();
-    for (team, file) in &options.team_token_files {
-        let key = format!("chatops.team_token_files.{team}");
-        require(
-            !team_tokens.contains_key(team),
-            &key,
-            "can't be combined with the same name in `chatops.team_tokens`",
-        )?;
-        team_tokens.insert(team.clone(), Secret::new(read_file(&key, file)?));
+    let team_tokens = read_secrets("chatops.team_tokens", &options.team_tokens, &options.team_token_files)?;
+    let channels = read_secrets("chatops.channels", &options.channels, &options.channel_files)?;
+    for (name, url) in channels.iter().filter(|(name, _)| options.channel_files.contains_key(*name)) {
+        require(is_address(url.reveal()), &format!("chatops.channel_files.{name}"), "the file must contain a URL")?;
     }
     let (token, app_token) = (token.map(Secret::new), app_token.map(Secret::new));
-    Ok(ChatOptions { token, app_token, team_tokens, ..options.clone() })
+    Ok(ChatOptions { token, app_token, team_tokens, channels, ..options.clone() })
+}
+
+fn is_address(url: &str) -> bool {
+    url::Url::parse(url).is_ok_and(|url| url.has_host())
 }
 
 /// Checks that the service has what it needs.
@@ -32,7 +31,6 @@ pub fn check(options: &ChatOptions) -> Result<(), ConfigError> {
     require(!has_team_tokens || service == ServiceKind::Teams, "chatops.team_tokens", "applies only to Teams")?;
     let has_token = options.token.is_some() || options.token_file.is_some() || has_team_tokens;
     require(has_token, "chatops.token", "required by the chat service")?;
-    let is_address = |url: &str| url::Url::parse(url).is_ok_and(|url| url.has_host());
     let url = options.url.as_deref();
     require(url.is_none_or(is_address), "chatops.url", "must be a URL, such as https://chat.example.org")?;
     let are_addresses = options.channels.values().all(|url| is_address(url.reveal()));
@@ -44,7 +42,8 @@ pub fn check(options: &ChatOptions) -> Result<(), ConfigError> {
         }
         ServiceKind::Mattermost => require(url.is_some(), "chatops.url", "specify the URL of the Mattermost server"),
         ServiceKind::Teams | ServiceKind::Webhook => {
-            require(!options.channels.is_empty(), "chatops.channels", "specify the URLs that receive messages")
+            let has_channels = !options.channels.is_empty() || !options.channel_files.is_empty();
+            require(has_channels, "chatops.channels", "specify the URLs that receive messages")
         }
     }
 }
@@ -52,6 +51,22 @@ pub fn check(options: &ChatOptions) -> Result<(), ConfigError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn channel_addresses_come_from_files() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let options = ChatOptions {
+            service: Some(ServiceKind::Teams),
+            token: Some(Secret::new("x")),
+            channel_files: [("ops".to_owned(), file.path().to_owned())].into(),
+            ..ChatOptions::default()
+        };
+        check(&options).unwrap();
+        std::fs::write(&file, "hook").unwrap();
+        assert!(chat_options(&options).unwrap_err().to_string().contains("`chatops.channel_files.ops`"));
+        std::fs::write(&file, "https://chat.example.org/hook\n").unwrap();
+        assert_eq!(chat_options(&options).unwrap().channels["ops"].reveal(), "https://chat.example.org/hook");
+    }
 
     #[test]
     fn services_need_their_options() {

@@ -1,9 +1,9 @@
 //! The node's place in a cluster, and its roles.
 
-use std::net::SocketAddr;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
-use model::Secret;
+use model::{ConfigDuration, Secret};
 use serde::{Deserialize, Serialize};
 
 /// A role of a node. A node on its own has them all.
@@ -60,18 +60,40 @@ pub struct Cluster {
     pub ca_file: Option<PathBuf>,
     pub cert_file: Option<PathBuf>,
     pub key_file: Option<PathBuf>,
-    /// The authority's key, on nodes that may admit others by token.
+    /// The authority's key, on nodes that may admit others by token, or that issue their own certificate.
     pub ca_key_file: Option<PathBuf>,
     /// Token that admits this node if it has no certificate yet (`squall cluster token`).
     pub join_token: Option<Secret>,
     pub join_token_file: Option<PathBuf>,
     /// Maximum number of voters; nodes that join later become voters up to this number.
     pub max_voters: u32,
+    /// The node leaves the group when it stops, and joins as a new member at each start.
+    pub ephemeral: bool,
+    /// Time without contact after which the leader removes this node, if it is ephemeral.
+    pub ephemeral_timeout: ConfigDuration,
 }
 
 impl Cluster {
     /// Returns `true` if the node is part of a cluster.
     pub const fn is_on(&self) -> bool {
         self.listen.is_some()
+    }
+
+    pub const fn has_join_token(&self) -> bool {
+        self.join_token.is_some() || self.join_token_file.is_some()
+    }
+
+    /// Returns `true` if the node issues its own certificate.
+    pub const fn is_self_issued(&self) -> bool {
+        self.ca_key_file.is_some() && self.cert_file.is_none() && !self.has_join_token()
+    }
+
+    /// Returns `advertise`, with brackets around an IPv6 address: `$(POD_IP):7300` has none.
+    pub fn advertised(&self) -> Option<String> {
+        let address = self.advertise.as_deref()?;
+        Some(match address.rsplit_once(':') {
+            Some((host, port)) if host.parse::<Ipv6Addr>().is_ok() => format!("[{host}]:{port}"),
+            _ => address.to_owned(),
+        })
     }
 }

@@ -27,6 +27,7 @@ pub fn load(file: Option<&Path>) -> Result<Config, ConfigError> {
     }
     let environment = Env::prefixed("SQUALL_")
         .filter(|key| !OTHER_VARIABLES.iter().any(|other| key.as_str().to_ascii_lowercase().starts_with(other)))
+        .filter(|key| !is_service_link(&format!("SQUALL_{}", key.as_str().to_ascii_uppercase())))
         .split("__");
     let mut sources = Sources::new(file);
     environment.iter().for_each(|(key, text)| sources.add_variable(key.as_str(), &text));
@@ -42,6 +43,14 @@ pub fn load(file: Option<&Path>) -> Result<Config, ConfigError> {
     let config = Config { sources, ..config };
     config.located(check(&config))?;
     Ok(config)
+}
+
+/// Returns `true` for a variable that Kubernetes sets for a Service whose name begins with `squall`, such as
+/// `SQUALL_PORT_8080_TCP`.
+fn is_service_link(variable: &str) -> bool {
+    let mut ends = variable.match_indices("_PORT").chain(variable.match_indices("_SERVICE_"));
+    !variable.contains("__")
+        && ends.any(|(end, _)| std::env::var_os(format!("{}_SERVICE_HOST", &variable[..end])).is_some())
 }
 
 /// Loads the configuration with this file, by default the one that packages install; `None` if there is neither.
@@ -129,7 +138,6 @@ fn explain_one(error: &figment::Error, sources: &Sources) -> String {
         // The type is right, but the number is too large or too small.
         Kind::InvalidValue(_, expected) => format!("{key}: must be {}", allowed(expected)),
         Kind::Message(text) if text == NO_ADDRESS => format!("{key}: must be {ADDRESS}"),
-        Kind::Message(text) if text == NO_IP_ADDRESS => format!("{key}: must be {IP_ADDRESS}"),
         kind => format!("{key}: {kind}"),
     }
 }
@@ -143,17 +151,14 @@ fn allowed(expected: &str) -> &str {
         "u8" => "a whole number from 0 to 255",
         "f64" => "a number",
         "socket address" => ADDRESS,
-        "IP address" => IP_ADDRESS,
         section if section.starts_with("struct ") => "a section",
         other => other,
     }
 }
 
-/// The standard library's errors for text that is not an address.
+/// The standard library's error for text that is not an address.
 const NO_ADDRESS: &str = "invalid socket address syntax";
-const NO_IP_ADDRESS: &str = "invalid IP address syntax";
 const ADDRESS: &str = "an IP address and a port, such as 127.0.0.1:8080 or [::1]:8080";
-const IP_ADDRESS: &str = "an IP address, such as 10.0.0.1 or 2001:db8::1";
 
 /// Parses an address from the command line.
 pub fn parse_address(text: &str) -> Result<SocketAddr, String> {

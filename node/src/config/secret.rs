@@ -1,5 +1,6 @@
 //! Addresses that may contain a password, and secrets that are read from files.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -95,6 +96,23 @@ pub fn read_secret(key: &str, secret: &Option<Secret>, file: &Option<PathBuf>) -
         (None, Some(path)) => read_file(&format!("{key}_file"), path).map(Some),
         (None, None) => Ok(None),
     }
+}
+
+/// Returns the named secrets of `key`, such as `chatops.channels`, with those of its files, `chatops.channel_files`.
+pub fn read_secrets(
+    key: &str,
+    secrets: &BTreeMap<String, Secret>,
+    files: &BTreeMap<String, PathBuf>,
+) -> Result<BTreeMap<String, Secret>, ConfigError> {
+    let mut all = secrets.clone();
+    for (name, file) in files {
+        let file_key = format!("{}_files.{name}", key.trim_end_matches('s'));
+        if all.contains_key(name) {
+            return Err(ConfigError::key(&file_key, format!("can't be combined with the same name in `{key}`")));
+        }
+        all.insert(name.clone(), Secret::new(read_file(&file_key, file)?));
+    }
+    Ok(all)
 }
 
 /// Returns user and password if they are not part of the URL. Either one alone is an error.

@@ -64,9 +64,15 @@ impl RunAs {
         let existing =
             |paths: &[&'static str]| paths.iter().copied().find(|path| Path::new(path).try_exists().unwrap_or(false));
         let is_own = wanted.as_ref().is_some_and(SystemUser::is_own);
+        let is_root = nix::unistd::geteuid().is_root();
+        let mut switch_to = wanted.filter(|_| !is_own);
+        if switch_to.is_some() && !is_root && !required && rustix::thread::no_new_privs().unwrap_or(false) {
+            tracing::warn!(system_user, "shell actions run as the node's own user: NoNewPrivileges rules out sudo");
+            switch_to = None;
+        }
         Self {
-            is_root: nix::unistd::geteuid().is_root(),
-            switch_to: wanted.filter(|_| !is_own),
+            is_root,
+            switch_to,
             sudo: existing(&["/usr/bin/sudo", "/bin/sudo", "/usr/local/bin/sudo"]),
             bash: existing(&["/bin/bash", "/usr/bin/bash"]).filter(|_| !is_own),
             is_required: required,

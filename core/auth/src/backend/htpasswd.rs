@@ -1,7 +1,7 @@
 //! Authentication against an Apache htpasswd file.
 
 use std::collections::HashSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,6 +24,8 @@ const MAX_CONCURRENT_HASHES: usize = 2;
 #[derive(Debug)]
 pub struct HtpasswdBackend {
     path: PathBuf,
+    /// A user whose line comes from another file, unless this one has the user too.
+    extra_user: Option<(String, PathBuf)>,
     hashers: Arc<Semaphore>,
     /// Results of checks, by the keyed digests of user, hash and password.
     checked: TtlCache<[u8; 32], bool>,
@@ -38,12 +40,19 @@ impl HtpasswdBackend {
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self {
             path: path.into(),
+            extra_user: None,
             hashers: Arc::new(Semaphore::new(MAX_CONCURRENT_HASHES)),
             checked: TtlCache::new(MAX_CACHED_PASSWORDS, CHECKED_PASSWORD_TTL),
             key: rand::random(),
             reported: Mutex::default(),
             verify,
         }
+    }
+
+    /// Adds one user of another file.
+    #[must_use]
+    pub fn with_user_from(self, user: &str, path: PathBuf) -> Self {
+        Self { extra_user: Some((user.to_owned(), path)), ..self }
     }
 
     /// Formats a line for the file, with a bcrypt hash at Apache's default cost.
@@ -55,14 +64,18 @@ impl HtpasswdBackend {
     /// Reads the file, and logs its unusable lines once for each content. A line in another encoding doesn't lock out
     /// the users of the other lines.
     async fn read(&self) -> Result<String> {
-        let bytes = tokio::fs::read(&self.path).await;
-        let bytes = bytes.map_err(|error| BackendError(format!("{}: {error}", self.path.display())))?;
-        let text = String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned();
+        let text = read_text(&self.path).await?;
         let digest: [u8; 32] = Sha256::digest(&text).into();
         if std::mem::replace(&mut *self.reported.lock(), digest) != digest {
             for (line, problem) in problems(&text) {
                 tracing::warn!(file = %self.path.display(), line, problem, "invalid line in the password file");
             }
+        }
+        if let Some((user, path)) = &self.extra_user
+            && find(&text, user).is_none()
+            && let Some(hash) = find(&read_text(path).await?, user)
+        {
+            return Ok(format!("{text}\n{user}:{hash}\n"));
         }
         Ok(text)
     }
@@ -113,6 +126,11 @@ impl AuthBackend for HtpasswdBackend {
         let known: HashSet<&str> = lines(&text).map(|(name, _)| name).collect();
         Ok(Some(users.iter().filter(|user| known.contains(user.as_str())).cloned().collect()))
     }
+}
+
+async fn read_text(path: &Path) -> Result<String> {
+    let bytes = tokio::fs::read(path).await.map_err(|error| BackendError(format!("{}: {error}", path.display())))?;
+    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
 }
 
 /// Returns the number of each unusable line, and why it is unusable.

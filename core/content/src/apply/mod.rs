@@ -8,7 +8,7 @@ mod lease;
 mod plan;
 mod rollback;
 mod settings;
-mod switches;
+pub(crate) mod switches;
 mod transaction;
 mod validation;
 mod worker;

@@ -81,6 +81,8 @@ fn judge_node(node: &ClusterNode, now: Timestamp) -> Vec<Finding> {
             findings.push(Finding::failure("nodes", text, "See docs/operations/recovery.md."));
         } else if dependency.name == "python" {
             findings.push(Finding::warning("python", text, "Install Python there, and restart the node."));
+        } else if dependency.name == crate::mounted::TOPIC && dependency.detail != "ok" {
+            findings.push(Finding::warning("files", text, "That node's log has the reasons."));
         } else if dependency.name == "limits" {
             let advice =
                 "See \"Resource limits need control groups\" in docs/reference/configuration.md, and restart the node.";

@@ -1,0 +1,122 @@
+//! Stores the configurations and overrides that a node finds in read-only directories, such as mounted ConfigMaps.
+
+use std::path::Path;
+
+use domain::{DomainError, Result, Services};
+use model::overrides::{GLOBAL, OverrideValues};
+use model::{Config, ConfigSchema, Id, Object, Pack, PackOverrides};
+use store::{Query, StoreExt};
+
+use crate::apply::has_uncommitted_changes;
+use crate::apply::switches::{self, Declared};
+use crate::install::edit;
+use crate::install::error::blocking;
+use crate::overrides::{Overrides, stored};
+use crate::pack_dir::{PackDir, is_pack_ref, read_object};
+use crate::upsert::upsert;
+use crate::{Kind, checks, configure};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FileOutcome {
+    Applied,
+    /// The file has to be applied again, for this reason.
+    Waiting(&'static str),
+}
+
+/// A rollback would undo what is stored meanwhile.
+const DURING_APPLY: FileOutcome = FileOutcome::Waiting("`st2 apply` is running");
+
+async fn read(pack: &str, file: &Path) -> Result<Object> {
+    if pack != GLOBAL && !is_pack_ref(pack) {
+        return Err(DomainError::Invalid(format!("\"{pack}\" is not a valid pack name")));
+    }
+    let file = file.to_owned();
+    blocking(move || Ok(budget::compute_blocking(|| read_object(&file)))).await?.map_err(DomainError::Invalid)
+}
+
+/// Replaces a pack's configuration with the content of a file.
+pub async fn apply_config(services: &Services, pack: &str, file: &Path) -> Result<FileOutcome> {
+    let values = read(pack, file).await?;
+    // Without the pack's schema, the API couldn't mask the secrets.
+    if services.store.count_all::<Pack>(&Query::eq("ref", pack)).await? == 0 {
+        return Ok(FileOutcome::Waiting("the pack isn't installed"));
+    }
+    if has_uncommitted_changes(services).await? {
+        return Ok(DURING_APPLY);
+    }
+    let query = Query::eq("pack", pack);
+    let schema = services.store.find_first::<ConfigSchema>(&query).await?.map(|schema| schema.doc.attributes);
+    let complete = checks::config_values(&schema.unwrap_or_default(), &values, pack, &format!("{pack}.yaml"));
+    let complete = complete.map_err(|error| DomainError::Invalid(without_value(&error.to_string())))?;
+    // Registering a pack adds the schema's defaults to its stored values, which is no change.
+    let has_defaults = services.store.find_first::<Config>(&query).await?.is_some_and(|old| old.values == complete);
+    configure(services, pack, if has_defaults { complete } else { values }, None).await?;
+    Ok(FileOutcome::Applied)
+}
+
+/// Removes the rejected value from a validation error, which is logged. It may be a secret.
+fn without_value(error: &str) -> String {
+    let Some((place, reason)) = error.split_once(".yaml): ") else { return error.to_owned() };
+    match reason.rsplit_once(" is not ") {
+        _ if reason.ends_with("is a required property") || reason.contains("\"decrypt_kv\"") => error.to_owned(),
+        Some((_, rule)) if rule.starts_with("of type ") || rule.starts_with("one of ") => {
+            format!("{place}.yaml): the value is not {rule}")
+        }
+        _ => format!("{place}.yaml): the value doesn't match the schema"),
+    }
+}
+
+/// Replaces the overrides of a pack, or the global ones, and enables or disables the resources that this affects.
+/// Without a file, it removes them.
+pub async fn apply_overrides(services: &Services, pack: &str, file: Option<&Path>) -> Result<FileOutcome> {
+    let content = match file {
+        Some(file) => read(pack, file).await?,
+        None => Object::new(),
+    };
+    let values: OverrideValues =
+        serde_json::from_value(content.into()).map_err(|error| DomainError::Invalid(error.to_string()))?;
+    if pack == GLOBAL && Overrides::new(OverrideValues::default(), values.clone()).exceptions().next().is_some() {
+        return Err(DomainError::Invalid("exceptions belong in the file of their pack".to_owned()));
+    }
+    if has_uncommitted_changes(services).await? {
+        return Ok(DURING_APPLY);
+    }
+    let former = stored(services, pack).await?.unwrap_or_default();
+    if former == values {
+        return Ok(FileOutcome::Applied);
+    }
+    let affected = if pack == GLOBAL { Query::all() } else { Query::eq("ref", pack) };
+    for installed in services.store.find_all::<Pack>(&affected).await? {
+        let name = installed.reference.as_str();
+        let unchanged = stored(services, if pack == GLOBAL { name } else { GLOBAL }).await?.unwrap_or_default();
+        let [before, after] = [&former, &values].map(|changed| match pack {
+            GLOBAL => Overrides::new(changed.clone(), unchanged.clone()),
+            _ => Overrides::new(unchanged.clone(), changed.clone()),
+        });
+        switch_resources(services, name, &before, &after).await?;
+    }
+    // Stored last, so that an interrupted attempt is repeated.
+    let overrides = PackOverrides { id: Id::fresh(services.now()), pack: pack.to_owned(), values };
+    upsert(services, &Query::eq("pack", pack), overrides).await?;
+    Ok(FileOutcome::Applied)
+}
+
+/// Enables or disables the resources whose override changes. The others keep the state that users gave them.
+async fn switch_resources(services: &Services, pack: &str, before: &Overrides, after: &Overrides) -> Result<()> {
+    let Some(path) = edit::directory(services, pack).await? else {
+        tracing::warn!(pack, "this node lacks the pack's files; its overrides apply from its next registration");
+        return Ok(());
+    };
+    let declared = Declared::read(PackDir { name: pack.to_owned(), path }).await?;
+    for (kind, name) in after.exceptions().filter(|(kind, name)| declared.get(*kind, name).is_none()) {
+        tracing::warn!(pack, kind = kind.name(), name, "an override names a resource that the pack doesn't define");
+    }
+    let states = switches::stored_states(services, pack).await?;
+    for switch in switches::compare(pack, &states, (&declared, before), (&declared, after)).changed {
+        let is_affected = |kind| before.enabled(kind, &switch.name) != after.enabled(kind, &switch.name);
+        if Kind::parse(&switch.kind).is_some_and(is_affected) {
+            switches::set(services, &switch).await?;
+        }
+    }
+    Ok(())
+}
