@@ -62,7 +62,7 @@ impl Handler for TryRules {
         let trials = match (rule, reference, instance) {
             (Some(_), Some(_), _) => Err(ApiError::bad_request("Specify a \"rule\" or the \"ref\" of one, not both.")),
             (Some(rule), None, instance) => Box::pin(try_draft(&ctx, &rule.0, instance, options)).await,
-            (None, Some(reference), instance) => try_stored(&ctx, &reference, instance, options).await,
+            (None, Some(reference), instance) => Box::pin(try_stored(&ctx, &reference, instance, options)).await,
             (None, None, Some(instance)) => try_all(&ctx, &instance, options).await,
             (None, None, None) => {
                 Err(ApiError::bad_request("Specify a \"rule\", a \"ref\" or a \"trigger_instance\"."))
