@@ -33,7 +33,9 @@ impl Handler for UpdatePackFiles {
         let changes = parse(body.files.unwrap_or_default())?;
         let revision = body.revision.map(|text| text.parse::<Id>()).transpose();
         let revision = revision.map_err(|error| ApiError::bad_request(error).field("revision"))?;
-        let draft = edit::begin(ctx.services(), name).await?;
+        let mut draft = edit::begin(ctx.services(), name).await?;
+        let keep_removed = body.keep_removed == Some(true);
+        let lease = draft.as_mut().map(|draft| draft.begin_registration(ctx.services(), keep_removed));
         check_version(&ctx, name).await?;
         let mut warnings = Vec::new();
         let changed = match (draft, revision) {
@@ -46,8 +48,11 @@ impl Handler for UpdatePackFiles {
         };
         let kinds = changed.only.as_ref().map(|paths| Kind::of_files(paths.iter().map(String::as_str)));
         let request = RegisterRequest { packs: Some(vec![name.to_owned()]), kinds, fail_on_failure: false };
-        let options = RegisterOptions { keep_removed: body.keep_removed == Some(true), ..RegisterOptions::default() };
+        let options = RegisterOptions { keep_removed, ..RegisterOptions::default() };
         let counts = register::register_changes(ctx.services(), &request, &options, &changed).await?;
+        if let Some(lease) = &lease {
+            edit::end_registration(ctx.services(), name, lease).await?;
+        }
         // Sensors check their code.
         ctx.publish_change::<Pack>(pack.id);
         tracing::info!(pack = name, user = ctx.identity.user, files = changes.len(), "files of the pack were changed");
