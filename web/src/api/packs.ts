@@ -50,6 +50,15 @@ export function updateOf(ref: string): Installation {
   return { packs: [`squall://packs/${ref}`] };
 }
 
+/** Fixes an update to the commit that its plan shows, because a branch may move while the plan is read. */
+export function asPlanned(installation: Installation, plans: PackPlan[]): Installation {
+  const packs = installation.packs.map(source => {
+    const commit = plans.find(plan => updateOf(plan.pack).packs.includes(source))?.commit;
+    return commit ? `${source}@${commit}` : source;
+  });
+  return { ...installation, packs };
+}
+
 export function rollbackOf(ref: string, revision: string): Installation {
   return { packs: [`squall://packs/${ref}/${revision}`], skip_dependencies: true };
 }
@@ -120,13 +129,18 @@ export async function listRevisions(ref: string, signal?: AbortSignal): Promise<
 /** A file that differs between two revisions. */
 export type FileDifference = api.FileDifference;
 
-/** Returns the files that have changed between a revision and the current one. */
+/** Returns the files that have changed between a revision and `to`, by default the current one. */
 export function getDifferences(
   ref: string,
   revision: string,
+  to: string | undefined,
   signal?: AbortSignal,
 ): Promise<FileDifference[]> {
-  return request("GET /api/v1/packs/{ref}/revisions/{id}/diff", { path: { ref, id: revision }, signal });
+  return request("GET /api/v1/packs/{ref}/revisions/{id}/diff", {
+    path: { ref, id: revision },
+    query: { to },
+    signal,
+  });
 }
 
 export async function getConfigSchema(ref: string, signal?: AbortSignal): Promise<Schemas | null> {
@@ -171,4 +185,9 @@ export type PackSetup = api.PackSetup;
 export async function listPackSetups(signal?: AbortSignal): Promise<Map<string, PackSetup>> {
   const setups = await orMissing(request("GET /api/v1/packs/views/setup", { signal }));
   return new Map(setups?.map(setup => [setup.pack, setup]));
+}
+
+/** Returns `true` for the source of a pack that was uploaded, or created in the UI. */
+export function isUpload(source: string): boolean {
+  return source.startsWith("squall://uploads");
 }

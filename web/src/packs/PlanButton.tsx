@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { type Installation, type PackPlan, planInstallation } from "../api/packs.ts";
+import { asPlanned, type Installation, isUpload, type PackPlan, planInstallation } from "../api/packs.ts";
 import type { Group } from "../status/status.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { FileDifferences } from "./FileDifferences.tsx";
@@ -10,6 +10,8 @@ interface Props {
   action: "Update" | "Roll back";
   pack: string;
   installation: Installation;
+  /** Shown above the plan. */
+  children?: ReactNode;
 }
 
 /** Shows what an update or a rollback would change, and then applies it. */
@@ -30,7 +32,13 @@ export function PlanButton(props: Props): ReactNode {
   );
 }
 
-function PlanDialog({ action, pack, installation, onClose }: Props & { onClose: () => void }): ReactNode {
+function PlanDialog({
+  action,
+  pack,
+  installation,
+  children,
+  onClose,
+}: Props & { onClose: () => void }): ReactNode {
   const plans = useQuery({
     queryKey: ["plan", installation],
     queryFn: ({ signal }) => planInstallation(installation, signal),
@@ -43,6 +51,7 @@ function PlanDialog({ action, pack, installation, onClose }: Props & { onClose: 
   const error = plans.error ?? installing.error;
   return (
     <Dialog title={`${action} ${pack}?`} onClose={onClose}>
+      {children}
       {plans.isPending && <p role="status">Fetching and checking the pack…</p>}
       {plans.data?.map(plan => (
         <Plan key={plan.pack} plan={plan} />
@@ -61,7 +70,7 @@ function PlanDialog({ action, pack, installation, onClose }: Props & { onClose: 
           type="button"
           className="button primary"
           disabled={!plans.data || installing.isPending}
-          onClick={() => installing.mutate(installation)}
+          onClick={() => installing.mutate(asPlanned(installation, plans.data ?? []))}
         >
           {action}
         </button>
@@ -99,7 +108,7 @@ function Plan({ plan }: { plan: PackPlan }): ReactNode {
         {version}
       </h2>
       <p className="quiet-text">
-        From {source}
+        From {isUpload(source) ? "stored files" : source}
         {commit && `, commit ${commit.slice(0, 8)}`}
         {pin && `, pinned to ${pin}`}
       </p>
@@ -113,7 +122,7 @@ function Plan({ plan }: { plan: PackPlan }): ReactNode {
       ))}
       {changes.length + files.length === 0 && <p>No files or resources change.</p>}
       {changes.length > 0 && <ul aria-label="Resources">{changes}</ul>}
-      {files.length > 0 && <h2>{files.length === 1 ? "1 file changes" : `${files.length} files change`}</h2>}
+      {files.length > 0 && <h2>{files.length === 1 ? "1 changed file" : `${files.length} changed files`}</h2>}
       <FileDifferences files={plan.diff ?? []} />
     </section>
   );
