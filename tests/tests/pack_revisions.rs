@@ -223,9 +223,11 @@ async fn each_event_fires_once_while_its_rule_and_action_are_renamed() -> Result
     let mut sent = 0;
     for number in 1..=4 {
         let name = format!("v{number}");
+        // Rules with flow control are enforced by other code.
+        let flow_control = if number % 2 == 1 { "key: all\n" } else { "" };
         let mut files = json!({
             "actions/say.yaml": format!("name: {name}\nrunner_type: local-shell-script\nentry_point: {name}.sh\n"),
-            "rules/order.yaml": rule(&name).replace("say", &name),
+            "rules/order.yaml": rule(&name).replace("say", &name) + flow_control,
         });
         files[format!("actions/{name}.sh")] = "#!/bin/sh\n".into();
         if number > 1 {

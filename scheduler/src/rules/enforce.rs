@@ -73,6 +73,10 @@ pub(super) async fn enforce(
         Ok(prepared) => prepared.failure.clone().map_or(Ok(prepared.execution.id), Err),
         Err(reason) => Err(reason.clone()),
     };
+    if outcome.is_err() {
+        // A pack may have replaced the rule together with its action. The event then belongs to the new rules.
+        domain::rules::require_current(services, rule).await?;
+    }
     Ok((record(services, rule, instance, None, outcome), prepared.ok()))
 }
 

@@ -81,10 +81,6 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         let cause = Cause { instance, item: None, lineage: &lineage, rule_key: None };
         let enforced =
             enforce(services, &rules, rule, cause, execution_request(services, &rule.rule, instance)).await?;
-        if enforced.0.status == EnforcementStatus::Failed {
-            // A pack may have replaced the rule together with its action. The event then belongs to the new rules.
-            domain::rules::require_current(services, &rule.rule).await?;
-        }
         if apart {
             records.extend(store_individually(services, enforced).await?);
             before.refund();

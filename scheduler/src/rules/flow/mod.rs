@@ -18,7 +18,7 @@ use domain::flow_control::events::StoredInstance;
 use domain::flow_control::lineage::Lineage;
 use expr::criteria::Element;
 use model::rule_key::EventRef;
-use model::{Id, RuleEnforcement, RuleKey, TriggerInstance, Versioned, jittered};
+use model::{Id, Resource, Rule, RuleEnforcement, RuleKey, TriggerInstance, Versioned, jittered};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
 
 use super::RulesEngine;
@@ -82,7 +82,9 @@ impl Chunk<'_> {
             before.refund();
             match attempt {
                 Ok(()) => return Ok(true),
-                Err(error @ DomainError::Store(StoreError::Stale { id, .. })) if id == self.instance.id => {
+                Err(error @ DomainError::Store(StoreError::Stale { id, collection, .. }))
+                    if id == self.instance.id || collection == Rule::COLLECTION.name =>
+                {
                     return Err(error);
                 }
                 Err(error) if is_conflict(&error) => {
