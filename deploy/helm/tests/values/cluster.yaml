@@ -8,4 +8,5 @@ postgresql:
   username: squall
   passwordSecret: {name: postgresql}
 pools:
-  dmz_1: {replicas: 1}
+  # A user that the image doesn't have, as on OpenShift.
+  dmz_1: {replicas: 1, podSecurityContext: {runAsUser: 4242, runAsGroup: 0, fsGroup: 4242}}
