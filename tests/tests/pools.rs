@@ -33,6 +33,7 @@ permission_grants:
   - {resource_uid: 'pack:zones', permission_types: [action_execute, action_view]}
   - {resource_uid: 'webhook:zone', permission_types: [webhook_all]}
   - {resource_uid: 'pool:a', permission_types: [pool_use]}
+  - {permission_types: [pack_install]}
 ";
 
 async fn start(data: &Path, settings: &[(&str, &str)]) -> Result<(Node, Api)> {
@@ -184,6 +185,19 @@ async fn users_and_authors_need_the_permission_for_a_pool() -> Result<()> {
         ("/v1/actions", json!({"name": "hers", "runner_type": "noop", "pool": "b"})),
     ] {
         expect_rejection(&ana, path, body, 403, denied).await?;
+    }
+
+    let sensor = |pool: &str| format!("class_name: Idle\nentry_point: idle.py\nenabled: false\npool: {pool}");
+    for (file, text, status) in [
+        ("pack.yaml", manifest("zones", "1.0.0", "pool: b\n"), 403),
+        ("rules/zone.yaml", rule("b").to_string(), 403),
+        ("sensors/idle.yaml", sensor("b"), 403),
+        ("sensors/idle.yaml", sensor("'{{ st2kv.system.zone }}'"), 403),
+        ("sensors/idle.yaml", sensor("a"), 200),
+    ] {
+        let body = json!({"files": {file: text, "sensors/idle.py": "class Idle: pass"}});
+        let reply = ana.call(Method::PUT, "/v1/packs/zones/files", Some(&body)).await?;
+        assert!(reply.status == status && (status == 200 || reply.json["faultstring"] == denied), "{}", reply.text);
     }
 
     // What she has written gains no rights when an administrator or a rule runs it.

@@ -9,6 +9,7 @@ mod index;
 mod install;
 mod nodes;
 mod plan;
+mod pool_settings;
 pub mod revisions;
 mod transfer;
 mod update;
