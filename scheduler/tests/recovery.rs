@@ -463,6 +463,30 @@ async fn job_lost_again_is_found_before_end_of_backlog() {
     assert!(seen.len() < 400, "it had to wait for all others");
 }
 
+/// A flood keeps the queue long, and a node is lost with the job of another user.
+#[tokio::test]
+async fn job_of_a_lost_node_passes_a_flood() {
+    let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
+    let live = live(&[("n1", 1), ("n2", 1)]);
+    let role = settled_backup(&bench, session("n1", 1), &live).await;
+    let flood = bench.request("p.noop", json!({})).await;
+    for _ in 0..RecoverySettings::default().queue_below {
+        bench.services.enqueue_execution(Queue::Run, flood.clone()).await;
+    }
+    let mut request = Bench::asking("p.noop", json!({}));
+    request.context = model::ExecutionContext::of_user("ann");
+    let lost = bench.restarted().ask(request).await;
+    *live.lock() = Some(vec![session("n1", 1)]);
+    let mut jobs = bench.services.bus.consume(Queue::Schedule, 1).await.unwrap();
+    let mut seen = HashSet::new();
+    while !seen.contains(&lost.id) {
+        let delivery = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+        seen.insert(delivery.job.id());
+        delivery.ack();
+    }
+    role.stop().await;
+}
+
 /// All jobs are lost: they had no consumer when they were sent, and the bus is a new one now.
 #[tokio::test]
 async fn lost_doorbells_are_rung_again() {

@@ -25,7 +25,8 @@
 //! else.
 //!
 //! Queueing again writes nothing to the store. A document that was queued is left alone for a time that grows with each
-//! repetition, and nothing is queued while the queue in question is long: its jobs are there and only have to wait.
+//! repetition, and nothing is queued while the queue in question is long: its jobs are there and only have to wait. The
+//! exception is the time after the loss of a node (`rescue.rs`).
 //!
 //! The [dead letter handler](run_dead_letter_handler) beside it ends jobs that were delivered too often.
 
@@ -35,6 +36,7 @@ mod lost_attempts;
 mod permits;
 mod pools;
 mod reconciliation;
+mod rescue;
 mod sweep;
 mod workflows;
 

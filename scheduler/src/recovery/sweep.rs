@@ -17,6 +17,7 @@ use super::LiveSessions;
 use super::backoff::Backoff;
 use super::lost_attempts::{Decision, complete_lost_attempt, decide, is_held};
 use super::pools::check_pool;
+use super::rescue::Rescue;
 use super::workflows::{WorkflowCheck, WorkflowChecks};
 use crate::Result;
 use crate::settings::RecoverySettings;
@@ -44,6 +45,10 @@ pub(super) struct Sweep {
     checked: Option<(Vec<Session>, Instant)>,
     /// The walk over a backlog stops while enough jobs wait in its queue, and a later sweep continues it.
     backlogs: HashMap<(Queue, PoolName), Walk>,
+    /// A node was lost since the last sweep, or may have been before the first one.
+    has_lost_node: bool,
+    /// The queues whose work no walk has covered since a node was lost.
+    rescues: HashMap<(Queue, PoolName), Rescue>,
     /// The last sweep may have left work whose `check_at` has passed, because enough jobs waited in its queue.
     has_more_due: bool,
 }
@@ -88,6 +93,8 @@ impl Sweep {
             leases: LeaseObserver::default(),
             checked: None,
             backlogs: Default::default(),
+            has_lost_node: true,
+            rescues: HashMap::new(),
             has_more_due: false,
         }
     }
@@ -110,7 +117,11 @@ impl Sweep {
         let of_pools = all.iter().map(|pool| (Queue::Schedule, pool.name.clone()));
         let others = [Queue::Rules, Queue::PostRun].map(|queue| (queue, PoolName::default()));
         let reported: Vec<Queue> = Queue::ALL.into_iter().filter(|queue| self.services.backlog.take(*queue)).collect();
+        let has_lost_node = std::mem::take(&mut self.has_lost_node);
         for walk in of_pools.chain(others).filter(|(queue, _)| reported.contains(queue)) {
+            if has_lost_node {
+                self.rescues.insert(walk.clone(), Rescue::new(now));
+            }
             self.backlogs.entry(walk).or_default().is_reported = true;
         }
         for pool in all.iter() {
@@ -120,6 +131,7 @@ impl Sweep {
             } else {
                 let when_served = Walk { is_reported: true, ..Walk::default() };
                 self.backlogs.insert((Queue::Schedule, pool.name.clone()), when_served);
+                self.rescues.insert((Queue::Schedule, pool.name.clone()), Rescue::new(now));
             }
         }
         for queue in [Queue::Rules, Queue::PostRun] {
@@ -159,6 +171,7 @@ impl Sweep {
             if checked.iter().any(|session| !live.contains(session)) {
                 // Only the lost node may have known of its own jobs, and of executions that wait for a policy.
                 Queue::ALL.into_iter().for_each(|queue| self.services.backlog.report(queue));
+                self.has_lost_node = true;
             }
         }
         self.leases.begin_round();
@@ -238,7 +251,7 @@ impl Sweep {
         // Each sweep starts with the oldest: work that was enqueued before may have been lost again.
         if !self.continue_walk(queue, &mut Walk { pool: pool.clone(), ..Walk::default() }, now).await? {
             self.has_more_due = true;
-            return Ok(());
+            return self.continue_rescue(queue, pool, now).await;
         }
         let mut backlog = self.backlogs.remove(&(queue, pool.clone())).unwrap_or_default();
         if backlog.rest.is_none() && backlog.is_reported {
@@ -250,8 +263,28 @@ impl Sweep {
         };
         if !matches!(is_over, Ok(true)) || backlog.is_reported {
             self.backlogs.insert((queue, pool.clone()), backlog);
+        } else {
+            self.rescues.remove(&(queue, pool.clone()));
         }
         is_over?;
+        Ok(())
+    }
+
+    /// Reads one page of the [rescue](super::rescue) of a long queue, if there is one.
+    async fn continue_rescue(&mut self, queue: Queue, pool: &PoolName, now: Instant) -> Result<()> {
+        let key = (queue, pool.clone());
+        let Some(rescue) = self.rescues.get(&key).filter(|rescue| rescue.is_due(now)) else { return Ok(()) };
+        let walk = Walk { pool: pool.clone(), rest: rescue.rest.clone(), ..Walk::default() };
+        let (jobs, rest) = self.read_due_work(queue, &walk, self.services.now()).await?;
+        let Some(mut rescue) = self.rescues.remove(&key) else { return Ok(()) };
+        for (queue, job) in jobs {
+            let id = job.id();
+            if rescue.select(&job) && !self.enqueue(queue, job, true, now).await {
+                rescue.forget(id);
+            }
+        }
+        rescue.advance(rest, self.settings.backoff, now);
+        self.rescues.insert(key, rescue);
         Ok(())
     }
 

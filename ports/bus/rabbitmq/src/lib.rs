@@ -149,6 +149,8 @@ impl RabbitBus {
         };
         // The store has the work that is not sent by then.
         let _ = timeout(FLUSH_TIMEOUT, sending).await;
+        // The last message of events tells the others that this process holds nothing.
+        adapter.outboxes.clear();
         adapter.local.close();
         adapter.outgoing.close();
         // The connection ends once the remaining events are sent.

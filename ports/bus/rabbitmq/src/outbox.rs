@@ -12,6 +12,8 @@ use bus::{FairQueue, Job, Route};
 pub(crate) const MIN_QUOTA: usize = 8;
 /// Number of sources whose jobs are counted. Beyond it, all counts begin again.
 const MAX_COUNTED_SOURCES: usize = 16_384;
+/// Length of an outbox up to which new jobs keep their documents, which may take tens of kilobytes each.
+const MAX_HINTS: usize = 1_024;
 
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
@@ -35,6 +37,16 @@ impl Outbox {
         let is_permitted = *sent < MIN_QUOTA && !would_overtake;
         *sent += usize::from(is_permitted);
         is_permitted
+    }
+
+    pub fn hold(&mut self, mut job: Job) {
+        if self.held.len() >= MAX_HINTS {
+            match &mut job {
+                Job::Execution { hint, .. } => *hint = None,
+                Job::TriggerInstance { hint, .. } => *hint = None,
+            }
+        }
+        self.held.push_back(job.route().clone(), job);
     }
 
     /// Removes up to `quota` jobs of each source.
@@ -74,9 +86,7 @@ mod tests {
         for number in (0..20).chain(100..109) {
             let route = route(number / 100);
             if !outbox.try_bypass(&route) {
-                outbox
-                    .held
-                    .push_back(route.clone(), Job::Execution { id: Id::from_bytes([number; 12]), hint: None, route });
+                outbox.hold(Job::Execution { id: Id::from_bytes([number; 12]), hint: None, route });
             }
         }
         let numbers = |jobs: &[Job]| Vec::from_iter(jobs.iter().map(|job| job.id().as_bytes()[0]));

@@ -53,6 +53,11 @@ impl Outboxes {
         self.lengths().into_iter().map(|(to, len)| (to.routing_key(), len)).collect()
     }
 
+    /// Leaves the held jobs to recovery.
+    pub fn clear(&self) {
+        self.own.lock().clear();
+    }
+
     pub fn record_peer(&self, process: &str, counts: HeldCounts) {
         let mut peers = self.peers.lock();
         peers.retain(|other, (at, _)| other != process && at.elapsed() < PEER_COUNTS_TTL);
@@ -80,7 +85,7 @@ impl Adapter {
             if outbox.held.is_empty() {
                 self.outboxes.filled.notify_one();
             }
-            outbox.held.push_back(job.route().clone(), job);
+            outbox.hold(job);
             Ok(())
         })
     }

@@ -446,4 +446,9 @@ async fn floods_on_different_nodes_take_turns_and_are_counted() {
         delivery.ack();
         assert!(flood < 1_000, "only {other} jobs of the other source were delivered");
     }
+
+    // A node that stops hands over a last round. Recovery must not wait for the rest.
+    senders[0].handle().close().await;
+    let is_last_round = async || (200..1_000).contains(&worker.queue_len(Queue::Rules).await.unwrap());
+    eventually("only the broker's jobs are counted", is_last_round).await;
 }
