@@ -95,6 +95,8 @@ it("mutes, unmutes and resumes a rule", async () => {
   const { context, page, faults } = await visit(browser, "/rules/storms.braked", signedIn);
   await page.getByRole("button", { name: "Mute", exact: true }).click();
   const dialog = page.getByRole("dialog");
+  await dialog.getByRole("button", { name: "Mute" }).click();
+  await dialog.getByText("Enter a reason.").waitFor();
   await dialog.getByLabel("Reason").fill("New disks");
   await dialog.getByLabel("Only for this key").fill("db1");
   await dialog.getByRole("button", { name: "Mute" }).click();

@@ -283,7 +283,7 @@ it("installs a pack, changes a file and takes the change back", async () => {
   await page.getByText("1 file was edited since").click();
   await page.getByRole("list", { name: "Edited files" }).getByText("README.md (changed)").waitFor();
   await page.getByRole("link", { name: "History" }).click();
-  await page.getByRole("row", { name: /1\.0\.0.*st2admin Files edited Current/ }).waitFor();
+  await page.getByRole("row", { name: /1\.0\.0.*st2admin Files edited: README\.md Current/ }).waitFor();
   await page.getByRole("link", { name: "Compare with current" }).click();
   await page.getByRole("region", { name: "Changes" }).getByText("Second").waitFor();
   await checkAccessibility(page);
@@ -328,11 +328,11 @@ it("creates a pack, which then can hold rules", async () => {
   };
   await create("acme");
   await dialog.getByRole("alert").getByText("exists").waitFor();
-  await create("fresh");
+  await create("Fresh");
   await page.getByText("No actions or rules yet").waitFor();
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Rules" }).click();
   await page.getByRole("link", { name: "New rule" }).first().click();
-  await page.getByRole("combobox", { name: "Pack" }).selectOption("fresh");
+  await expect.poll(() => page.getByRole("combobox", { name: "Pack" }).inputValue()).toBe("fresh");
   expect(faults).toEqual([]);
   await context.close();
 });

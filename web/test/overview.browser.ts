@@ -76,6 +76,8 @@ it("writes the demo's alert rule in the form, and shows its webhook's deliveries
   await page.getByRole("combobox", { name: "Pack" }).selectOption("demo");
   await page.getByLabel("Description").fill(demo.description);
   await region("When").getByLabel(/^url/).fill("demo/alerts");
+  // A draft survives a reload before it has an action.
+  await page.reload();
   await page.getByText("Flow control").click();
   await page.getByLabel("For each item of").fill("trigger.body.alerts");
   await page.getByLabel("Key", { exact: true }).fill("{{ item.labels.instance }}");
@@ -112,9 +114,11 @@ it("writes the demo's alert rule in the form, and shows its webhook's deliveries
   for (const text of [`${pages.base}/api/v1/webhooks/demo/alerts`, "demo.disk_full", "2 executions"])
     await region("demo/alerts").getByText(text).waitFor();
   for (const text of ["GitHub", "No rule uses this URL"]) await region("pushes").getByText(text).waitFor();
+  await call(api, "POST", "/webhooks/demo/alerts", { status: "firing", alerts });
+  await region("demo/alerts").getByText("Suppressed").waitFor();
   await checkLayouts("webhooks");
   await page.getByRole("link", { name: "View all deliveries" }).click();
-  await page.getByRole("link", { name: "Webhook: demo/alerts" }).click();
+  await page.getByRole("link", { name: "Webhook: demo/alerts" }).first().click();
   await page.getByRole("heading", { name: "Webhook: demo/alerts" }).waitFor();
 });
 
@@ -128,7 +132,17 @@ it("shows what needs a person on the start page", async () => {
   await call(api, "POST", "/executions", { action: "core.noop", delay: 3_600_000 });
   await call(api, "POST", "/rulemutes", { pack: "demo", duration: "2h", reason: "Replacing disks" });
   await call(api, "PUT", "/sensortypes/acme.Watch", { enabled: true });
+  const trigger = { type: "core.st2.webhook", parameters: { url: "keyed" } };
+  const rule = { pack: "acme", name: "keyed", enabled: true, trigger, key: "{{ trigger.body.host }}" };
+  await call(api, "POST", "/rules", { ...rule, action: { ref: "core.noop" } });
+  await call(api, "POST", "/webhooks/keyed", { name: "web1" });
+  await expect.poll(() => call(api, "GET", "/ruleenforcements?rule_ref=acme.keyed")).toHaveLength(1);
   await page.goto("/");
+  await region("Rules")
+    .getByRole("listitem")
+    .filter({ hasText: "acme.keyed" })
+    .getByText("1 failure")
+    .waitFor();
   await region("Last 24 hours").getByRole("link", { name: "3 Failed" }).waitFor();
   await region("Needs approval").getByRole("link", { name: "Fail over the orders database?" }).waitFor();
   await region("Workload").getByRole("link", { name: "Delayed 1" }).waitFor();

@@ -175,3 +175,17 @@ export function listEnforcements(
 ): Promise<api.RuleEnforcement[]> {
   return request("GET /api/v1/ruleenforcements", { query: { rule_ref: rule, limit }, signal });
 }
+
+export const MAX_FAILED_ENFORCEMENTS = 100;
+
+/** Returns the latest enforcements that have failed since a moment, newest first. */
+export function listFailedEnforcements(since: number, signal?: AbortSignal): Promise<api.RuleEnforcement[]> {
+  return request("GET /api/v1/ruleenforcements", {
+    query: {
+      status: "failed",
+      enforced_at_gt: new Date(since).toISOString(),
+      limit: MAX_FAILED_ENFORCEMENTS,
+    },
+    signal,
+  });
+}

@@ -37,7 +37,11 @@ export function DecisionForm({ inquiry }: { inquiry: Inquiry }): ReactNode {
   if (inquiry.may_answer === false) {
     const needsAnother = inquiry.approval?.allow_requester === false;
     return (
-      <p>You can't approve or reject this.{needsAnother && " It needs someone other than the requester."}</p>
+      <p>
+        You can't approve or reject this. It needs someone {needsAnother && "other than the requester "}who
+        has the <code>inquiry_respond</code> permission
+        {inquiry.users.length + inquiry.roles.length > 0 && " and is assigned to it"}.
+      </p>
     );
   }
   return (

@@ -40,7 +40,7 @@ export function Failures(): ReactNode {
   return (
     <>
       <LoadState of={[failures]} />
-      {rows?.length === 0 && <p className="quiet-text">No failures in the last 24 hours.</p>}
+      {rows?.length === 0 && <p className="quiet-text">No failed executions in the last 24 hours.</p>}
       <ShortList>
         {groupByCause(rows ?? []).map(({ key, latest, count }) => (
           <li key={key}>

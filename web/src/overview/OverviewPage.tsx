@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import { Activity } from "./Activity.tsx";
 import { Failures, RECENT_FAILURES } from "./Failures.tsx";
 import { Panel } from "./Panel.tsx";
+import { RuleFailures } from "./RuleFailures.tsx";
 import { Approvals, BrakedRules, ClusterHealth, DownSensors, Workload } from "./summaries.tsx";
 import "./overview.css";
 
@@ -52,6 +53,7 @@ export function OverviewPage(): ReactNode {
           <Workload />
         </Panel>
         <Panel title="Rules" permission="rule_list" link={<Link to="/rules">View rules</Link>}>
+          <RuleFailures />
           <BrakedRules />
         </Panel>
         <Panel title="Sensors" permission="sensor_type_list" link={<Link to="/sensors">View sensors</Link>}>

@@ -17,6 +17,8 @@ import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { keptValues } from "./config.ts";
 import { configQuery, packSetupsQuery } from "./queries.ts";
 
+const SECRET_REFERENCE = `\${secret:vault:secret/jira#token}`;
+
 /** The form for a pack's configuration, made from its schema. */
 export function Configuration({ pack }: { pack: string }): ReactNode {
   const config = useQuery(configQuery(pack));
@@ -67,6 +69,7 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
       <ParameterForm
         fields={fields}
         initial={stored.values}
+        takesExpressions
         keptAs={`config ${pack}`}
         submit="Save configuration"
         isPending={saving.isPending}
@@ -85,7 +88,8 @@ function Form({ pack, schema, stored, onSaved }: FormProps): ReactNode {
         )}
       />
       <p className="quiet-text">
-        A value can be an expression such as <code>{"{{ st2kv.system.token | decrypt_kv }}"}</code>.
+        A value can be an expression such as <code>{"{{ st2kv.system.token | decrypt_kv }}"}</code>, or a
+        reference to an external secret such as <code>{SECRET_REFERENCE}</code>.
       </p>
       {isOvertaken(saving.error) && (
         <Conflict

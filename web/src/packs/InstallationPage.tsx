@@ -58,7 +58,7 @@ export function InstallationPage(): ReactNode {
         </p>
       )}
       {installWarnings(result.data).map(warning => (
-        <p key={warning} role="alert">
+        <p key={warning} className="callout">
           {warning}
         </p>
       ))}
@@ -70,6 +70,11 @@ export function InstallationPage(): ReactNode {
               {pack}
             </Link>
           </h2>
+          <p>
+            <Link to="/packs/$ref" params={{ ref: pack }} search={{ show: "revisions" }}>
+              View history or roll back
+            </Link>
+          </p>
           <PackNodes pack={pack} />
           <Configuration pack={pack} />
         </section>

@@ -4,6 +4,7 @@ import { createPack } from "../api/packs.ts";
 import { useCan } from "../permissions.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 import { TextField } from "../ui/TextField.tsx";
+import { setPreferredPack } from "./preferredPack.ts";
 import { reloadPack } from "./queries.ts";
 
 interface Props {
@@ -31,6 +32,7 @@ function NewPackDialog({ onCreated, onClose }: Props & { onClose: () => void }):
   const creating = useMutation({
     mutationFn: () => createPack(name.trim(), description.trim() || undefined),
     onSuccess: async ({ ref }) => {
+      setPreferredPack(ref);
       await reloadPack(client, ref);
       onClose();
       onCreated(ref);
@@ -49,7 +51,7 @@ function NewPackDialog({ onCreated, onClose }: Props & { onClose: () => void }):
           required
           placeholder="Lowercase letters, digits and underscores"
           value={name}
-          onChange={setName}
+          onChange={text => setName(text.toLowerCase().replace(/[ -]/g, "_"))}
         />
         <TextField label="Description (optional)" value={description} onChange={setDescription} />
         {creating.error && <p role="alert">{creating.error.message}</p>}

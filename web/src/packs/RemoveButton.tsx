@@ -6,6 +6,7 @@ import { useCan } from "../permissions.ts";
 import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Failure } from "../ui/Notice.tsx";
+import { preferredPack, setPreferredPack } from "./preferredPack.ts";
 import { SYSTEM_PACKS } from "./state.ts";
 
 /** Removes a pack, after it has named what would fail without it. */
@@ -16,7 +17,10 @@ export function RemoveButton({ pack }: { pack: string }): ReactNode {
   const [key, setKey] = useState(randomName);
   const removing = useMutation({
     mutationFn: () => removePack(pack, key),
-    onSuccess: id => navigate({ to: "/executions/$id", params: { id } }),
+    onSuccess: id => {
+      if (preferredPack() === pack) setPreferredPack(null);
+      return navigate({ to: "/executions/$id", params: { id } });
+    },
     onError: () => setKey(randomName()),
   });
   if (!canRemove || SYSTEM_PACKS.has(pack)) return null;

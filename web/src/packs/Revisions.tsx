@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { type Revision, rollbackOf } from "../api/packs.ts";
+import { isUpload, type Revision, rollbackOf } from "../api/packs.ts";
 import { useCan } from "../permissions.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
@@ -40,7 +40,7 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
           </tr>
         </thead>
         <tbody>
-          {revisions.data.map(revision => (
+          {revisions.data.map((revision, index) => (
             <tr key={revision.active_since}>
               <td data-label="Version">
                 <b>{revision.version}</b>{" "}
@@ -50,7 +50,12 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
                 <Time at={Date.parse(revision.active_since)} />
               </td>
               <td data-label="Author">{revision.user}</td>
-              <td data-label="Change">{changeOf(revision)}</td>
+              <td data-label="Change">
+                <span>
+                  {changeOf(revision)}
+                  <EditedFiles pack={pack} revision={revision} previous={revisions.data[index + 1]} />
+                </span>
+              </td>
               <td>
                 {revision.replaced_at ? (
                   <div className="buttons">
@@ -63,11 +68,12 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
                       Compare with current
                     </Link>
                     {canChange && (
-                      <PlanButton
-                        action="Roll back"
-                        pack={pack}
-                        installation={rollbackOf(pack, revision.id)}
-                      />
+                      <PlanButton action="Roll back" pack={pack} installation={rollbackOf(pack, revision.id)}>
+                        <p>
+                          Restores the revision deployed <Time at={Date.parse(revision.active_since)} />
+                          {revision.user && ` by ${revision.user}`}.
+                        </p>
+                      </PlanButton>
                     )}
                   </div>
                 ) : (
@@ -88,7 +94,28 @@ export function Revisions({ pack, selected }: { pack: string; selected: string |
 function changeOf({ cause, changed, source, pin }: Revision): string {
   if (cause === "rollback") return "Rolled back";
   if (cause ? cause === "edit" : changed) return "Files edited";
+  if (isUpload(source)) return "Created or uploaded";
   return `Installed from ${source}${pin ? `, pinned to ${pin}` : ""}`;
+}
+
+const MAX_NAMED_FILES = 3;
+
+interface EditedProps {
+  pack: string;
+  revision: Revision;
+  previous: Revision | undefined;
+}
+
+/** Names the files in which an edit differs from the previous revision in the list. */
+function EditedFiles({ pack, revision, previous }: EditedProps): ReactNode {
+  const { data: files = [] } = useQuery({
+    ...differencesQuery(pack, previous?.id ?? "", revision.id),
+    enabled: revision.cause === "edit" && previous !== undefined,
+  });
+  if (files.length === 0) return null;
+  const names = files.slice(0, MAX_NAMED_FILES).map(file => file.path);
+  const more = files.length - names.length;
+  return `: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 function Differences({ pack, revision }: { pack: string; revision: Revision }): ReactNode {

@@ -108,10 +108,10 @@ export const fileQuery = (ref: string, path: string) =>
 export const revisionsQuery = (ref: string) =>
   queryOptions({ queryKey: ["pack revisions", ref], queryFn: ({ signal }) => listRevisions(ref, signal) });
 
-export const differencesQuery = (ref: string, revision: string) =>
+export const differencesQuery = (ref: string, revision: string, to?: string) =>
   queryOptions({
-    queryKey: ["pack differences", ref, revision],
-    queryFn: ({ signal }) => getDifferences(ref, revision, signal),
+    queryKey: ["pack differences", ref, revision, to],
+    queryFn: ({ signal }) => getDifferences(ref, revision, to, signal),
   });
 
 export const driftQuery = (ref: string) =>

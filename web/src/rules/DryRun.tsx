@@ -74,6 +74,13 @@ export function Outlook({ trials }: { trials: Trial[] }): ReactNode {
 }
 
 function Fault({ error, retry }: { error: Error; retry: () => void }): ReactNode {
+  const missing = /^'(\w+)' is a required property/.exec(error.message)?.[1];
+  if (missing)
+    return (
+      <p>
+        Fill in <code>{missing}</code> to test the rule against recent events.
+      </p>
+    );
   // What is wrong with the rule is for its author to read, not to try again.
   if (error instanceof ApiError && error.status === 400) return <p role="alert">{error.message}</p>;
   if (error instanceof ApiError && error.status === 404) {

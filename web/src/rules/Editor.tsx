@@ -68,6 +68,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
     setDraft(next);
     // Until the action is known, nobody can tell which of its parameters are secret.
     if (action) keepDraft(next, fieldsOf(action.parameters, action.own));
+    else if (Object.keys(namedParameters(rule.action.parameters)).length === 0) keepDraft(next, []);
   };
   const change = (changed: Partial<Rule>): void => setRule({ ...rule, ...changed });
   const replace = (next: Draft): void => {

@@ -3,6 +3,7 @@ import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useMemo } from "react";
 import { getTrigger } from "../api/events.ts";
 import type { Version } from "../api/rules.ts";
+import { preferredPack } from "../packs/preferredPack.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { newRule } from "./draft.ts";
 import { Editor } from "./Editor.tsx";
@@ -43,7 +44,7 @@ export function NewRulePage(): ReactNode {
   });
   const stored = useMemo((): Version => {
     const { type = "", parameters = {} } = trigger.data ?? {};
-    return { rule: { ...newRule("default"), trigger: { type, parameters } }, tag: null };
+    return { rule: { ...newRule(preferredPack()), trigger: { type, parameters } }, tag: null };
   }, [trigger.data]);
   if (trigger.error) return <Failure error={trigger.error} retry={trigger.refetch} />;
   if (trigger.isPending) return <Skeleton />;

@@ -1,4 +1,5 @@
 import { type ReactNode, useState } from "react";
+import { preferredPack } from "../packs/preferredPack.ts";
 import { usePacksFor } from "../packs/usePacksFor.ts";
 import { Dialog } from "../ui/Dialog.tsx";
 
@@ -16,7 +17,7 @@ interface Props {
 export function NameDialog(props: Props): ReactNode {
   const { title, submit, isPending, error, onSubmit, onClose } = props;
   const packs = usePacksFor("action");
-  const [pack, setPack] = useState("default");
+  const [pack, setPack] = useState(preferredPack);
   const [name, setName] = useState(props.name);
   return (
     <Dialog title={title} onClose={onClose}>

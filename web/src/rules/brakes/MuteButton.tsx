@@ -25,7 +25,10 @@ function MuteDialog({ rule, onClose }: { rule: Rule; onClose: () => void }): Rea
   const [reason, setReason] = useState("");
   const [key, setKey] = useState("");
   const muting = useMutation({
-    mutationFn: () => createMute({ rule: rule.ref, duration, reason, key: key || undefined }),
+    mutationFn: async () => {
+      if (!reason.trim()) throw new Error("Enter a reason.");
+      await createMute({ rule: rule.ref, duration, reason, key: key || undefined });
+    },
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: BRAKES_KEY });
       onClose();
@@ -43,7 +46,7 @@ function MuteDialog({ rule, onClose }: { rule: Rule; onClose: () => void }): Rea
     >
       <p>Its events are recorded, but start no executions.</p>
       <TextField label="Duration" placeholder="30m, 2h or 1d" value={duration} onChange={setDuration} />
-      <TextField label="Reason" value={reason} onChange={setReason} />
+      <TextField label="Reason (required)" required value={reason} onChange={setReason} />
       {rule.key && (
         <TextField label="Only for this key" placeholder="All keys" value={key} onChange={setKey} />
       )}
