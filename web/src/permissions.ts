@@ -32,6 +32,7 @@ const GENERAL = [
   "policy_create",
   "policy_list",
   "policy_type_list",
+  "pool_list",
   "rule_enforcement_list",
   "rule_list",
   "sensor_type_list",

@@ -104,6 +104,8 @@ it("links the approvals of items from every workflow above them", async () => {
         .allTextContents()
     ).sort();
   await expect.poll(titles).toEqual(["Reboot db1?", "Reboot db2?"]);
+  await form.waitFor();
+  await page.getByRole("button", { name: "Resume" }).waitFor({ state: "detached" });
   await picture(page, "nested-approvals");
   for (const action of ["acme.reboot_hosts", "acme.each_zone"]) {
     const [nested] = await call<{ id: string }[]>(api, "GET", `/executions?action=${action}`);

@@ -12,6 +12,7 @@ export const KINDS = {
   pack: "packs",
   policy: "policies",
   policy_type: "policy types",
+  pool: "pools",
   rule: "rules",
   rule_enforcement: "rule enforcements",
   runner_type: "runners",

@@ -10,6 +10,7 @@ import { fieldsOf, fixedOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { useActionPermissions } from "../permissions.ts";
 import { ActionPolicies } from "../policies/ActionPolicies.tsx";
+import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
 import { parseSpan } from "../time/format.ts";
@@ -121,6 +122,7 @@ function Run({ action, from, initial }: RunProps): ReactNode {
   const fields = useMemo(() => fieldsOf(action.parameters, action.own), [action]);
   const fixed = fixedOf(action.parameters);
   const [delay, setDelay] = useState("");
+  const [pool, setPool] = useState<string>();
   const running = useRun(action.ref);
   return (
     <ParameterForm
@@ -132,7 +134,7 @@ function Run({ action, from, initial }: RunProps): ReactNode {
       isPending={running.isPending}
       error={running.error}
       takesFocus={hasKeyboard()}
-      onSubmit={parameters => running.mutate({ parameters, delay: parseSpan(delay) ?? 0 })}
+      onSubmit={parameters => running.mutate({ parameters, pool, delay: parseSpan(delay) ?? 0 })}
       more={parameters => (
         <>
           <select
@@ -148,8 +150,9 @@ function Run({ action, from, initial }: RunProps): ReactNode {
               </option>
             ))}
           </select>
+          <PoolSelect value={pool} onChange={setPool} unset="Pool: automatic" />
           <CopyButton
-            text={st2Command(action.ref, withoutSecrets(fields, parameters))}
+            text={st2Command(action.ref, withoutSecrets(fields, parameters), pool)}
             name="Copy as command"
             word="Command"
           />

@@ -35,16 +35,22 @@ export async function getAction(ref: string, signal?: AbortSignal): Promise<Acti
   return { ...action, parameters: schemasOf(all.parameters), own: Object.keys(action.parameters) };
 }
 
-/** Runs an action, after `delay` milliseconds. With the same `key`, that happens once. */
+export interface RunOptions {
+  parameters: Record<string, unknown>;
+  /** In milliseconds. */
+  delay?: number;
+  pool?: string;
+}
+
+/** Runs an action. With the same `key`, that happens once. */
 export function runAction(
   action: string,
-  parameters: Record<string, unknown>,
-  delay = 0,
+  { parameters, delay = 0, pool }: RunOptions,
   key = randomName(),
 ): Promise<RawExecution> {
   const headers = { "Idempotency-Key": key };
   return request("POST /api/v1/executions", {
-    body: { action, parameters, delay: delay > 0 ? delay : undefined },
+    body: { action, parameters, pool, delay: delay > 0 ? delay : undefined },
     headers,
   });
 }

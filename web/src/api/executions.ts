@@ -251,12 +251,13 @@ export interface Rerun {
   input?: Record<string, Record<string, unknown>>;
   /** Values that replace those of the execution's parameters. */
   parameters?: Record<string, unknown>;
+  pool?: string;
 }
 
 const RERUN = "POST /api/v1/executions/{id}/re_run";
 
-function bodyOf({ tasks, onlyFailedItems, input, parameters = {} }: Rerun): Body<typeof RERUN> {
-  return tasks ? { tasks, reset: onlyFailedItems ? [] : tasks, input } : { parameters };
+function bodyOf({ tasks, onlyFailedItems, input, parameters = {}, pool }: Rerun): Body<typeof RERUN> {
+  return tasks ? { tasks, reset: onlyFailedItems ? [] : tasks, input } : { parameters, pool };
 }
 
 /** Returns path and body of the request that runs an execution again. */

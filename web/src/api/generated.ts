@@ -1789,6 +1789,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/pools": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List pools.
+         * @description Needs: The permission `pool_list`.
+         */
+        get: operations["get_pools"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/pools/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a pool.
+         * @description Needs: The permission `pool_list`.
+         */
+        get: operations["get_pools_name"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/purge": {
         parameters: {
             query?: never;
@@ -2385,6 +2425,26 @@ export interface paths {
          * @description Needs: No authentication required.
          */
         get: operations["get_schemas_kind"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/secrets/references": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check the references to external secrets.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_secrets_references"];
         put?: never;
         post?: never;
         delete?: never;
@@ -3328,6 +3388,8 @@ export interface components {
             /** @default true */
             enabled: boolean;
             runner_type: string;
+            /** @description Pool that runs the action: a name or a template. */
+            pool?: string | null;
             /**
              * @description Relative to `<pack>/actions/`.
              * @default
@@ -4062,6 +4124,8 @@ export interface components {
              * @description Milliseconds between the request and the earliest start.
              */
             delay?: number | null;
+            /** @description The pool that runs it; absent for the default pool. */
+            pool?: string | null;
             /** @description The workflow execution of which this one is a task. */
             parent?: string | null;
             workflow_execution?: string | null;
@@ -4374,6 +4438,8 @@ export interface components {
             parameters: {
                 [key: string]: unknown;
             };
+            /** @description For an action: the pool that runs it, as a name or a template. */
+            pool?: string | null;
         };
         /** @description Progress of a key rotation. Send an empty object to begin, and then each response until `done` is `true`. */
         KeyRotation: {
@@ -4610,6 +4676,8 @@ export interface components {
             files: string[];
             /** @default [] */
             dependencies: string[];
+            /** @description Pool of the pack's actions and sensors that name none: a name or a template. */
+            pool?: string | null;
             stackstorm_version?: string | null;
             python_versions?: string[] | null;
             /** @default {} */
@@ -4873,6 +4941,27 @@ export interface components {
              * @description Number of executions that have waited longer.
              */
             ahead: number;
+        };
+        /** @description A group of nodes, to which executions and sensors are sent. */
+        Pool: {
+            name: string;
+            uid: string;
+            /** @description The nodes that run its actions, without those that are down or cordoned. */
+            runners: string[];
+            /** @description The nodes that run its sensors, without those that are down or cordoned. */
+            sensor_nodes: string[];
+            /**
+             * Format: uint64
+             * @description Number of executions that are due and wait for a runner.
+             */
+            waiting: number;
+            /**
+             * Format: uint64
+             * @description Number of running executions, including workflows.
+             */
+            running: number;
+            /** @description Time since which it has had no runner. Always absent for the default pool. */
+            unserved_since?: string | null;
         };
         PurgeOutcome: {
             /**
@@ -5143,6 +5232,8 @@ export interface components {
             ref: string;
             /** @description Secrets are masked unless an administrator asks for them. */
             parameters: components["schemas"]["ExecutionParameters"];
+            /** @description Pool that runs the action: a name or a template. */
+            pool?: string | null;
             /** @description Description of the action; only in views. */
             description?: string | null;
         };
@@ -5354,6 +5445,19 @@ export interface components {
          * @enum {string}
          */
         Scope: "st2kv.system" | "st2kv.user";
+        /** @description One use of a secret reference. */
+        SecretReferenceCheck: {
+            pack: string;
+            /** @description The configuration key, action or webhook that contains the reference. */
+            used_by: string;
+            /** @description `SOURCE:PATH#KEY`. Null if the error concerns all references of `used_by`. */
+            reference: string | null;
+            /** @description Null if the secret is readable. */
+            error: string | null;
+        };
+        SecretReferenceChecks: {
+            references: components["schemas"]["SecretReferenceCheck"][];
+        };
         /** @description Place from which a walk over all secrets goes on. */
         SecretsCursor: {
             kind: components["schemas"]["SecretsKind"];
@@ -5446,6 +5550,8 @@ export interface components {
              * @description In seconds; absent for passive sensors.
              */
             poll_interval?: number | null;
+            /** @description Pool that runs the sensor: a name or a template. */
+            pool?: string | null;
             /** @default  */
             metadata_file: string;
             /** @description When a user last asked for a restart. */
@@ -5864,12 +5970,14 @@ export interface components {
             message: string | null;
             /**
              * Format: uint64
-             * @description Number of earlier executions that also wait for a runner.
+             * @description Number of earlier executions that also wait for a runner of its pool.
              */
             ahead: number | null;
             /** @description The inquiry for which a workflow has paused. */
             inquiry: string | null;
-            /** @description The earliest start of a delayed execution. */
+            /** @description The execution's pool; null for the default pool. */
+            pool: string | null;
+            /** @description The earliest start of a delayed execution, or the time at which one fails whose pool has no runner. */
             until: string | null;
             paused_by: string | null;
             /** @description The concurrency policies whose permits the execution waits for. */
@@ -5879,7 +5987,7 @@ export interface components {
          * @description The thing that an execution waits for, or from `no_majority` on the outage that holds it up.
          * @enum {string}
          */
-        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner";
+        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret";
         /**
          * @description The system that signs a webhook's requests.
          * @enum {string}
@@ -5900,7 +6008,7 @@ export interface components {
             /** @description The `url` of the rules' triggers, without slashes at its ends. */
             url: string;
             sender: components["schemas"]["WebhookSender"];
-            /** @description Names of the system-scoped datastore keys with the secrets: one, or two during a rotation. */
+            /** @description Names of system-scoped datastore keys, or references to external secrets: one, or two during a rotation. */
             secret_keys: string[];
             signature?: components["schemas"]["SignatureOptions"] | null;
             /** @default  */
@@ -6197,6 +6305,7 @@ export type Policy = components['schemas']['Policy'];
 export type PolicyPermits = components['schemas']['PolicyPermits'];
 export type PolicyType = components['schemas']['PolicyType'];
 export type PolicyWait = components['schemas']['PolicyWait'];
+export type Pool = components['schemas']['Pool'];
 export type PurgeOutcome = components['schemas']['PurgeOutcome'];
 export type Rate = components['schemas']['Rate'];
 export type RbacChanges = components['schemas']['RbacChanges'];
@@ -6231,6 +6340,8 @@ export type RunnerInfo = components['schemas']['RunnerInfo'];
 export type RunnerSnapshot = components['schemas']['RunnerSnapshot'];
 export type RunnerType = components['schemas']['RunnerType'];
 export type Scope = components['schemas']['Scope'];
+export type SecretReferenceCheck = components['schemas']['SecretReferenceCheck'];
+export type SecretReferenceChecks = components['schemas']['SecretReferenceChecks'];
 export type SecretsCursor = components['schemas']['SecretsCursor'];
 export type SecretsKind = components['schemas']['SecretsKind'];
 export type SensorAssignment = components['schemas']['SensorAssignment'];
@@ -6628,6 +6739,7 @@ export interface operations {
                     runner_type: string;
                     /** @default  */
                     entry_point?: string | null;
+                    pool?: string | null;
                     parameters?: Record<string, unknown> | null;
                     output_schema?: Record<string, unknown> | null;
                     tags?: {
@@ -6826,6 +6938,7 @@ export interface operations {
                     runner_type: string;
                     /** @default  */
                     entry_point?: string | null;
+                    pool?: string | null;
                     parameters?: Record<string, unknown> | null;
                     output_schema?: Record<string, unknown> | null;
                     tags?: {
@@ -8045,6 +8158,8 @@ export interface operations {
                     callback?: {
                         [key: string]: unknown;
                     } | null;
+                    /** @description Name of the pool that runs the action, or a template. By default that of the action or its pack. */
+                    pool?: string | null;
                     /**
                      * Format: uint64
                      * @description Milliseconds before the earliest start.
@@ -8653,6 +8768,8 @@ export interface operations {
                     input?: {
                         [key: string]: unknown;
                     } | null;
+                    /** @description Name of a pool that replaces the original's. */
+                    pool?: string | null;
                     /** @description The caller by default. Only administrators may name another user. */
                     user?: string | null;
                     /**
@@ -10036,6 +10153,48 @@ export interface operations {
             };
         };
     };
+    get_pools: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List pools. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Pool"][];
+                };
+            };
+        };
+    };
+    get_pools_name: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a pool. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Pool"];
+                };
+            };
+        };
+    };
     post_purge: {
         parameters: {
             query?: never;
@@ -10711,6 +10870,7 @@ export interface operations {
                     } | null;
                     action: {
                         ref: string;
+                        pool?: string | null;
                         description?: string | null;
                         parameters?: Record<string, unknown> | null;
                     };
@@ -10788,6 +10948,7 @@ export interface operations {
                         } | null;
                         action: {
                             ref: string;
+                            pool?: string | null;
                             description?: string | null;
                             parameters?: Record<string, unknown> | null;
                         };
@@ -10999,6 +11160,7 @@ export interface operations {
                     } | null;
                     action: {
                         ref: string;
+                        pool?: string | null;
                         description?: string | null;
                         parameters?: Record<string, unknown> | null;
                     };
@@ -11270,6 +11432,26 @@ export interface operations {
                     "application/json": {
                         [key: string]: unknown;
                     };
+                };
+            };
+        };
+    };
+    get_secrets_references: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Check the references to external secrets. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SecretReferenceChecks"];
                 };
             };
         };

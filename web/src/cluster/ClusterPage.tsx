@@ -4,11 +4,12 @@ import { type ClusterStatus, lacksMajority } from "../api/cluster.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { HealthSummary } from "./HealthSummary.tsx";
 import { Nodes } from "./Nodes.tsx";
+import { Pools } from "./Pools.tsx";
 import { groupQuery, useWork } from "./queries.ts";
 import { WorkCounts } from "./WorkCounts.tsx";
 import "./cluster.css";
 
-/** Whether all is well, and what helps if it isn't; then the nodes, their duties and the work. */
+/** Whether all is well, and what helps if it isn't; then the nodes, pools, work and duties. */
 export function ClusterPage(): ReactNode {
   const group = useQuery(groupQuery);
   const work = useWork();
@@ -26,6 +27,7 @@ export function ClusterPage(): ReactNode {
         <Failure error={group.error} retry={group.refetch} asOf={group.dataUpdatedAt || undefined} />
       )}
       {nodes && isCurrent && <Nodes nodes={nodes} assignments={status} />}
+      {isCurrent && <Pools />}
       {work.data && (
         <section aria-label="Workload">
           <h2>Workload</h2>

@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { type ClusterNode, setCordon } from "../api/cluster.ts";
 import { Confirm } from "../ui/Confirm.tsx";
-import { groupQuery } from "./queries.ts";
+import { groupQuery, useLivePools } from "./queries.ts";
 
 interface Props {
   node: ClusterNode;
@@ -47,8 +47,19 @@ export function CordonButton({ node, isLastRunner }: Props): ReactNode {
             sensors. It stays cordoned, even after a restart, until you uncordon it.
           </p>
           {isLastRunner && <p role="alert">No other node can run actions. All new executions will wait.</p>}
+          {!isLastRunner && <SolePools node={node.name} />}
         </Confirm>
       )}
     </>
   );
+}
+
+/** Warns of the pools that would be left without a runner. */
+function SolePools({ node }: { node: string }): ReactNode {
+  const pools = useLivePools().data?.filter(({ runners }) => runners.length === 1 && runners[0] === node);
+  return pools?.map(({ name }) => (
+    <p key={name} role="alert">
+      No other node serves pool {name}. Its new executions will wait.
+    </p>
+  ));
 }

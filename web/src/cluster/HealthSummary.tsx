@@ -3,20 +3,21 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useNow } from "../time/clock.ts";
 import { diagnose } from "./diagnose.ts";
-import { groupQuery, ownHealthQuery, useWork } from "./queries.ts";
+import { groupQuery, ownHealthQuery, useLivePools, useWork } from "./queries.ts";
 
 /** Says that the cluster is healthy, or lists its problems with what helps. */
 export function HealthSummary(): ReactNode {
   const group = useQuery(groupQuery);
   const work = useWork();
+  const pools = useLivePools();
   const health = useQuery(ownHealthQuery);
   const now = useNow(true);
   const { status, nodes } = group.data ?? {};
   const problems = diagnose(
-    { health: health.data, isUnreachable: health.isError, status, nodes, work: work.data },
+    { health: health.data, isUnreachable: health.isError, status, nodes, work: work.data, pools: pools.data },
     now,
   );
-  const isKnown = group.isSuccess && health.isSuccess && !work.isLoading;
+  const isKnown = group.isSuccess && health.isSuccess && !work.isLoading && !pools.isLoading;
   if (problems.length === 0) return isKnown && <p className="all-well">The cluster is healthy.</p>;
   return (
     <ul className="problems" aria-label="Problems">

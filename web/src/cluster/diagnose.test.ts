@@ -135,3 +135,10 @@ describe("the diagnosis", () => {
     expect(titles({ nodes: [node("n2", { state })] })).toEqual(["n2 hasn't reported its status for 5 min"]);
   });
 });
+
+it("reports a pool without runners only while executions wait for it", () => {
+  const pool = { name: "gpu", uid: "pool:gpu", runners: [], sensor_nodes: [], waiting: 2, running: 0 };
+  expect(titles({ pools: [pool] })).toEqual(["Pool gpu has no runners"]);
+  expect(titles({ pools: [{ ...pool, waiting: 0 }] })).toEqual([]);
+  expect(titles({ pools: [{ ...pool, runners: ["n2"] }] })).toEqual([]);
+});

@@ -1,5 +1,6 @@
 import { type ClusterNode, type ClusterStatus, lacksMajority, type Work } from "../api/cluster.ts";
 import type { Health } from "../api/health.ts";
+import { isStalled, type Pool } from "../api/pools.ts";
 import { duration } from "../time/format.ts";
 import { acceptsWork } from "./nodeStatus.ts";
 
@@ -21,6 +22,7 @@ export interface Findings {
   status: ClusterStatus | undefined;
   nodes: ClusterNode[] | undefined;
   work: Work | null | undefined;
+  pools?: Pool[];
 }
 
 /** Most log entries that a healthy node lacks. */
@@ -62,7 +64,7 @@ const UNREACHABLE: Problem = {
 
 /** Returns everything that is wrong, what matters most first. */
 export function diagnose(
-  { health, isUnreachable, status, nodes = [], work }: Findings,
+  { health, isUnreachable, status, nodes = [], work, pools = [] }: Findings,
   now: number,
 ): Problem[] {
   if (isUnreachable) return [UNREACHABLE];
@@ -71,12 +73,13 @@ export function diagnose(
     const servers = health?.dependencies.filter(({ name }) => !["raft", "coordinator"].includes(name)) ?? [];
     return [noMajority(status), ...missingDependencies(servers, status.node, [])];
   }
+  const stalled = pools.filter(isStalled);
   return [
     ...missingDependencies(health?.dependencies ?? [], status?.node, nodes),
     ...(status ? groupProblems(status) : []),
     ...nodes.flatMap(node => nodeProblems(node, now)),
     ...cordonProblems(nodes),
-    ...workProblems(work, now),
+    ...(stalled.length > 0 ? stalled.map(stalledPool) : workProblems(work, now)),
   ];
 }
 
@@ -125,7 +128,7 @@ function groupProblems(status: ClusterStatus): Problem[] {
   if (idle.length > 0) {
     problems.push({
       title: `${idle.length === 1 ? `Sensor ${idle[0]} is` : `${idle.length} sensors are`} not assigned to a node`,
-      help: "Start a node with the role for sensors.",
+      help: "Start a node that runs sensors and serves the sensor's pool.",
     });
   }
   if (status.trouble) {
@@ -170,11 +173,19 @@ function cordonProblems(nodes: ClusterNode[]): Problem[] {
     ? [
         {
           title,
-          help: "Other nodes run new executions. Uncordon when maintenance is complete.",
+          help: "Other nodes in the same pools run new executions. Uncordon when maintenance is complete.",
           isWarning: true,
         },
       ]
     : [{ title, help: "No node accepts new executions. They wait until you uncordon one." }];
+}
+
+function stalledPool({ name, waiting }: Pool): Problem {
+  const queued = waiting === 1 ? "1 execution is" : `${waiting.toLocaleString("en")} executions are`;
+  return {
+    title: `Pool ${name} has no runners`,
+    help: `${queued} queued. Start or uncordon a node that has "${name}" in runners.pools.`,
+  };
 }
 
 function workProblems(work: Work | null | undefined, now: number): Problem[] {

@@ -3,6 +3,7 @@ import { getClusterStatus, getWork, listNodes, STATUS_KEY } from "../api/cluster
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
 import { useCan } from "../permissions.ts";
+import { usePools } from "../pools/usePools.ts";
 
 /** How often the state of the cluster is read while somebody looks at it. */
 const INTERVAL = 5000;
@@ -24,6 +25,8 @@ export const useWork = () =>
     refetchInterval: every(INTERVAL),
     enabled: useCan("execution_list") === true,
   });
+
+export const useLivePools = () => usePools(INTERVAL);
 
 /** Of the node that answers; works while the API doesn't. */
 export const ownHealthQuery = queryOptions({

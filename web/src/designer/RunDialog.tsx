@@ -38,7 +38,7 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
   const [key, setKey] = useState(randomName);
   const running = useMutation({
     mutationFn: (parameters: Record<string, unknown>) =>
-      draft === null ? runAction(action, parameters, 0, key) : tryWorkflow(action, draft, parameters, key),
+      draft === null ? runAction(action, { parameters }, key) : tryWorkflow(action, draft, parameters, key),
     onSuccess: execution => navigate({ to: "/executions/$id", params: { id: execution.id }, search: {} }),
     onError: () => setKey(randomName()),
   });
@@ -58,6 +58,7 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
       {known.error && <Failure error={known.error} retry={known.refetch} />}
       {known.isPending && <Skeleton />}
       {!isSupported && <Notice title="Save the workflow first: this node can't run drafts" />}
+      {known.data && !fields.some(field => field.isMain) && <p>This workflow has no inputs.</p>}
       {known.data && isSupported && (
         <ParameterForm
           fields={fields}

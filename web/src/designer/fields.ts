@@ -76,6 +76,7 @@ export const OPTIONS: Option[] = [
   { name: "Retries", about: "Maximum number of retries", path: ["retry", "count"], choices: ["1", "3", "5"] },
   { name: "Retry when", about: "Default: when the task fails", path: ["retry", "when"] },
   { name: "Retry delay", about: "Seconds to wait before each retry", path: ["retry", "delay"] },
+  { name: "Pool", about: "Runner pool for the action: a name or an expression", path: ["pool"] },
 ];
 
 /** Returns the value at a path in a task's data. `with` may be written as a text, which are its items. */

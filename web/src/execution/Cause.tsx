@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
+import { runnerWaitText } from "../executions/waits.ts";
 import { Answer } from "../inquiries/Answer.tsx";
 import { useSession } from "../session.ts";
 import { groupOf, isFailed } from "../status/status.ts";
@@ -11,6 +12,7 @@ import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
 import { changedParameters } from "./changes.ts";
 import { DefinitionChange } from "./Definition.tsx";
+import { Obstacle } from "./Obstacle.tsx";
 import { PendingInquiries } from "./PendingInquiries.tsx";
 import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
@@ -33,6 +35,9 @@ export function Cause(props: Props): ReactNode {
   return (
     <>
       {waiting && <Waiting {...props} />}
+      {props.row.status === "running" && decisive && groupOf(decisive.status) === "waiting" && (
+        <BlockedTask row={decisive} />
+      )}
       <PendingInquiries workflow={props.row.id} except={shown} />
     </>
   );
@@ -134,22 +139,38 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const zone = useZone();
   const { isOlder } = useSession();
   const due = row.started + (raw.delay ?? 0);
-  const { data } = useQuery({
+  const { data } = useWait(row);
+  if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
+  if (data?.message) return <Obstacle wait={data} />;
+  const policies = data?.policies ?? [];
+  if (policies.length > 0) return policies.map(policy => <Policy key={policy.ref} policy={policy} />);
+  if (isOlder && row.status === "delayed") return <h2>Delayed by a concurrency policy.</h2>;
+  return <h2>{data || isOlder ? runnerWaitText(data?.pool) : "Waiting to start"}.</h2>;
+}
+
+/** How often the place in the line is read. */
+const WAIT_INTERVAL = 5000;
+
+function useWait(row: Row) {
+  const { isOlder } = useSession();
+  return useQuery({
     queryKey: ["wait", row.id, row.status],
     queryFn: ({ signal }) => getWait(row.id, signal),
     enabled: !isOlder,
     refetchInterval: WAIT_INTERVAL,
   });
-  if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
-  if (data?.message) return <h2>{data.message}</h2>;
-  const policies = data?.policies ?? [];
-  if (policies.length > 0) return policies.map(policy => <Policy key={policy.ref} policy={policy} />);
-  if (isOlder && row.status === "delayed") return <h2>Delayed by a concurrency policy.</h2>;
-  return <h2>Waiting for a runner.</h2>;
 }
 
-/** How often the place in the line is read. */
-const WAIT_INTERVAL = 5000;
+/** Explains a running workflow whose task can't start. Ordinary short waits show nothing. */
+function BlockedTask({ row }: { row: Row }): ReactNode {
+  const { data } = useWait(row);
+  if (!data?.message) return null;
+  return (
+    <section className="cause" data-group="waiting" aria-label="Reason">
+      <Obstacle wait={data} task={row.task?.name ?? row.action} />
+    </section>
+  );
+}
 
 function Policy({ policy }: { policy: Wait["policies"][number] }): ReactNode {
   const place =

@@ -30,10 +30,11 @@ function Texts({ raw, action }: Props): ReactNode {
   const parameters = namedParameters(raw.parameters);
   const texts = {
     Link: location.href,
-    "st2 command": st2Command(action, parameters),
+    "st2 command": st2Command(action, parameters, raw.pool),
     "curl command": curlCommand("POST", location.origin + address("POST /api/v1/executions"), {
       action,
       parameters,
+      pool: raw.pool,
     }),
   };
   return (

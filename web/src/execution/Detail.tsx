@@ -86,6 +86,7 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
             </Link>
           )}
         </h2>
+        {!isRoot && raw.pool && <span className="quiet-text">Pool {raw.pool}</span>}
         {!isRoot && <EndedBy raw={raw} />}
         {path.at(-1)?.id === raw.id && (
           <div className="detail-actions">

@@ -53,7 +53,7 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
 
   return (
     <div className="run" data-is-workflow={row.isWorkflow} data-is-over={isCompleted(row.status)}>
-      <Head raw={raw} row={row} />
+      <Head raw={raw} row={row} awaitsResponse={explained.at(-1)?.status === "pending"} />
       {isReady && !decisive.isFormer && <Cause raw={raw} row={row} path={explained} />}
       <div className="run-body">
         {row.isWorkflow && (

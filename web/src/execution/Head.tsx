@@ -15,8 +15,15 @@ import { EndedBy } from "./EndedBy.tsx";
 import { executionQuery } from "./queries.ts";
 import { RerunDialog } from "./RerunDialog.tsx";
 
+interface Props {
+  raw: RawExecution;
+  row: Row;
+  /** The workflow has paused for an inquiry, so only a response resumes it. */
+  awaitsResponse: boolean;
+}
+
 /** What ran, how it went, who or what began it, and what can be done now. */
-export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
+export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
   return (
     <header className="run-head">
       <nav aria-label="Breadcrumb">
@@ -31,7 +38,7 @@ export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
           </Link>
         </h1>
         <StatusText status={row.status} />
-        <Actions row={row} />
+        <Actions row={row} awaitsResponse={awaitsResponse} />
         {row.isWorkflow && (
           <Link
             className="button"
@@ -53,6 +60,11 @@ export function Head({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
         <span>
           Started <Time at={row.started} /> by <Starter raw={raw} row={row} />
         </span>
+        {raw.pool && (
+          <span>
+            Pool <b>{raw.pool}</b>
+          </span>
+        )}
         <EndedBy raw={raw} />
         {raw.context?.["re-run"]?.ref && (
           <span>
@@ -106,7 +118,7 @@ function Starter({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   );
 }
 
-function Actions({ row }: { row: Row }): ReactNode {
+function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
   const canceling = useMutation({ mutationFn: () => cancelExecution(row.id) });
   const pausing = useMutation({ mutationFn: (to: "pausing" | "resuming") => changeStatus(row.id, to) });
   const [isRerunning, setRerunning] = useState(false);
@@ -136,7 +148,7 @@ function Actions({ row }: { row: Row }): ReactNode {
           <Icon name="pause" /> Pause
         </button>
       )}
-      {canStop && row.isWorkflow && row.status === "paused" && (
+      {canStop && row.isWorkflow && row.status === "paused" && !awaitsResponse && (
         <button
           type="button"
           className="button"

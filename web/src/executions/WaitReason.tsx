@@ -6,7 +6,7 @@ import { useSession } from "../session.ts";
 import { groupOf } from "../status/status.ts";
 import { useNow } from "../time/clock.ts";
 import { Time } from "../time/Time.tsx";
-import { findWait, ordinal } from "./waits.ts";
+import { findWait, ordinal, runnerWaitText } from "./waits.ts";
 
 /** Most executions begin within this time, in milliseconds: nobody asks what they wait for. */
 const SHORT_WAIT = 2000;
@@ -35,7 +35,7 @@ function Reason({ row }: { row: Row }): ReactNode {
     case "start_time":
       return data.until && <Starts at={Date.parse(data.until)} />;
     case "runner":
-      return "Waiting for a runner";
+      return runnerWaitText(data.pool);
     case "response":
       return (
         <Link className="holder" to="/executions/$id" params={{ id: data.inquiry ?? row.id }}>

@@ -1,4 +1,5 @@
 import { getWaits, type Wait } from "../api/executions.ts";
+import { DEFAULT_POOL } from "../api/pools.ts";
 
 /** Most executions that the server takes in one request. */
 const MAX_IDS = 100;
@@ -21,6 +22,11 @@ export async function findWait(id: string): Promise<Wait | null> {
   if (!open || open.ids.length === MAX_IDS) open = collect();
   open.ids.push(id);
   return (await open.answer)[id] ?? null;
+}
+
+/** Describes the wait for a free runner. */
+export function runnerWaitText(pool: string | null | undefined): string {
+  return pool && pool !== DEFAULT_POOL ? `Waiting for a runner in pool ${pool}` : "Waiting for a runner";
 }
 
 /** `2nd`, `11th`, `23rd`. */

@@ -37,9 +37,9 @@ export function ParameterForm(props: Props): ReactNode {
   const typed = useTexts({ fields, initial, keptAs, isSent: wasSent && !props.error });
   const { texts } = typed;
   const [expressions, setExpressions] = useState<ReadonlySet<string>>(() => {
-    // From before a reload: a switch couldn't show them.
+    // A switch or a list of choices can't show an expression.
     const isExpression = ({ name, kind }: Field): boolean =>
-      (kind === "switch" || kind === "choice") && texts[name]?.startsWith("{{") === true;
+      (kind === "switch" || kind === "choice") && /^[{$]\{/.test(texts[name] ?? "");
     return new Set(fields.filter(isExpression).map(field => field.name));
   });
   const [errors, setErrors] = useState<Record<string, string>>({});

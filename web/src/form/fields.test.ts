@@ -72,3 +72,15 @@ it("leaves secrets out of what is copied", () => {
   const fields = fieldsOf({ cmd: {}, token: { secret: true } }, []);
   expect(withoutSecrets(fields, { cmd: "date", token: "s3cret" })).toEqual({ cmd: "date" });
 });
+
+it("leaves references to secrets to the server, in fields of any type", () => {
+  const reference = `\${secret:file:db.json#value}`;
+  const fields = fieldsOf(
+    { port: { type: "integer" }, tls: { type: "boolean", required: true, default: reference } },
+    [],
+  );
+  expect(parseForm(fields, { port: reference, tls: reference })).toEqual({
+    parameters: { port: reference },
+    errors: {},
+  });
+});

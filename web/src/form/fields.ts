@@ -76,10 +76,15 @@ export function textsOf(fields: Field[], initial: Record<string, unknown>): Reco
 
 export type Parsed = { value: unknown } | { error: string };
 
+/** Returns `true` if the server computes the value: from a template, or from a reference to an external secret. */
+function isExpression(text: string): boolean {
+  return /^(\{\{.*\}\}|\$\{secret:[^}]*\})$/s.test(text.trim());
+}
+
 /** Reads the text of a field; an expression stays a text, as the server computes it. */
 export function parseField(field: Field, text: string): Parsed {
   const trimmed = text.trim();
-  if (/^\{\{.*\}\}$/s.test(trimmed)) return { value: trimmed };
+  if (isExpression(trimmed)) return { value: trimmed };
   switch (field.kind) {
     case "number": {
       const value = Number(trimmed);
@@ -128,6 +133,7 @@ export function parseForm(fields: Field[], texts: Record<string, string>): Value
   for (const field of fields) {
     const text = texts[field.name] ?? "";
     const isDefault = text === textOf(field, field.schema.default);
+    if (isDefault && isExpression(text)) continue;
     if (text === "" || isDefault) {
       // A switch that nobody has touched is off, which is an answer.
       if (field.schema.required && field.kind === "switch") values.parameters[field.name] = text === "true";

@@ -4,7 +4,9 @@ import type { ReactNode } from "react";
 import { getClusterStatus, lacksMajority, STATUS_KEY } from "../api/cluster.ts";
 import { every } from "../api/every.ts";
 import { readHealth } from "../api/health.ts";
+import { isStalled } from "../api/pools.ts";
 import { useBrokenSince } from "../live/live.ts";
+import { usePools } from "../pools/usePools.ts";
 import type { Group } from "../status/status.ts";
 import { clock } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
@@ -31,6 +33,7 @@ export function Health(): ReactNode {
   const down = status?.members.find(
     ({ name }) => !status.sessions.some(one => one.node === name && !one.suspended),
   );
+  const stalled = usePools(CHECK_INTERVAL).data?.find(isStalled);
   const missing = data?.dependencies.filter(dependency => !dependency.ready) ?? [];
   const describe = (): [Group, string] => {
     if (brokenSince !== null) return ["waiting", `Reconnecting. Last updated ${clock(brokenSince, zone)}`];
@@ -40,6 +43,7 @@ export function Health(): ReactNode {
     if (down) return ["failed", `${down.name} is down`];
     const draining = status?.sessions.find(session => session.draining);
     if (draining) return ["waiting", `${draining.node} is in maintenance`];
+    if (stalled) return ["failed", `Pool ${stalled.name} has no runners`];
     return ["done", "Healthy"];
   };
   const [group, word] = describe();

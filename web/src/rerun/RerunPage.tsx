@@ -9,6 +9,7 @@ import { executionQuery, workflowQuery } from "../execution/queries.ts";
 import { fieldsOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
+import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { CopyButton } from "../ui/CopyButton.tsx";
@@ -79,11 +80,12 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
   const earlier = shownParameters(source);
   const hasItems = task !== undefined && rowOfExecution(source).task?.item != null;
   const [onlyFailedItems, setOnlyFailedItems] = useState(hasItems);
+  const [pool, setPool] = useState<string>();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
   const rerunWith = (given: Record<string, unknown>): Rerun => {
     const values = sentValues(fields, earlier, given);
-    if (!task) return { parameters: changedValues(earlier, values) };
+    if (!task) return { parameters: changedValues(earlier, values), pool };
     // Each item has values of its own, so only what was changed is the same for all.
     const input = { [task]: hasItems ? changedValues(earlier, values) : values };
     return { tasks: [task], input, onlyFailedItems };
@@ -118,6 +120,7 @@ function Form({ id, task, source, action }: FormProps): ReactNode {
               Failed items only
             </label>
           )}
+          {!task && <PoolSelect value={pool} onChange={setPool} unset="Pool: as before" />}
           <CopyButton
             text={() => commandFor(withoutSecrets(fields, given))}
             name="Copy as command"

@@ -8,6 +8,7 @@ import { fieldsOf, withKeptSecrets } from "../form/fields.ts";
 import { ParameterFields } from "../form/ParameterFields.tsx";
 import { MASK } from "../ui/commands.ts";
 import { expressionFor } from "./criteria/paths.ts";
+import { PoolField } from "./PoolField.tsx";
 
 interface Props {
   action: Invocation;
@@ -53,6 +54,7 @@ export function Then({ action, onChange, paths }: Props): ReactNode {
           <Parameters key={found.ref} found={found} action={action} onChange={onChange} paths={paths} />
         </>
       )}
+      {action.ref && <PoolField pool={action.pool ?? ""} onChange={pool => onChange({ ...action, pool })} />}
     </section>
   );
 }

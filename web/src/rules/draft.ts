@@ -49,7 +49,7 @@ export function valuesInFile(rule: Rule): Record<string, unknown> {
     trigger: { type: trigger.type, parameters: trigger.parameters },
     criteria,
     ...flowControlOf(rule),
-    action: { ref: action.ref, parameters: action.parameters },
+    action: { ref: action.ref, parameters: action.parameters, pool: action.pool },
     type: type && type.ref !== "standard" ? { ref: type.ref } : undefined,
   };
 }

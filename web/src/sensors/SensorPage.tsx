@@ -100,6 +100,11 @@ function State({ sensor, report }: { sensor: Sensor; report: SensorReport | unde
           </>
         )}
       </p>
+      {sensor.pool && (
+        <p>
+          Pool <b>{sensor.pool}</b>
+        </p>
+      )}
       {runs && report.last_error && <p role="alert">{report.last_error}</p>}
     </section>
   );

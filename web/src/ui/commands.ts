@@ -9,11 +9,15 @@ export function quote(text: string): string {
 }
 
 /** Returns the action with its parameters as an `st2` command. */
-export function st2Command(action: string, parameters: Record<string, unknown>): string {
+export function st2Command(
+  action: string,
+  parameters: Record<string, unknown>,
+  pool?: string | null,
+): string {
   const words = Object.entries(parameters)
     .filter(([, value]) => value !== null && value !== undefined)
     .map(([name, value]) => quote(`${name}=${typeof value === "string" ? value : JSON.stringify(value)}`));
-  return ["st2 run", action, ...words].join(" ");
+  return ["st2 run", ...(pool ? ["--pool", quote(pool)] : []), action, ...words].join(" ");
 }
 
 /** Returns a request with a body as a call of the API. The key is taken from the environment. */

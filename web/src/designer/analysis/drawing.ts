@@ -7,7 +7,7 @@ import { type Layout, layOut } from "./layout.ts";
 
 /** A setting of a task that its node shows. */
 export interface Badge {
-  kind: "items" | "retry" | "join" | "delay";
+  kind: "items" | "retry" | "join" | "delay" | "pool";
   label: string;
   detail: string;
 }
@@ -76,7 +76,7 @@ function nodeOf(task: TaskDetail, language: Language): GraphNode {
 const COMMAND_RETRIES = 3;
 
 function badgesOf({ data, transitions }: TaskDetail): Badge[] {
-  const { join, delay } = data;
+  const { join, delay, pool } = data;
   const items = isFields(data.with) ? data.with.items : data.with;
   const hasCommand = transitions.some(({ targets }) => targets.some(target => target.name === "retry"));
   const retries = hasCommand ? COMMAND_RETRIES : isFields(data.retry) && data.retry.count;
@@ -90,6 +90,9 @@ function badgesOf({ data, transitions }: TaskDetail): Badge[] {
   if (delay) {
     const label = typeof delay === "number" ? `${delay} s` : "Delay";
     badges.push({ kind: "delay", label, detail: `Delay: ${delay} s` });
+  }
+  if (typeof pool === "string") {
+    badges.push({ kind: "pool", label: /^[\w-]{1,12}$/.test(pool) ? pool : "Pool", detail: `Pool: ${pool}` });
   }
   return badges;
 }

@@ -35,7 +35,7 @@ function siteAt(text: Text, at: number): Site {
   const [root, task, field, inner] = [own, ...keysAround(text, at)].reverse();
   if (root !== "tasks") return { stage: root === "output" ? "output" : "before" };
   if (field === "next" || (field === "retry" && inner === "when")) return { task, stage: "after" };
-  return { task, stage: field === "action" || field === "input" ? "action" : "before" };
+  return { task, stage: field === "action" || field === "input" || field === "pool" ? "action" : "before" };
 }
 
 /** Returns what fits at a place in the text. */

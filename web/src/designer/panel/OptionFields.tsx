@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { usePoolChoices } from "../../pools/usePools.ts";
 import type { TaskDetail } from "../analysis/analyze.ts";
 import { OPTIONS, type Option, optionOf, parseOption, textOfValue } from "../fields.ts";
 import type { Change } from "../text/changes.ts";
@@ -6,16 +7,22 @@ import type { Path, Source } from "../text/source.ts";
 import type { FormProps } from "./form.ts";
 import { ValueField } from "./ValueField.tsx";
 
-/** A task's join, items, delay and retries. */
+/** A task's join, items, delay, retries and pool. */
 export function OptionFields({ task, editing, scopeAt }: FormProps): ReactNode {
+  const pools = usePoolChoices().map(pool => pool.name);
+  const scopeOf = ({ path }: Option) => {
+    if (path[0] === "join") return undefined;
+    if (path[0] === "pool") return scopeAt("action");
+    return scopeAt(path[1] === "when" ? "after" : "before");
+  };
   return OPTIONS.map(option => (
     <ValueField
       key={option.name}
       label={option.name}
       about={option.about}
       value={textOfValue(optionOf(task.data, option.path))}
-      choices={option.choices}
-      scope={option.path[0] === "join" ? undefined : scopeAt(option.path[1] === "when" ? "after" : "before")}
+      choices={option.path[0] === "pool" ? pools : option.choices}
+      scope={scopeOf(option)}
       onCommit={text => editing.edit(source => setOption(source, task, option, text))}
     />
   ));
@@ -31,5 +38,7 @@ function setOption(source: Source, task: TaskDetail, option: Option, text: strin
     if (isItems) return text ? source.set(above, text) : source.remove(above, 2);
     return source.set(above, { items: short, [String(option.path[1])]: parseOption(text) });
   }
-  return text ? source.set(path, parseOption(text)) : source.remove(path, 2);
+  // The name of a pool may consist of digits.
+  const value = option.path[0] === "pool" ? text : parseOption(text);
+  return text ? source.set(path, value) : source.remove(path, 2);
 }

@@ -73,7 +73,7 @@ export function TaskForm({
       </div>
       <div className="panel-section">
         <details open={hasOptions}>
-          <summary>Join, items, delay and retries</summary>
+          <summary>Join, items, delay, retries and pool</summary>
           <OptionFields {...props} />
         </details>
       </div>

@@ -84,6 +84,7 @@ function TestForm({ test, canSave, onSaved, onClose }: Props & { test: ExportedT
         <textarea
           className="input"
           rows={12}
+          wrap="off"
           spellCheck={false}
           value={content}
           onChange={event => setContent(event.target.value)}

@@ -58,7 +58,7 @@ export function TaskLine(props: Props): ReactNode {
         ) : (
           <span>{name}</span>
         )}
-        {note && <small>{note}</small>}
+        {note && <small title={note}>{note}</small>}
       </td>
       <Bars segments={segments} scale={scale} />
       <td className="took">

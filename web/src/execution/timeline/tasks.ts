@@ -39,6 +39,9 @@ export function countsText(counts: ItemCounts): string {
   const entries = Object.entries(counts) as [Status, number][];
   entries.sort(([a], [b]) => Number(isFailed(b)) - Number(isFailed(a)));
   return entries
-    .map(([status, count]) => `${count.toLocaleString("en")} ${wordFor(status).toLowerCase()}`)
+    .map(
+      ([status, count]) =>
+        `${count.toLocaleString("en")} ${status === "pending" ? "awaiting approval" : wordFor(status).toLowerCase()}`,
+    )
     .join(", ");
 }
