@@ -222,8 +222,11 @@ async fn refresh_members(inner: &Inner, cluster: &Cluster, core: &Core, me: &Nod
 async fn call_known_nodes(cluster: &Cluster, core: &Core, me: &NodeInfo) -> Vec<DiscoveryReply> {
     let seeds = cluster.options.peers.iter().cloned();
     let members = core.members().into_iter().map(|contact| contact.address);
-    let addresses: BTreeSet<String> =
+    let mut addresses: BTreeSet<String> =
         seeds.chain(members).filter(|address| !address.is_empty() && *address != me.address).collect();
+    for blocked in core.members().iter().filter(|member| cluster.peers.is_blocked(member.id)) {
+        addresses.remove(&blocked.address);
+    }
     let calls = addresses.iter().map(|address| say_hello(&cluster.peers, address, me));
     let mut replies = Vec::new();
     for (address, answered) in addresses.iter().zip(join_all(calls).await) {
