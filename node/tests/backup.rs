@@ -224,7 +224,7 @@ async fn files_of_operators_stay_where_they_are() {
     succeed(data, &["backup", &second]);
     let warnings = String::from_utf8(squall(data, &["backup", &second]).stderr).unwrap();
     assert!(warnings.contains("old-key.json is a key"), "{warnings}");
-    assert!(warnings.contains("packs/linked leads out"), "{warnings}");
+    assert!(warnings.contains("packs/linked points outside"), "{warnings}");
     drop(node);
 
     fs::write(&notes, "late").unwrap();
