@@ -198,10 +198,7 @@ impl OutputWriter {
     /// Stores pieces as text, with secrets masked. What may be the beginning of a character or secret at the end of one
     /// is kept for the next of the same stream, unless they are the last ones.
     async fn store(&mut self, pieces: &[(OutputType, Vec<u8>)], are_last: bool) {
-        let masker = match self.services.settings.mask_secrets {
-            true => Masker::new(&self.secrets.lock()),
-            false => Masker::default(),
-        };
+        let masker = Masker::new(&self.secrets.lock());
         let text = |(kind, bytes): &(OutputType, Vec<u8>)| {
             let stream = if *kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
             (*kind, stream.text(bytes, &masker, are_last))

@@ -291,6 +291,8 @@ async fn attempt(
             runner.name, action.reference, shared.host.options.hostname
         )));
     };
+    // External secrets are never stored, even if masking is off.
+    let hidden = if shared.services.settings.mask_secrets { secrets } else { &Arc::new(Mutex::new(external.texts())) };
     let mut run = Attempt {
         host: &shared.host,
         services: &shared.services,
@@ -298,7 +300,7 @@ async fn attempt(
         action,
         parameters,
         stop,
-        live: LiveOutput::new(&shared.services, claimed, secrets),
+        live: LiveOutput::new(&shared.services, claimed, hidden),
         secrets: secrets.clone(),
         external_secrets: external.values(),
     };

@@ -13,6 +13,7 @@ use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{
     self, CancelOutcome, ExecutionRequest, Origin, Outcome, ParameterSource, inquiry, rights, untrusted,
 };
+use domain::external_secrets::check_rerun;
 use domain::masking::SecretTexts;
 use domain::pools::PoolRequest;
 use domain::{DomainError, Services, execution_view, rendering};
@@ -114,6 +115,10 @@ impl NodeHost {
         };
         let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
         if let Some(Value::Object(changed)) = parent.task_input.get(&order.task) {
+            match check_rerun(&self.services, parent.user(), &parameters, changed).await {
+                Err(DomainError::Forbidden(text)) => return Ok(LaunchOutcome::Refused(text)),
+                checked => checked.map_err(failed)?,
+            }
             // The user of the re-run wrote these.
             authors.extend(parent.user().map(str::to_owned));
             inherited.extend(parameters.keys().filter(|name| !changed.contains_key(*name)).cloned());

@@ -13,7 +13,7 @@ use servers::Vault;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const PATH: &str = "secret/shop/db";
-const FIRST: &str = r#"first-walnut '{{ 1 }}" <% 2 %>\"#;
+const FIRST: &str = r#"first-walnut '{{ 1 }}" $(id) %\"#;
 const SECOND: &str = "second-walnut";
 const FILE_REFERENCE: &str = "${secret:file:shop/user}";
 
@@ -26,6 +26,13 @@ async fn start(files: &Path, more: &[(&str, &str)]) -> Result<Node> {
     ];
     let env = common.iter().chain(more).map(|(key, value)| (format!("SQUALL_{key}"), (*value).to_owned())).collect();
     Node::start_with(NodeOptions { env }).await
+}
+
+async fn install_pack(node: &Node, api: &Api) -> Result<()> {
+    for (path, text) in include_str!("pack.txt").split("=== ").filter_map(|file| file.split_once('\n')) {
+        write(&node.data_dir, path, text)?;
+    }
+    api.post("/v1/packs/register", &json!({"packs": ["shop"]})).await.map(drop)
 }
 
 async fn run(api: &Api, action: &str, parameters: Value) -> Result<Value> {
@@ -79,11 +86,8 @@ async fn vault_secrets_reach_packs_and_are_never_stored() -> Result<()> {
         ("SECRETS__VAULT__TOKEN_FILE", &*token_file),
     ];
     let mut node = start(files.path(), &settings).await?;
-    for (path, text) in include_str!("pack.txt").split("=== ").filter_map(|file| file.split_once('\n')) {
-        write(&node.data_dir, path, text)?;
-    }
     let api = node.admin().await?;
-    api.post("/v1/packs/register", &json!({"packs": ["shop"]})).await?;
+    install_pack(&node, &api).await?;
     let report = squall(&node, &["doctor"])?;
     assert!(report.contains("ok    secret references"), "{report}");
 
@@ -115,6 +119,10 @@ async fn check_actions(api: &Api) -> Result<()> {
     }
     assert!(api.run("shop.python", json!({"direct": "mine"})).await.is_err());
     assert_eq!(run(api, "shop.shell", json!({"password": "mine"})).await?["result"]["stdout"], "mine\nMINE");
+    let flow = run(api, "shop.flow", json!({"text": "<% ctx(password) %>"})).await?;
+    assert!(flow["result"]["output"]["stdout"].to_string().contains("<% ctx(password) %>"), "{flow}");
+    let inside = run_default(api, "shop", "inside", "{{ '${secret:file:shop/user}' | upper }}").await;
+    assert!(inside.is_err_and(|error| format!("{error:#}").contains("inside a template expression")));
     Ok(())
 }
 
@@ -192,19 +200,37 @@ async fn check_mistakes(api: &Api, node: &Node, vault: &Vault) -> Result<()> {
 async fn waits_end_and_limited_authors_read_no_secrets() -> Result<()> {
     let root = tempfile::tempdir()?;
     let files = root.path().join("not-mounted-yet");
-    let node = start(&files, &[("SECRETS__MAX_WAIT", "1s"), ("RBAC__ENABLE", "true")]).await?;
+    let settings = [("SECRETS__MAX_WAIT", "1s"), ("RBAC__ENABLE", "true"), ("API__MASK_SECRETS", "false")];
+    let node = start(&files, &settings).await?;
     let api = node.admin().await?;
-    let role = "{name: author, permission_grants: [{resource_uid: 'pack:shop', permission_types: [action_all]}]}";
+    let role = "{name: author, permission_grants: [{resource_uid: 'pack:shop', permission_types: [action_all]}, \
+                {resource_uid: 'pack:core', permission_types: [action_all]}]}";
     write(&node.data_dir, "rbac/roles/author.yaml", role)?;
     let assign = |role: &str| {
         write(&node.data_dir, "rbac/assignments/a.yaml", &format!("{{username: st2admin, roles: [{role}]}}"))?;
         squall(&node, &["rbac", "apply"])
     };
     assign("admin")?;
+    install_pack(&node, &api).await?;
     assert_failed(&run_default(&api, "shop", "trusted", FILE_REFERENCE).await?, "Gave up after 1s");
 
     write(&files, "shop/user", "walnut-user")?;
+    let flow = run(&api, "shop.upper", json!({})).await?;
+    let task = format!("/v1/executions/{}", flow["children"][0].as_str().context("a task")?);
+    assert_failed(&api.get(&task).await?, "\"cmd\" contains an external secret that an expression has transformed");
+    let (rerun, changes) = (format!("{task}/re_run"), json!({"parameters": {"cmd": "echo user $U"}}));
+    let again = api.post(&rerun, &changes).await?;
+    let again = again["id"].as_str().context("an id")?;
+    api.finished(again, TIMEOUT).await;
+    assert_eq!(api.get_raw(&format!("/v1/executions/{again}/output")).await?.text.trim(), "user ********");
+
     assign("author")?;
+    api.post(&rerun, &json!({})).await?;
+    assert_eq!(api.call(Method::POST, &rerun, Some(&changes)).await?.status, 403);
+    let rerun = format!("/v1/executions/{}/re_run", flow["id"].as_str().context("an id")?);
+    let again = api.post(&rerun, &json!({"tasks": ["upper"], "input": {"upper": changes["parameters"]}})).await?;
+    let again = api.finished(again["id"].as_str().context("an id")?, TIMEOUT).await;
+    assert!(again["result"].to_string().contains("Only an administrator"), "{again}");
     assert_eq!(api.get_raw("/v1/secrets/references").await?.status, 403);
     assert_eq!(run(&api, "shop.trusted", json!({})).await?["status"], "succeeded");
     assert_failed(&run_default(&api, "shop", "own", FILE_REFERENCE).await?, "isn't an administrator");

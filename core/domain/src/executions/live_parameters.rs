@@ -91,6 +91,11 @@ pub(super) async fn live_parameters(
         let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && has_untrusted;
         untrusted.in_result |= is_unexpected && (!is_limited || untrusted.in_context || plan.is_workflow());
         untrusted.parameters = live.untrusted;
+        if has_marks && plan.is_workflow() && !deferred.is_empty() && matches!(request.source, ParameterSource::Caller)
+        {
+            // The workflow would evaluate a caller's expressions, with its external secrets in the context.
+            untrusted.parameters.extend(request.parameters.keys().cloned());
+        }
         deferred.mark_untrusted(plan, &mut untrusted);
         request.untrusted = untrusted;
         live.values

@@ -24,7 +24,7 @@ use super::secrets::{self, ExecutionSecrets};
 use super::untrusted;
 use super::update::set_error;
 use crate::catalog::Plan;
-use crate::external_secrets::{DeferredDefaults, Placeholder};
+use crate::external_secrets::{DeferredDefaults, Placeholder, check_rerun};
 use crate::masking::{Masker, SecretTexts};
 use crate::pools::{self, PoolRequest};
 use crate::{DomainError, Result, Services};
@@ -400,6 +400,7 @@ pub async fn rerun(
 ) -> Result<StoredExecution> {
     let Rerun { parameters, tasks, reset, input, delay, pool, id } = options;
     let mut merged = secrets::parameters(services, original)?.into_owned();
+    check_rerun(services, context.user.as_deref(), &merged, &parameters).await?;
     let mut untrusted = untrusted::text_of(services, original).parameters;
     // Clients send unchanged parameters back, and those remain what they were.
     untrusted.retain(|name| parameters.get(name).is_none_or(|value| merged.get(name) == Some(value)));

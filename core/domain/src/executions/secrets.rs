@@ -118,7 +118,7 @@ pub(crate) fn add_placeholders(services: &Services, execution: &mut Execution, a
     if new.is_empty() {
         return Ok(false);
     }
-    new.iter().for_each(|placeholder| secrets.texts.add(&placeholder.text));
+    new.iter().flat_map(Placeholder::texts).for_each(|text| secrets.texts.add(text));
     secrets.placeholders.extend(new);
     execution.secrets = secrets.seal(services)?;
     Ok(true)

@@ -4,11 +4,12 @@ use std::borrow::Cow;
 
 use expr::params::{FinalParameters, ParamError, has_template};
 use model::{Execution, Id, Object, WorkflowLanguage, has_text};
+use pycompat::shell;
 use secret_source::{ResolveError, SecretReference};
 use serde_json::Value;
 
 use super::deferred::DeferredDefaults;
-use super::placeholder::{Placeholder, placeholders_in, random_text};
+use super::placeholder::{Placeholder, find_use, placeholders_in, random_text};
 use super::values::{References, SecretValues, change_texts, charge, has_reference, texts_of};
 use crate::catalog::Plan;
 use crate::executions::authorship::limited_authors_of_defaults;
@@ -162,17 +163,28 @@ impl AttemptSecrets {
         self.replace_in(&mut parameters.action)
     }
 
+    /// Replaces markers and placeholders, also after `shell_quote`. Fails if one was transformed in another way.
     fn replace_in(&self, parameters: &mut Object) -> Result<()> {
         for (from, to) in &self.replacements {
+            let quoted = (shell::quote(from), shell::quote(to));
             let replace = |text: &mut String| -> Result<()> {
-                let count = text.matches(from.as_str()).count();
-                if count > 0 {
-                    charge(count.saturating_mul(to.len()))?;
-                    *text = text.replace(from.as_str(), to);
+                for (from, to) in [(&quoted.0, &quoted.1), (from, to)] {
+                    let count = text.matches(from.as_str()).count();
+                    if count > 0 {
+                        charge(count.saturating_mul(to.len()))?;
+                        *text = text.replace(from.as_str(), to);
+                    }
                 }
                 Ok(())
             };
             parameters.values_mut().try_for_each(|value| change_texts(value, &replace))?;
+            if let Some(name) = find_use(parameters, from) {
+                return Err(DomainError::Invalid(format!(
+                    "Parameter \"{name}\" contains an external secret that an expression has transformed or used as a \
+                     key. The value is inserted only when the action starts. Pass it unchanged and transform it in the \
+                     action, or apply shell_quote to the secret alone."
+                )));
+            }
         }
         Ok(())
     }
@@ -198,7 +210,7 @@ async fn resolve_placeholders(
     }
     let mut resolved = Vec::new();
     for Placeholder { text, pack, reference } in inherited {
-        if given.values().any(|value| has_text(value, &|given| given.contains(&text))) {
+        if find_use(&given, &text).is_some() {
             let reference =
                 reference.parse::<SecretReference>().map_err(|error| DomainError::Internal(error.to_string()))?;
             resolved.push((text, services.secret_resolver.resolve(&pack, &reference).await?));

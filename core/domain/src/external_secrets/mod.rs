@@ -14,8 +14,8 @@ mod wait;
 
 pub use attempt::{AttemptSecrets, FetchError};
 pub(crate) use deferred::DeferredDefaults;
-pub use placeholder::Placeholder;
 pub(crate) use placeholder::contains_placeholder;
+pub use placeholder::{Placeholder, check_rerun};
 pub use secret_source::{SecretResolver, reference};
 pub use usage::check_references;
 pub use values::{References, SecretValues, has_reference, references_in};

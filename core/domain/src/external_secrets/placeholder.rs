@@ -1,20 +1,33 @@
 //! Random texts that stand for secrets in workflows.
+//!
+//! An expression that transforms such a text would yield a wrong value. So the text has two random numbers, and between
+//! them characters that quoting, escaping, splitting and changes of case alter. A number without the rest shows that.
 
 use std::fmt;
 use std::sync::LazyLock;
 
+use model::{Object, has_text};
 use regex::Regex;
 use secret_source::SecretReference;
 use serde::{Deserialize, Serialize};
 
+use crate::executions::rights::is_limited;
+use crate::{DomainError, Result, Services};
+
+const PREFIX: &str = "squall-secret-";
+
+/// It has no `"` or `\`, because templates in mappings are rendered as JSON text.
+const SEPARATOR: &str = "'': ,Ä";
+
 #[expect(clippy::expect_used, reason = "a constant pattern")]
-static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new("squall-secret-[0-9a-f]{32}").expect("valid"));
+static PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(&format!("{PREFIX}[0-9]{{20}}{SEPARATOR}[0-9]{{20}}")).expect("valid"));
 
 /// A text that the runner of a task replaces with a secret. It is valid only in the executions that have this record: a
 /// workflow, its tasks, and their re-runs. Callers can't guess it, and it is masked like the secret itself.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placeholder {
-    pub(crate) text: String,
+    pub(super) text: String,
     /// The workflow's pack, whose allowed paths apply.
     pub(super) pack: String,
     pub(super) reference: String,
@@ -23,6 +36,11 @@ pub struct Placeholder {
 impl Placeholder {
     pub(super) fn new(pack: &str, reference: &SecretReference) -> Self {
         Self { text: random_text(), pack: pack.to_owned(), reference: reference.to_string() }
+    }
+
+    /// Returns the texts to mask.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
+        numbers(&self.text).chain([self.text.as_str()])
     }
 }
 
@@ -33,7 +51,17 @@ impl fmt::Debug for Placeholder {
 }
 
 pub(super) fn random_text() -> String {
-    format!("squall-secret-{:032x}", rand::random::<u128>())
+    format!("{PREFIX}{:020}{SEPARATOR}{:020}", rand::random::<u64>(), rand::random::<u64>())
+}
+
+fn numbers(placeholder: &str) -> impl Iterator<Item = &str> {
+    placeholder.trim_start_matches(PREFIX).split(SEPARATOR)
+}
+
+/// Returns the name of a parameter that contains a placeholder, whole or transformed.
+pub(super) fn find_use<'a>(parameters: &'a Object, placeholder: &str) -> Option<&'a String> {
+    let has_number = |text: &str| numbers(placeholder).any(|number| text.contains(number));
+    parameters.iter().find(|(_, value)| has_text(value, &has_number)).map(|(name, _)| name)
 }
 
 pub(super) fn placeholders_in(text: &str) -> impl Iterator<Item = &str> {
@@ -42,4 +70,47 @@ pub(super) fn placeholders_in(text: &str) -> impl Iterator<Item = &str> {
 
 pub(crate) fn contains_placeholder(text: &str) -> bool {
     PATTERN.is_match(text)
+}
+
+/// Fails with [`DomainError::Forbidden`] if a user whom roles limit changes the parameters of a task that keeps a secret of
+/// its workflow. Another command or URL would hand the secret to that user.
+pub async fn check_rerun(services: &Services, user: Option<&str>, original: &Object, changes: &Object) -> Result<()> {
+    let is_changed = changes.iter().any(|(name, value)| original.get(name) != Some(value));
+    let keeps_secret =
+        original.iter().any(|(name, value)| has_text(changes.get(name).unwrap_or(value), &contains_placeholder));
+    if is_changed && keeps_secret && is_limited(services, user.unwrap_or(&services.settings.system_user)).await? {
+        let text = "Only an administrator can change the parameters of a task that gets an external secret from its \
+                    workflow. Re-run it unchanged, or re-run the whole workflow.";
+        return Err(DomainError::Forbidden(text.to_owned()));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use expr::{Context, EmptyKeySource, render_text};
+
+    use super::*;
+
+    #[test]
+    fn transformed_placeholder_is_recognized() {
+        let placeholder = random_text();
+        let parameters = |text: &str| Object::from_iter([("p".to_owned(), text.into())]);
+        let vars = parameters(&placeholder);
+        let is_transformed = |expression: &str| {
+            let context = Context { vars: &vars, keys: &EmptyKeySource };
+            let text = render_text(&format!("{{{{ {expression} }}}}"), &context).unwrap();
+            find_use(&parameters(&text.replace(&placeholder, "")), &placeholder).is_some()
+        };
+        for filter in "shell_quote shell_words urlencode to_json_string to_yaml_string escape upper lower".split(' ') {
+            assert!(is_transformed(&format!("p | {filter}")), "{filter}");
+        }
+        for expression in ["p.split(':')[0]", "p.split(',')[1]", "p[1:]"] {
+            assert!(is_transformed(expression), "{expression}");
+        }
+        for expression in ["'Bearer ' ~ p", "p | trim", "[p, p] | join(':')", "p | to_json_string | from_json_string"] {
+            assert!(!is_transformed(expression), "{expression}");
+        }
+        assert!(contains_placeholder(&placeholder));
+    }
 }

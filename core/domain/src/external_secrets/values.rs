@@ -25,6 +25,11 @@ pub fn references_in<'a>(values: impl IntoIterator<Item = &'a Value>) -> Result<
         match value {
             Value::String(text) => {
                 let all = reference::find_all(text).map_err(|error| DomainError::Invalid(error.to_string()))?;
+                if all.iter().take(MAX_REFERENCES).any(|(place, _)| ends_in_expression(&text[..place.start])) {
+                    let text = "A secret reference can't be inside a template expression. Make it the default of \
+                                another parameter, and read that parameter.";
+                    return Err(DomainError::Invalid(text.to_owned()));
+                }
                 found.extend(all.into_iter().map(|(_, reference)| reference));
             }
             Value::Array(items) => pending.extend(items),
@@ -39,6 +44,10 @@ pub fn references_in<'a>(values: impl IntoIterator<Item = &'a Value>) -> Result<
         }
     }
     Ok(found)
+}
+
+fn ends_in_expression(text: &str) -> bool {
+    text.rfind("{{") > text.rfind("}}") || text.rfind("{%") > text.rfind("%}")
 }
 
 /// Calls `change` with each text in a value, except keys.
@@ -105,6 +114,10 @@ pub(super) fn texts_of<'a>(values: impl Iterator<Item = &'a String>) -> SecretTe
     values.iter().for_each(|value| texts.add_whole(value));
     for value in values {
         texts.add(value);
+        // A shell's error message may show the command, in which an apostrophe splits the value.
+        if value.contains('\'') {
+            texts.add_whole(&pycompat::shell::quote(value));
+        }
         texts.add_value(&serde_json::from_str(value).unwrap_or_default());
     }
     texts
