@@ -93,10 +93,18 @@ pub async fn wait_until(
     let mut stream = opened.ok().and_then(Result::ok);
     let mut pause = if stream.is_some() { STREAM_POLL_INTERVAL } else { INITIAL_POLL_INTERVAL };
     let mut next_sign = Instant::now() + SIGN_INTERVAL;
+    let mut shown_reason = String::new();
     loop {
         let current = poll(context, id).await?;
         if is_over(execution::status(&current)) {
             return Ok(current);
+        }
+        // An execution that waits for an external secret has the reason in its result.
+        if execution::status(&current) == "delayed"
+            && let Some(reason) = current["result"]["message"].as_str().filter(|reason| *reason != shown_reason)
+        {
+            print_line_to_stderr(&format!("\n{reason}"));
+            reason.clone_into(&mut shown_reason);
         }
         let next_poll = Instant::now() + pause;
         pause = (pause * 3 / 2).min(MAX_POLL_INTERVAL);

@@ -39,7 +39,7 @@ pub async fn apply_config(services: &Services, pack: &str, file: &Path) -> Resul
     let values = read(pack, file).await?;
     // Without the pack's schema, the API couldn't mask the secrets.
     if services.store.count_all::<Pack>(&Query::eq("ref", pack)).await? == 0 {
-        return Ok(FileOutcome::Waiting("the pack isn't installed"));
+        return Ok(FileOutcome::Waiting("the pack isn't installed (use `st2 pack install` or `st2 pack register`)"));
     }
     if has_uncommitted_changes(services).await? {
         return Ok(DURING_APPLY);
