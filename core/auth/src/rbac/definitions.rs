@@ -119,14 +119,21 @@ fn check_grant(role: &str, grant: &PermissionGrant) -> Result<(), DefinitionErro
                 continue;
             }
             return Err(error(format!(
-                "Invalid permission type \"{name}\". Valid global permission types which can be used without a \
-                 resource id are: {}",
+                "Role \"{role}\": Invalid permission type \"{name}\". Valid global permission types which can be used \
+                 without a resource id are: {}",
                 globals().map(Permission::as_str).collect::<Vec<_>>().join(", ")
             )));
         };
-        let of_kind = find_kind(kind).is_some_and(|kind| kind.grantable().contains(&permission));
-        if !of_kind {
-            return Err(error(format!("Invalid permission type \"{name}\" for resource type \"{kind}\"")));
+        let grantable = find_kind(kind).map(|kind| kind.grantable()).unwrap_or_default();
+        if !grantable.contains(&permission) {
+            let advice = if grantable.is_empty() {
+                "Check the resource_uid".to_owned()
+            } else {
+                format!("Valid types are: {}", Vec::from_iter(grantable.into_iter().map(Permission::as_str)).join(", "))
+            };
+            return Err(error(format!(
+                "Role \"{role}\": Invalid permission type \"{name}\" for resource type \"{kind}\". {advice}"
+            )));
         }
     }
     Ok(())
@@ -230,11 +237,11 @@ mod tests {
                     "roles/z.yaml",
                     "name: z\npermission_grants: [{resource_uid: 'rule:a:b', permission_types: [action_view]}]\n",
                 )],
-                "Invalid permission type \"action_view\" for resource type \"rule\"",
+                "Role \"z\": Invalid permission type \"action_view\" for resource type \"rule\". Valid types are: rule_",
             ),
             (
                 vec![("roles/z.yaml", "name: z\npermission_grants: [{permission_types: [action_view]}]\n")],
-                "Invalid permission type \"action_view\". Valid global permission types",
+                "Role \"z\": Invalid permission type \"action_view\". Valid global permission types",
             ),
             (
                 vec![("assignments/a.yaml", "username: a\nroles: [none]\n")],
