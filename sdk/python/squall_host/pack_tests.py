@@ -115,6 +115,9 @@ def _granted(python: str, options: argparse.Namespace) -> Optional[str]:
     with tempfile.TemporaryDirectory(dir=_parent(options)) as unfinished:
         made = os.path.join(unfinished, "packages")
         command = _install(python, options) + ["--target", made, *options.granted]
+        if command[0] == python:
+            # The folder comes last on the import path, so it can't break the interpreter's own packages.
+            command.append("--no-warn-conflicts")
         if subprocess.run(command, check=False).returncode != 0:
             print("The tests run without the packages available to every pack: they can't be installed.", file=sys.stderr)
             return None
