@@ -18,7 +18,7 @@ const CREATED: &str = "st2.execution__create";
 const STATUS_WIDTH: usize = 20;
 
 /// Starts an operation on packs, and prints the progress of its tasks until it has completed. If it fails, the
-/// execution is printed and the exit code is 1.
+/// exit code is 1. The error is printed, or the whole execution for JSON, YAML and `--detail`.
 pub async fn follow(context: &Context, request: Request<impl Endpoint<Response = PackExecution>>) -> Result<Value> {
     let id = context.client.call(request).await?.execution_id.to_string();
     let query = until_completed(&id, CREATED);
@@ -40,6 +40,14 @@ pub async fn follow(context: &Context, request: Request<impl Endpoint<Response =
         print_line("");
     }
     if execution::status(&current) != "succeeded" {
+        let reason = current.pointer("/result/errors/0/message").and_then(Value::as_str);
+        if let Some(reason) = reason.filter(|_| context.style.format == Format::Human && !context.matches.has("detail"))
+        {
+            return Err(Error::failed(format!(
+                "{}\nFor the full log, run `st2 execution get {id}`.",
+                reason.trim_end()
+            )));
+        }
         show(context, &current, execution::RUN, "").await?;
         return Err(Error::Exit(1));
     }

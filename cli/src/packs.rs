@@ -59,7 +59,7 @@ pub fn commands() -> Vec<Command> {
 
 fn display() -> [Arg; 3] {
     let attributes = option("--attr", "Show only these attributes; \"all\" for every attribute").num_args(1..);
-    [width(), attributes, flag("-d --detail", "Let each column be as wide as the terminal")]
+    [width(), attributes, flag("-d --detail", "Let each column be as wide as the terminal, and show failures in full")]
 }
 
 fn keep_flags() -> [Arg; 2] {

@@ -49,7 +49,8 @@ impl Project {
     }
 }
 
-#[tokio::test]
+// `st2` blocks this thread, so another one has to notice when the node closes an idle connection.
+#[tokio::test(flavor = "multi_thread")]
 async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     let node = Node::start().await?;
     let project = Project { api: node.admin().await?, dir: tempfile::tempdir()? };
@@ -71,6 +72,9 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     project.apply(&full.replace("{{ st2kv.system.token }}", "hunter2"), &["--yes"], 1, &["shop.token is a secret"]);
     project.apply(&full.replace("ana: [clerk]", "ana: [clark]"), &["--yes"], 1, &["\"clark\" doesn't exist"]);
     project.apply("packs: [{source: ./shop}, {source: ./shop}]", &["--yes"], 1, &["twice"]);
+    project.apply(&full.replace("pack:shop", "pack:shpo"), &["--dry-run"], 0, &["clerk has a grant on pack:shpo"]);
+    let plain = format!("packs: [{{source: '{}/shop', version: v9}}]", root.display());
+    project.apply(&plain, &["--yes"], 1, &["packs[0]", "isn't a Git repository"]);
     assert!(!project.exists("/v1/packs/shop").await? && !project.exists("/v1/keys/region").await?);
 
     project.apply(&full, &["--yes"], 0, &["Applied: 7 added"]);
@@ -80,6 +84,14 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     let revisions = api.get("/v1/packs/shop/revisions").await?;
     project.apply(&full, &["--prune"], 0, &["No changes."]);
     assert_eq!(api.get("/v1/packs/shop/revisions").await?, revisions);
+
+    // The registration has stored the default of `size`, which is no difference.
+    project.apply(
+        &full.replace("system.token", "system.other"),
+        &["--dry-run"],
+        0,
+        &["config shop\n      token: changed"],
+    );
 
     // Drift is repaired, but what an operator has disabled stays so until its value changes.
     let mut rule = api.get("/v1/rules/shop.order").await?;

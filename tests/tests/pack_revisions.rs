@@ -103,7 +103,10 @@ async fn pinned_folder_is_updated_and_rolled_back() -> Result<()> {
 
     bed.repo.write("shop/pack.yaml", &manifest("shop", "3.0.0", ""))?;
     bed.repo.write("shop/rules/bad.yaml", "name: [")?;
-    bed.fails("install ./shop", "rules/bad.yaml").await;
+    bed.repo.write("shop/rules/worse.yaml", "name: [")?;
+    let text = bed.pack("install ./shop").await.unwrap_err().to_string();
+    let parts = ["ERROR: Can't install shop: ", "rules/bad.yaml", "rules/worse.yaml", "st2 execution get"];
+    assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("status: failed"), "{text}");
     assert_eq!(bed.column("/v1/audit?resource=shop&outcome=failed", "version").await?, json!(["3.0.0"]));
     let succeeded = bed.column("/v1/audit?resource=shop&outcome=succeeded", "version").await?;
     assert_eq!(succeeded, json!(["1.0.0", "2.0.0", "1.0.0", "1.0.0"]));
@@ -135,6 +138,10 @@ async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
         json!(["actions/say.yaml", "pack.yaml", "rules/order.yaml"])
     );
     bed.pack("diff shop ./shop --exit-code").await?;
+    let mut updated = bed.api.get("/v1/rules/shop.old").await?;
+    updated["description"] = "without its file".into();
+    bed.api.call(Method::PUT, &format!("/v1/rules/{}", updated["id"].as_str().unwrap()), Some(&updated)).await?;
+    bed.fails(guard, "through the API: rule shop.old.").await;
     let (edited, added) = (echo_action("edited"), echo_action("added").replace("say", "mine"));
     bed.edit(json!({"actions/say.yaml": edited, "actions/mine.yaml": added, "rules/order.yaml": null})).await?;
     assert_eq!(bed.column("/v1/rules?pack=shop", "name").await?, json!([]));
@@ -161,6 +168,7 @@ async fn edits_are_reported_recoverable_and_exported() -> Result<()> {
     assert!(text.ends_with("shop 1.0.0 -> 1.1.0 changed file pack.yaml"), "{text}");
     assert_eq!(drift().await?, json!([]));
 
+    bed.prints(&format!("install --dry-run {}/shop=v9", bed.repo.source()), &["\"v9\" can't be checked out"]).await?;
     bed.repo.write("shop/model.bin", &"x".repeat(7 << 20))?;
     bed.fails("install ./shop", "the largest is model.bin").await;
     std::fs::remove_dir_all(bed.repo.path.join(".git"))?;

@@ -47,7 +47,7 @@ async fn run(context: &Context) -> Result<()> {
     };
     match context.style.format.data(&json!(differences)) {
         Some(data) => print_line(&data),
-        None if differences.is_empty() => print_line_to_stderr("No differences."),
+        None if differences.is_empty() => print_line_to_stderr("No files differ."),
         None => differences.iter().for_each(|file| print_now(&unified(file))),
     }
     if differences.len() >= MAX_DIFFERENCES {
@@ -70,6 +70,18 @@ async fn with_source(context: &Context, source: &str) -> Result<Vec<FileDifferen
         // The texts cover only the first files.
         if let Some(file) = plan.files.iter().find(|file| differences.is_empty() && is_edited(&file.path)) {
             return Err(Error::failed(format!("The source would overwrite the edit of {}.", file.path)));
+        }
+        if !plan.reverted.is_empty() {
+            let names = plan.reverted.iter().map(|one| format!("{} {}", one.kind.as_str(), one.reference));
+            let text = format!(
+                "The source would revert changes that were made in the web UI or through the API: {}. Make the same \
+                 changes in the pack's files, or install the pack to discard them.",
+                Vec::from_iter(names).join(", ")
+            );
+            if differences.is_empty() && context.matches.has("exit-code") {
+                return Err(Error::failed(text));
+            }
+            print_line_to_stderr(&text);
         }
     }
     Ok(differences)

@@ -60,7 +60,7 @@ async fn run(context: &Context) -> Result<()> {
     let written = differences.iter().map(write).collect::<Result<Vec<_>>>()?;
     match context.style.format.data(&json!(written)) {
         Some(data) => print_line(&data),
-        None if written.is_empty() => print_line(&format!("{} already has all edits.", root.display())),
+        None if written.is_empty() => print_line(&format!("{} already has all edited files.", root.display())),
         None => written.iter().for_each(|file| print_line(&format!("{:<7}  {}", file.change.as_str(), file.path))),
     }
     if count > written.len() {

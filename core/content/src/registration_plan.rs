@@ -22,6 +22,8 @@ pub struct RegistrationPlan {
     /// Reasons why files can't be registered, by path.
     pub problems: BTreeMap<String, String>,
     pub warnings: Vec<String>,
+    /// Resources that differ from their unchanged files. Only the plan of an installation has them.
+    pub reverted: Vec<ChangedResource>,
     /// Valid definitions of resources that don't exist yet.
     added: Vec<PackResource>,
     /// Stored resources to remove.
@@ -123,6 +125,7 @@ impl RegistrationPlan {
                     self.has_moves |= old.file() != new.file();
                     // Only the plan of an installation knows which files change.
                     if differs && run.dry && !run.changed_files.contains(new.file()) {
+                        self.reverted.push(new.to_changed());
                         let (kind, reference, file) = (new.kind().as_str(), new.reference(), new.file());
                         self.warnings.push(format!(
                             "The {kind} {reference} loses changes that were made in the web UI or through the API. To \

@@ -130,6 +130,6 @@ async fn install(
     installed.map_err(|error| {
         let text = error.to_string();
         let reason = text.split_once(&format!("{source}: ")).map_or(text.as_str(), |(_, reason)| reason);
-        anyhow!("{}", reason.split(" You can install the pack").next().unwrap_or(reason))
+        anyhow!("{}", reason.split("\nRun `squall pack validate`").next().unwrap_or(reason))
     })
 }

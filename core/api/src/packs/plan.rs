@@ -42,6 +42,9 @@ pub struct PackPlan {
     pub files: Vec<ChangedFile>,
     /// Files that were edited through the API since the last installation. Those also in `files` are overwritten.
     pub drift: Vec<ChangedFile>,
+    /// Resources that were changed through the API, and are reverted to their unchanged files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reverted: Vec<ChangedResource>,
     pub warnings: Vec<String>,
     /// Texts of `files`, if they were requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]

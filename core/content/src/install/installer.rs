@@ -113,7 +113,7 @@ pub fn stage_all<'a>(
     Box::pin(async move {
         let (mut staged, failures) = gather(context, request, &mut Vec::new()).await?;
         if !failures.is_empty() {
-            return Err(none_downloaded(&failures));
+            return Err(combine_failures(&failures));
         }
         review(context, &mut staged, request).await.map(|()| staged)
     })
@@ -156,6 +156,7 @@ async fn review(context: &InstallContext, staged: &mut [StagedPack], request: &I
     let together: Vec<_> = staged.iter().map(StagedPack::to_pack_dir).collect();
     let python = context.python.as_deref().unwrap_or(Path::new("python3"));
     for (one, dir) in staged.iter_mut().zip(&together) {
+        one.plan.warnings.extend(one.describe_ignored_version());
         let findings = Box::pin(crate::lint::install_warnings(&context.services, dir, &together, python)).await;
         one.plan.warnings.extend(findings.into_iter().map(|finding| format!("{}: {finding}", dir.name)));
     }
@@ -227,7 +228,7 @@ pub(crate) async fn gather(
             }
         }
         if staged.is_empty() {
-            return Err(none_downloaded(&failures));
+            return Err(combine_failures(&failures));
         }
         if request.skip_dependencies {
             break;
@@ -251,9 +252,10 @@ pub(crate) async fn gather(
     Ok((staged, failures))
 }
 
-fn none_downloaded(failures: &[(String, String)]) -> InstallError {
-    let reasons: Vec<String> = failures.iter().map(|(pack, reason)| format!("{pack}: {reason}")).collect();
-    InstallError::refused(format!("No packs have been downloaded. {}", reasons.join("\n")))
+fn combine_failures(failures: &[(String, String)]) -> InstallError {
+    let reasons: Vec<String> =
+        failures.iter().map(|(pack, reason)| format!("Can't install {pack}: {reason}")).collect();
+    InstallError::refused(reasons.join("\n"))
 }
 
 /// Builds the virtualenvs that the packs require, without activating them. Returns `true` if there are any.
@@ -309,7 +311,7 @@ pub async fn download(
         }
     }
     if status.is_empty() && !packs.is_empty() {
-        return Err(none_downloaded(&failures));
+        return Err(combine_failures(&failures));
     }
     status.extend(failures.into_iter().map(|(pack, reason)| (pack, reason.into())));
     Ok(status.into())

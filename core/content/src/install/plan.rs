@@ -37,6 +37,7 @@ pub(crate) async fn fill(services: &Services, staged: &mut [StagedPack], request
     }
     for (one, plan) in staged.iter_mut().zip(plans) {
         one.plan.resources = plan.changes;
+        one.plan.reverted = plan.reverted;
         one.plan.warnings.extend(plan.warnings.into_iter().chain(plan.problems.into_values()));
     }
     Ok(())

@@ -21,6 +21,9 @@ use crate::pack_registration::PackRegistration;
 /// Version of StackStorm with which Squall is compatible, for comparison with the `stackstorm_version` of packs.
 pub const STACKSTORM_VERSION: semver::Version = semver::Version::new(3, 9, 0);
 
+/// Maximum number of invalid files that an error lists.
+const MAX_LISTED_FILES: usize = 10;
+
 /// Pack that was fetched and checked, but isn't active yet.
 #[derive(Debug)]
 pub struct StagedPack {
@@ -38,9 +41,21 @@ pub struct StagedPack {
     pub published: Option<Vec<u8>>,
     /// The desired revision when the pack was staged.
     pub replaces: Option<Id>,
+    /// The requested version, if the source is a plain directory with another one.
+    ignored_version: Option<String>,
 }
 
 impl StagedPack {
+    /// Explains why the pack isn't at the requested version; `None` if it is.
+    pub fn describe_ignored_version(&self) -> Option<String> {
+        Some(format!(
+            "{} isn't a Git repository, so version \"{}\" can't be checked out. The directory has version {}.",
+            self.source,
+            self.ignored_version.as_ref()?,
+            self.pack.version
+        ))
+    }
+
     pub fn to_pack_dir(&self) -> PackDir {
         PackDir { name: self.pack.reference.clone(), path: self.directory.path().to_owned() }
     }
@@ -90,25 +105,54 @@ pub async fn stage(
     audited.version = Some(pack.version.clone());
     if !request.force {
         fits(&pack, &manifest)?;
-        if let Some(bad) = skipped.first() {
-            return Err(InstallError::refused(format!(
-                "{bad}. You can install the pack without its invalid files by providing the \"force\" flag."
-            )));
-        }
+        reject_invalid_files(&pack.reference, &skipped)?;
     }
     for bad in skipped {
         context.progress.report(bad);
     }
     let replaces = super::activation::desired_deployment(services, &pack.reference).await?.map(|now| now.content);
-    let mut published = None;
+    let (mut published, mut ignored_version) = (None, None);
     if origin.cause != Some(RevisionCause::Rollback) {
+        ignored_version =
+            origin.pin.take_if(|pin| origin.commit.is_none() && pin.trim_start_matches('v') != pack.version);
+        origin.is_unpinned |= ignored_version.is_some();
         origin.published = Some(content);
         let with_additions = Box::pin(drift::carry_over(&run, &bundle)).await?;
         published = with_additions.map(|with_additions| std::mem::replace(&mut bundle, with_additions));
     }
     origin.version = Some(pack.version.clone());
     let (requested, plan) = (requested.to_owned(), PackPlan::default());
-    Ok(StagedPack { pack, requested, source: shown, origin, plan, places, directory, bundle, published, replaces })
+    Ok(StagedPack {
+        pack,
+        requested,
+        source: shown,
+        origin,
+        plan,
+        places,
+        directory,
+        bundle,
+        published,
+        replaces,
+        ignored_version,
+    })
+}
+
+/// Fails if there are `problems` with a pack's files or configuration, and says how to proceed.
+fn reject_invalid_files(pack: &str, problems: &[String]) -> Result<()> {
+    let config = format!("\"configs/{pack}.yaml\"");
+    let advice = match problems {
+        [] => return Ok(()),
+        [only] if only.contains(&config) => format!(
+            "The configuration doesn't match the new schema. Update it first, or run `st2 pack install --force` \
+             and then `st2 pack config {pack}`."
+        ),
+        _ => "Run `squall pack validate` for details, or `st2 pack install --force` to skip invalid files.".to_owned(),
+    };
+    let mut lines = Vec::from_iter(problems.iter().take(MAX_LISTED_FILES).cloned());
+    if problems.len() > lines.len() {
+        lines.push(format!("... and {} more", problems.len() - lines.len()));
+    }
+    Err(InstallError::refused(format!("{}\n{advice}", lines.join("\n"))))
 }
 
 /// Returns the pack's ref and manifest.

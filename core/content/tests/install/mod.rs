@@ -356,7 +356,7 @@ async fn with_force_bad_files_are_left_out_and_told() {
     let lost = ("rules/lost.yaml", "name: lost\nenabled: true\ntrigger: {type: p.unheard_of}\naction: {ref: p.say}\n");
     let source = bench.draft("one", &[old, lost]);
     let error = install(&bench.context, &request(&source, false), &go_on).await.unwrap_err().to_string();
-    assert!(error.contains("actions/old.yaml") && error.contains("\"force\""), "{error}");
+    assert!(error.contains("actions/old.yaml") && error.contains("--force"), "{error}");
     let done = install(&bench.context, &request(&source, true), &go_on).await.unwrap();
     let warnings = done.to_output()["warning_list"].clone();
     assert!(warnings[0].as_str().unwrap().contains("actions/old.yaml"), "{warnings}");

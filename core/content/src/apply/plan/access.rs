@@ -10,6 +10,7 @@ use model::apply::{ManagedKind, Setting};
 use model::{GroupMapping, Id, Role, RoleAssignment};
 
 use super::all_by;
+use super::inventory::Inventory;
 use super::ledger::Ledger;
 
 /// The documents of access control, which planning changes to what the run will leave.
@@ -39,6 +40,20 @@ pub async fn plan(services: &Services, manifest: &Manifest, user: &str, ledger: 
         ledger.warnings.push("RBAC is disabled, so roles have no effect".to_owned());
     }
     Ok(())
+}
+
+/// Warns of grants on packs that won't exist after the run, and on their resources.
+pub fn warn_of_unknown_packs(manifest: &Manifest, packs: &Inventory, ledger: &mut Ledger) {
+    for role in &manifest.roles {
+        for uid in role.permission_grants.iter().filter_map(|grant| grant.resource_uid.as_deref()) {
+            let mut parts = uid.split(':');
+            if let (Some("pack" | "action" | "sensor_type"), Some(pack)) = (parts.next(), parts.next())
+                && packs.require("roles", pack).is_err()
+            {
+                ledger.warnings.push(format!("role {} has a grant on {uid}, but there is no such pack", role.name));
+            }
+        }
+    }
 }
 
 impl Access {

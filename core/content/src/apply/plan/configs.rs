@@ -8,6 +8,7 @@ use model::schema::{MASK, mask};
 use model::{Config, ConfigSchema, Id, Object};
 use serde_json::{Value, json};
 
+use super::differences::details;
 use super::inventory::Inventory;
 use super::ledger::{Ledger, State, digest};
 use super::{all_by, keys};
@@ -36,12 +37,22 @@ pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, l
         let current = stored.as_ref().map(|stored| &stored.values).filter(|values| !values.is_empty());
         let current =
             current.map(|old| config_values(&old_schema(pack), old, pack, "").unwrap_or_else(|_| old.clone()));
+        let with_defaults =
+            |values: &Object| Setting::Config(Config { id, pack: pack.clone(), values: values.clone() });
+        let effective = current.as_ref().map(|old| details(Some(&with_defaults(old)), &with_defaults(&complete)));
+        let index = ledger.changes.len();
         ledger.set_with_states(
             stored.map(Setting::Config),
             Setting::Config(desired),
             current.map(state),
             state(complete),
         );
+        // A default that is no longer stored still applies, so it isn't listed as removed.
+        if let Some(change) = ledger.changes.get_mut(index)
+            && let Some(effective) = effective.filter(|lines| !lines.is_empty())
+        {
+            change.details = effective;
+        }
     }
     for resource in ledger.take_unlisted(ManagedKind::Config) {
         let pack = resource.name.clone();

@@ -47,6 +47,7 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, user: &str) -
     let overrides = overrides::plan(services, manifest, &inventory, &mut ledger).await?;
     keys::plan(services, manifest, &mut ledger).await?;
     access::plan(services, manifest, user, &mut ledger).await?;
+    access::warn_of_unknown_packs(manifest, &inventory, &mut ledger);
     let switches = packs::plan_unlisted(services, &inventory, &overrides, &mut ledger).await?;
     let packs = Box::pin(packs::plan_staged(services, &mut inventory, &overrides, &mut request, &mut ledger)).await?;
 

@@ -42,6 +42,10 @@ pub async fn stage(context: &InstallContext, request: &InstallRequest) -> Result
         if request.packs[..index].contains(source) || staged.iter().all(|one| one.requested != *source) {
             return Err(DomainError::Invalid(format!("packs[{index}]: a pack with this ref is listed twice")));
         }
+        let listed = staged.iter().find(|one| one.requested == *source);
+        if let Some(reason) = listed.and_then(StagedPack::describe_ignored_version) {
+            return Err(DomainError::Invalid(format!("packs[{index}]: {reason}")));
+        }
     }
     Ok(staged)
 }
