@@ -43,6 +43,8 @@ create_control_groups() {
         group=$mount${path%/}/squall-kubernetes-$$
         mkdir "$group"
         echo "$group $mount $controllers" >>"$LAB/cgroups"
+        # By default, all of the lab's servers together would get the processor time of one process.
+        if [ -e "$group/cpu.shares" ]; then echo 8192 >"$group/cpu.shares"; fi
         if [ "$controllers" = cpuset ]; then
             cp "$group"/../cpuset.{cpus,mems} "$group/"
         fi

@@ -129,9 +129,10 @@ class Pods(unittest.TestCase):
         wait_for_members(release, 5, 2)
         with self.assertRaisesRegex(CommandError, "remove voters first"):
             release.upgrade("--set=server.replicas=3")
-        release.kubectl("scale", "statefulset/squall", "--replicas=3")
-        wait_for("two voters to stop", lambda: len(release.pods()) == 5)
-        for name in ("squall-3", "squall-4"):
-            release.kubectl("exec", "squall-0", "--", "squall", "cluster", "remove", name)
+        release.kubectl("exec", "squall-0", "--", "squall", "cluster", "transfer", "squall-0")
+        for number in (4, 3):
+            release.kubectl("scale", "statefulset/squall", f"--replicas={number}")
+            release.kubectl("wait", "--for=delete", f"pod/squall-{number}", "--timeout=10m")
+            release.kubectl("exec", "squall-0", "--", "squall", "cluster", "remove", f"squall-{number}")
         release.upgrade("--set=server.replicas=3")
         wait_for_members(release, 3, 2)

@@ -63,7 +63,7 @@ class Rendering(unittest.TestCase):
         objects = render()
         schema = yaml.safe_load((CHART / "values.schema.json").read_text())
         sections = effective_config(objects, objects["StatefulSet/squall"])
-        self.assertCountEqual(schema["definitions"]["config"]["propertyNames"]["enum"], sections)
+        self.assertCountEqual(schema["definitions"]["config"]["properties"], sections)
 
     def test_pool_settings_override_only_that_pool(self):
         objects = render(*EVERYTHING)
@@ -104,6 +104,10 @@ class Rendering(unittest.TestCase):
         for message, *values in [
             ("replicaCount", "replicaCount=3"),
             ("runnners", "config.runnners.max_concurrent=1"),
+            ("StackStorm's chart", "st2actionrunner.replicas=3"),
+            ("packs.configs.*ends in .yaml", "packs.configs.jira.url=a"),
+            ("pools.Big.*lowercase", "pools.Big.replicas=1", CLUSTER),
+            ("manifest.*pack", "apply.manifest.pack={jira}"),
             ("repository", "image.repository=squall:1"),
             ("postgresql.url, rabbitmq.url", "mongodb.url=mongodb://db"),
             ("a cluster needs", "server.replicas=3"),

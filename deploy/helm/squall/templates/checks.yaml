@@ -2,6 +2,21 @@
 {{- $isCluster := include "squall.isCluster" . -}}
 {{- $replicas := include "squall.replicas" . | int -}}
 
+{{- range keys .Values | sortAlpha -}}
+  {{- if hasPrefix "st2" . -}}
+    {{- fail (printf "%s is a value of StackStorm's chart: see docs/operations/kubernetes.md#move-from-stackstorms-chart" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $section, $kinds := dict "packs" (list "configs" "overrides") "rbac" (list "roles" "assignments" "mappings") -}}
+  {{- range $kind := $kinds -}}
+    {{- range $name, $content := get (get $.Values $section) $kind | default dict -}}
+      {{- if not (regexMatch `^[\w.-]+\.yaml$` $name) -}}
+        {{- fail (printf "%s.%s: %q must be a file name that ends in .yaml, with only letters, digits, '.', '-' and '_'" $section $kind $name) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
 {{- $missing := list -}}
 {{- $isAnySet := false -}}
 {{- range $name, $server := pick .Values "mongodb" "rabbitmq" "postgresql" -}}
@@ -15,6 +30,9 @@
 {{- if and $isCluster (eq $replicas 1) }}{{ fail "server.replicas must be 3 or 5 in a cluster" }}{{ end -}}
 
 {{- range $name, $pool := .Values.pools -}}
+  {{- if not (regexMatch "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$" $name) -}}
+    {{- fail (printf "pools.%s: a name has up to 63 lowercase letters and digits, with '-' or '_' between them" $name) -}}
+  {{- end -}}
   {{- if and (not $isCluster) (or $pool (ne $name "default")) (dig "enabled" true $pool) -}}
     {{- fail (printf "pools.%s needs a cluster: set mongodb, rabbitmq and postgresql. A single node runs actions itself" $name) -}}
   {{- end -}}
