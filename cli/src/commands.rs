@@ -4,8 +4,8 @@ use crate::args::{self, flag, option};
 use crate::command::Command;
 use crate::resources::{Resource, WEBHOOK_SETTINGS, find};
 use crate::{
-    actions, aliases, api_keys, apply, executions, inquiries, keys, packs, pools, resource_commands, rules, run_action, sensors,
-    service_registry, session, trace, triggers, workflows,
+    actions, aliases, api_keys, apply, executions, inquiries, keys, packs, pools, resource_commands, rules, run_action,
+    sensors, service_registry, session, trace, triggers, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.

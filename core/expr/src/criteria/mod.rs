@@ -20,8 +20,8 @@ use serde_json::Value;
 
 use crate::jsonpath::JsonPath;
 pub use input::MatchInput;
-pub use operators::names as operator_names;
 use operators::Operator;
+pub use operators::names as operator_names;
 use pattern::Pattern;
 use search::Search;
 pub use selector::{Element, Selection, Selector};

@@ -14,7 +14,9 @@ use store::Order;
 
 use crate::api::refuse_system_pack;
 use crate::http::route::RouteAccess::CheckedByHandler;
-use crate::http::{ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View};
+use crate::http::{
+    ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View,
+};
 
 const LIST: ListSpec = ListSpec {
     order: &[Order::Asc("pack"), Order::Asc("name")],
