@@ -57,6 +57,8 @@ pub struct Bus {
     pub password: Option<Secret>,
     pub password_file: Option<PathBuf>,
     pub tls: Tls,
+    /// Keep a backlog on the nodes instead of in the broker, so that its sources take turns.
+    pub fair_queues: bool,
 }
 
 /// The store of workflow state.

@@ -29,6 +29,7 @@ fn options(config: &Config, name: &str) -> Result<RabbitOptions> {
     let password = config.located(read_secret("bus.password", &bus.password, &bus.password_file))?;
     options.credentials = config.located(credentials("bus", &bus.username, password))?;
     options.pools.clone_from(&config.runners.pools);
+    options.fair_queues = bus.fair_queues;
     options.tls = TlsOptions {
         ca: bus.tls.ca_file.clone(),
         certificate: bus.tls.cert_file.clone(),

@@ -57,7 +57,7 @@ impl Adapter {
             metrics::counter!("squall_bus_local_deliveries_total", "queue" => queue.as_str()).increment(1);
             return local.push(job);
         }
-        if !self.outboxes.with(&to, |outbox| outbox.try_bypass(job.route())) {
+        if self.options.fair_queues && !self.outboxes.with(&to, |outbox| outbox.try_bypass(job.route())) {
             return self.hold(&to, job);
         }
         match self.send(queue, &job).await {
@@ -99,7 +99,8 @@ impl Adapter {
         let (local, mut is_accepted) = (self.local.jobs(queue), true);
         for (position, job) in local.take_stalled(age).into_iter().enumerate() {
             // The first ones have had their turn. More than that pile up only while the broker is unavailable.
-            if position >= local.slots() * self.options.pools.len() && job.route().source.is_some() {
+            let had_its_turn = position < local.slots() * self.options.pools.len();
+            if self.options.fair_queues && !had_its_turn && job.route().source.is_some() {
                 // If the outbox is full, recovery finds the work.
                 let _ = self.hold(&Destination::for_job(queue, &job), job);
                 continue;

@@ -30,6 +30,8 @@ pub struct RabbitOptions {
     pub pools: BTreeSet<PoolName>,
     /// Deliver jobs to this process's own consumers if they have room, without the broker.
     pub local_first: bool,
+    /// Hold back the jobs of busy sources in this process, so that sources take turns in the broker's queues.
+    pub fair_queues: bool,
     /// Maximum number of jobs in one queue of the broker; beyond it, `enqueue` fails.
     pub max_queue_length: u32,
     /// Longest time that a message stays unacknowledged while its job runs.
@@ -62,6 +64,7 @@ impl RabbitOptions {
             node: node.into(),
             pools: BTreeSet::from([PoolName::default()]),
             local_first: true,
+            fair_queues: false,
             max_queue_length: 50_000,
             max_ack_delay: Duration::from_secs(60),
             deadline: Duration::from_secs(3),

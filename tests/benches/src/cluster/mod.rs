@@ -30,7 +30,7 @@ pub async fn run(bin_dir: &Path, names: &[String]) -> Result<()> {
             "latency" => executions::latency(&mut lab(bin_dir, 3, &[]).await?).await?,
             "backlog" => executions::backlog(bin_dir).await?,
             "fairness" => {
-                let lab = lab(bin_dir, 1, &[]).await?;
+                let lab = lab(bin_dir, 1, &[("bus", "fair_queues = true")]).await?;
                 let packs: Vec<_> = lab.nodes.iter().map(|node| node.dir.join("data/packs")).collect();
                 crate::measure::fairness::run(&admins(&lab).await, &packs).await?;
             }

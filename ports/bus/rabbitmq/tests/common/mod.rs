@@ -48,6 +48,7 @@ pub fn fresh_cluster() -> String {
 pub fn options(urls: Vec<String>, cluster: &str) -> RabbitOptions {
     let mut options = RabbitOptions::new(urls, cluster, "node");
     options.connect_timeout = Duration::from_secs(3);
+    options.fair_queues = true;
     options
 }
 
