@@ -5,7 +5,7 @@ import re
 import unittest
 
 import yaml
-from chart import CLUSTER, CONTENT, ISOLATED, OPTIONS, CommandError, render
+from chart import CHART, CLUSTER, CONTENT, ISOLATED, OPTIONS, CommandError, render
 from release import Release, wait_for
 
 
@@ -60,6 +60,11 @@ class Pods(unittest.TestCase):
             self.assertEqual(release.shell("find -L /run/squall/secrets /var/lib/squall/*key* -type f -readable"), "")
             self.assertEqual(release.shell("find /var/lib/squall -maxdepth 2 -type d -writable; true"), "")
             self.check_content(release)
+
+            release.kubectl("exec", "squall-0", "--", "chown", "-R", "10001:10001", "/var/lib/squall")
+            release.helm("upgrade", CHART, CONTENT)
+            wait_for("a login", release.log_in)
+            self.assertEqual(release.result(release.start("shop.greet"))["result"], "hello")
 
     def test_cluster_serves_through_changes(self):
         with Release("cluster") as release:

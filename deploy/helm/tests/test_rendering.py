@@ -108,6 +108,7 @@ class Rendering(unittest.TestCase):
             ("packs.configs.*ends in .yaml", "packs.configs.jira.url=a"),
             ("pools.Big.*lowercase", "pools.Big.replicas=1", CLUSTER),
             ("manifest.*pack", "apply.manifest.pack={jira}"),
+            ("the role greter", r"rbac.assignments.ana\.yaml.roles={greeter,greter}", CONTENT),
             ("repository", "image.repository=squall:1"),
             ("postgresql.url, rabbitmq.url", "mongodb.url=mongodb://db"),
             ("a cluster needs", "server.replicas=3"),

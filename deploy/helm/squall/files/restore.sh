@@ -1,7 +1,7 @@
 #!/bin/bash
 # Waits until all nodes have stopped, and restores an archive. Arguments go to `squall restore`.
 set -euo pipefail
-squall restore --dry-run "$@"
+squall restore --dry-run "$@" >/dev/null
 # The name has an address for each node, including those that are draining. The Job has a deadline.
 while getent hosts "$NODES" >/dev/null; do
     echo "Waiting for the nodes to stop"

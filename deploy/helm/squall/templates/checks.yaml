@@ -60,6 +60,22 @@
 {{- if and (not .Values.rbac.enabled) (or .Values.rbac.roles .Values.rbac.mappings (omit (default dict .Values.rbac.assignments) "st2admin.yaml" "stanley.yaml")) -}}
   {{- fail "roles, assignments and mappings have no effect without rbac.enabled" -}}
 {{- end -}}
+{{- $roles := list "admin" "observer" "system_admin" -}}
+{{- range $kind := list "roles" "assignments" "mappings" -}}
+  {{- range $name, $content := get $.Values.rbac $kind | default dict -}}
+    {{- $definition := include "squall.fileContent" (default dict $content) | fromYaml -}}
+    {{- with $definition.Error }}{{ fail (printf "rbac.%s: %s isn't valid YAML: %s" $kind $name .) }}{{ end -}}
+    {{- if eq $kind "roles" -}}
+      {{- $roles = append $roles $definition.name -}}
+    {{- else if not (kindIs "slice" (default list $definition.roles)) -}}
+      {{- fail (printf "rbac.%s: the roles in %s must be a list" $kind $name) -}}
+    {{- else if dig "enabled" true $definition -}}
+      {{- range $definition.roles -}}
+        {{- if not (has . $roles) }}{{ fail (printf "rbac.%s: %s names the role %v, which isn't in rbac.roles" $kind $name .) }}{{ end -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- range include "squall.nodes" . | fromJsonArray -}}
   {{- $runsActions := or .pool (not (hasKey (include "squall.pools" $ | fromJson) "default")) -}}
   {{- $isRoot := include "squall.isRoot" (list $ .) -}}
