@@ -102,16 +102,17 @@ it("sets the pool of a task, and names the task that holds up its workflow", asy
     api,
     "acme.train",
     "orquesta",
-    "version: 1.0\ntasks:\n  fit:\n    action: core.echo message=a\n",
+    "version: 1.0\ntasks:\n  fit:\n    action: core.echo\n    input: {message: a}\n",
   );
   await page.goto("/workflows/acme.train?task=fit");
   await page.getByText("Join, items, delay, retries and pool").click();
-  await poolField().click();
+  await button("Choose Pool").click();
   await page.getByRole("option", { name: "gpu" }).click();
   await page.getByTitle("Pool: gpu").waitFor();
   await button("Save").click();
   await expect.poll(() => definitionOf(api, "acme.train")).toContain("pool: gpu");
   const { id } = await start(api, "acme.train", {});
+  await expect.poll(() => call(api, "GET", `/executions/${id}/children`)).toMatchObject([{ pool: "gpu" }]);
   await page.goto(`/executions/${id}`);
   await region("Reason").getByText("Task fit can't start yet").waitFor();
   await region("fit").getByText("Pool gpu").waitFor();

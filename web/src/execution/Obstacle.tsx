@@ -1,17 +1,22 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Wait } from "../api/executions.ts";
-import { exact } from "../time/format.ts";
+import { clock, date } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 
 /** The server's explanation of a wait, such as a pool without runners or a sealed Vault, with its deadline. */
 export function Obstacle({ wait, task }: { wait: Wait; task?: string }): ReactNode {
   const zone = useZone();
+  const until = wait.until ? Date.parse(wait.until) : null;
   return (
     <>
       <h2>{task ? `Task ${task} can't start yet` : wait.message}</h2>
       {task && <p className="cause-text">{wait.message}</p>}
-      {wait.until && <p>It fails if it is still waiting at {exact(Date.parse(wait.until), zone)}.</p>}
+      {until && (
+        <p>
+          It fails if it is still waiting at {clock(until, zone)} on {date(until, zone)}.
+        </p>
+      )}
       {wait.reason === "no_runner" && (
         <p>
           <Link to="/cluster">View pools and nodes</Link>

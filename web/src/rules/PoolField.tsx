@@ -1,5 +1,6 @@
 import { type ReactNode, useId } from "react";
 import { usePoolChoices } from "../pools/usePools.ts";
+import { TextField } from "../ui/TextField.tsx";
 
 interface Props {
   pool: string;
@@ -11,22 +12,19 @@ export function PoolField({ pool, onChange }: Props): ReactNode {
   const id = useId();
   const pools = usePoolChoices();
   return (
-    <div className="field">
-      <label htmlFor={id}>Pool</label>
-      <input
-        id={id}
-        className="input"
-        list={`${id}-pools`}
+    <>
+      <TextField
+        label="Pool"
+        list={id}
         placeholder="The action's pool"
-        spellCheck={false}
         value={pool}
-        onChange={event => onChange(event.target.value || undefined)}
+        onChange={text => onChange(text || undefined)}
       />
-      <datalist id={`${id}-pools`}>
+      <datalist id={id}>
         {pools.map(({ name }) => (
           <option key={name}>{name}</option>
         ))}
       </datalist>
-    </div>
+    </>
   );
 }

@@ -21,7 +21,7 @@ export function OptionFields({ task, editing, scopeAt }: FormProps): ReactNode {
       label={option.name}
       about={option.about}
       value={textOfValue(optionOf(task.data, option.path))}
-      choices={option.path[0] === "pool" ? pools : option.choices}
+      choices={option.path[0] === "pool" && pools.length > 0 ? pools : option.choices}
       scope={scopeOf(option)}
       onCommit={text => editing.edit(source => setOption(source, task, option, text))}
     />
