@@ -12,8 +12,8 @@ trap 'rm -rf "$work"' EXIT
 
 cp "$packages/squall_${version}_$architecture.deb" "$packages/squall-cli_${version}_$architecture.deb" "$work/"
 chmod 755 "$work"
-# The node runs as stanley, with a fixed id. It writes to its data directory through group 0, so that actions can't when
-# the container is started as root. A node runs commands of its own user with /bin/sh, and packs expect Bash.
+# Without root, the node runs as stanley, with a fixed id. It writes to its data directory through group 0, so that
+# actions can't when it runs as root. A node runs commands of its own user with /bin/sh, and packs expect Bash.
 sed 's/^u stanley - /u stanley 10001 /' "$here/files/squall.sysusers" >"$work/users.conf"
 mmdebstrap --variant=essential --architectures="$architecture" --aptopt='APT::Install-Recommends "false"' \
     --include=ca-certificates,git,openssh-client,python3,python3-venv,sudo,systemd-standalone-sysusers \

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The container image. The hosts have no Docker: systemd runs the image's command in its root file system, with the
-# user and the variables of the Dockerfile.
+# variables of the Dockerfile and without root.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 
@@ -11,7 +11,7 @@ RootDirectory=/srv/image
 MountAPIVFS=yes
 $(sed -n 's/^ENV /Environment=/p' "$packages/Dockerfile")
 Environment=HOME=/home/stanley
-ExecStart=/usr/sbin/chroot --userspec=$(sed -n 's/^USER //p' "$packages/Dockerfile") / /usr/bin/squall server --config /etc/squall/squall.toml
+ExecStart=/usr/sbin/chroot --userspec=10001:0 / /usr/bin/squall server --config /etc/squall/squall.toml
 END
 }
 
