@@ -67,7 +67,10 @@ impl DataDir {
         if statfs(&self.root).is_ok_and(|found| found.filesystem_type() == NFS_SUPER_MAGIC) {
             tracing::warn!(path = %database.display(), "the database is on NFS and may be damaged: use a local disk");
         }
-        let fail = || format!("can't make {} private to its owner", database.display());
+        let fail = || {
+            let (database, root) = (database.display(), self.root.display());
+            format!("can't make {database} private to its owner ({root} and its files must belong to the node's user)")
+        };
         std::fs::OpenOptions::new().create(true).append(true).mode(0o600).open(&database).with_context(fail)?;
         for suffix in ["", "-wal", "-shm"] {
             let path = self.root.join(format!("{name}{suffix}"));

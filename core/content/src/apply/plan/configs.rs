@@ -75,7 +75,9 @@ pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, l
         let values = configs.remove(pack).map(|stored| stored.values).unwrap_or_default();
         // The reason may quote a stored secret.
         if config_values(&schema, &values, pack, "").is_err() {
-            ledger.warnings.push(format!("pack {pack} has no configuration that fits its schema; set configs.{pack}"));
+            ledger.warnings.push(format!(
+                "pack {pack} has no configuration that fits its schema; set configs.{pack}, unless it is mounted"
+            ));
         }
     }
     Ok(())
