@@ -1,4 +1,4 @@
-//! What lists of packs show in addition to their metadata. This path is Squall's own.
+//! Details that lists of packs show in addition to their metadata. This path is Squall's own.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ endpoints! {
     ListPackSetups: Api GET "/packs/views/setup" => Vec<PackSetup>;
 }
 
-/// Whether a pack has an icon, and the configuration that it lacks.
+/// The presence of a pack's icon, and the configuration that it lacks.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct PackSetup {
     /// Ref of the pack.

@@ -1,7 +1,7 @@
 //! Finds the work of a lost node while its queue stays long.
 //!
 //! A sweep adds nothing to a long queue, so one source's flood would hold up the jobs that other sources have lost.
-//! Nobody knows which jobs these are. Repeated passes over the due work therefore enqueue the oldest of every source.
+//! The lost jobs aren't recorded. Repeated passes over the due work therefore enqueue the oldest of every source.
 
 use std::collections::{HashMap, HashSet};
 use std::time::{Duration, Instant};

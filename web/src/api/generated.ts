@@ -4765,6 +4765,8 @@ export interface components {
             files: components["schemas"]["ChangedFile"][];
             /** @description Files that were edited through the API since the last installation. Those also in `files` are overwritten. */
             drift: components["schemas"]["ChangedFile"][];
+            /** @description Resources that were changed through the API, and are reverted to their unchanged files. */
+            reverted?: components["schemas"]["ChangedResource"][];
             warnings: string[];
             /** @description Texts of `files`, if they were requested. */
             diff?: components["schemas"]["FileDifference"][] | null;
@@ -4808,7 +4810,7 @@ export interface components {
         };
         /** @description For `query`, the packs that mention it, best first. For `pack`, that pack, or an empty list if there is none. */
         PackSearchResult: components["schemas"]["IndexedPack"][] | components["schemas"]["IndexedPack"];
-        /** @description Whether a pack has an icon, and the configuration that it lacks. */
+        /** @description The presence of a pack's icon, and the configuration that it lacks. */
         PackSetup: {
             /** @description Ref of the pack. */
             pack: string;

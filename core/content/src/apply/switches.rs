@@ -1,4 +1,4 @@
-//! Whether resources are enabled: by their files and overrides, and in the store, where operators switch them.
+//! The enabled state of resources: by their files and overrides, and in the store, where operators switch them.
 
 use std::collections::HashMap;
 
