@@ -570,7 +570,7 @@ async fn roles_are_shown_and_applied() {
     let his = all[0]["id"].as_str().unwrap();
     assert_eq!(get(&server, "ana", &format!("/v1/rbac/role_assignments/{his}")).await.status, 404);
     let types = get(&server, "st2admin", "/v1/rbac/permission_types").await.json();
-    assert_eq!(types.as_object().unwrap().len(), 19);
+    assert_eq!(types.as_object().unwrap().len(), 20);
     assert_eq!(types["pack"].as_object().unwrap().len(), 31, "what a pack holds can be granted on it");
     assert!(types["pack"]["action_execute"].is_string());
 

@@ -305,6 +305,7 @@ pub const DIFFERENCES: &[(&str, &str)] = &[
     ("action clone golden.params golden cli_clone", "an end of input means no"),
     ("action clone golden.nope golden cli_clone2", "an unknown action is an error"),
     ("inquiry list", "ours also shows the question and the workflow"),
+    ("pack register nope", "the URL in our error asks for the list of changes"),
     ("workflow inspect", "our own words"),
     ("execution tail 000000000000000000000000", "our own words"),
     ("run core.local cmd='echo $CLI_X' -e", "our token isn't handed to the action; Python adds a variable of its own"),
