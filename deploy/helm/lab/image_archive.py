@@ -18,8 +18,6 @@ def read_settings(dockerfile):
             settings["Env"] += shlex.split(rest)
         elif instruction in ("ENTRYPOINT", "CMD"):
             settings[instruction.title()] = json.loads(rest)
-        elif instruction == "USER":
-            settings["User"] = rest
         elif instruction == "WORKDIR":
             settings["WorkingDir"] = rest
     return settings
