@@ -232,7 +232,7 @@ async fn each_event_fires_once_while_its_rule_and_action_are_renamed() -> Result
     for number in 1..=4 {
         let name = format!("v{number}");
         // Rules with flow control are enforced by other code.
-        let flow_control = if number % 2 == 1 { "key: all\n" } else { "" };
+        let flow_control = if number % 2 == 1 { "key: '{{ trigger.body | length }}'\n" } else { "" };
         let mut files = json!({
             "actions/say.yaml": format!("name: {name}\nrunner_type: local-shell-script\nentry_point: {name}.sh\n"),
             "rules/order.yaml": rule(&name).replace("say", &name) + flow_control,
