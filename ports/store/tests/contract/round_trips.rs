@@ -37,7 +37,7 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
     );
     set(
         "timestamp created_at expiry at held_until expires_at reported_at installed_at active_since replaced_at since \
-         enforced_at occurrence_time start_timestamp expire_timestamp",
+         enforced_at occurrence_time start_timestamp expire_timestamp uploaded_at dropped_at",
         &mut || json!(time),
     );
     set(
@@ -66,6 +66,9 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::ApplyRun::COLLECTION.name => {
             json!({"status": "queued", "dry_run": false, "node": null, "request": {"a": value}})
         }
+        name if name == model::ResourceOrigin::COLLECTION.name => json!({"kind": "rule", "file": fields["name"]}),
+        name if name == model::DroppedAction::COLLECTION.name => json!({"action": fields}),
+        name if name == model::Pool::COLLECTION.name => json!({"name": format!("p{number}"), "unserved_since": time}),
         name if name == model::Permit::COLLECTION.name => json!({"token": u64::MAX}),
         name if name == model::SecondFactorUse::COLLECTION.name => json!({"failures": 1}),
         name if name == model::Role::COLLECTION.name => json!({"system": false}),
