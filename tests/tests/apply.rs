@@ -85,7 +85,7 @@ async fn manifest_is_planned_applied_repaired_and_pruned() -> Result<()> {
     project.apply(&full, &["--prune"], 0, &["No changes."]);
     assert_eq!(api.get("/v1/packs/shop/revisions").await?, revisions);
 
-    // The registration has stored the default of `size`, which is no difference.
+    // The registration has stored the default of `size`, which isn't a difference.
     project.apply(
         &full.replace("system.token", "system.other"),
         &["--dry-run"],

@@ -48,7 +48,7 @@ pub async fn apply_config(services: &Services, pack: &str, file: &Path) -> Resul
     let schema = services.store.find_first::<ConfigSchema>(&query).await?.map(|schema| schema.doc.attributes);
     let complete = checks::config_values(&schema.unwrap_or_default(), &values, pack, &format!("{pack}.yaml"));
     let complete = complete.map_err(|error| DomainError::Invalid(without_value(&error.to_string())))?;
-    // Registering a pack adds the schema's defaults to its stored values, which is no change.
+    // Registering a pack adds the schema's defaults to its stored values, which isn't a change.
     let has_defaults = services.store.find_first::<Config>(&query).await?.is_some_and(|old| old.values == complete);
     configure(services, pack, if has_defaults { complete } else { values }, None).await?;
     Ok(FileOutcome::Applied)

@@ -19,7 +19,8 @@ use crate::{DomainError, Result, Services};
 /// A use of the configuration. The group has the key, if that is constant.
 #[expect(clippy::expect_used, reason = "a constant pattern")]
 static CONFIG_ACCESS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"config_context(?:(?:\[|\.get\() *['"]([^'"]+)['"] *[\]),]|\.\w+\(|\.(\w+))?"#).expect("valid")
+    Regex::new(r#"config_context(?:(?:\[|\.get\() *['"]([^'"]+)['"] *[\]),]|\.\w+\(|\.(\w+))?"#)
+        .expect("a constant pattern")
 });
 
 /// The defaults that contain a reference, read a key of the configuration that has one, or read another such default.

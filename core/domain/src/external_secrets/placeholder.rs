@@ -21,7 +21,7 @@ const SEPARATOR: &str = "'': ,Ä";
 
 #[expect(clippy::expect_used, reason = "a constant pattern")]
 static PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(&format!("{PREFIX}[0-9]{{20}}{SEPARATOR}[0-9]{{20}}")).expect("valid"));
+    LazyLock::new(|| Regex::new(&format!("{PREFIX}[0-9]{{20}}{SEPARATOR}[0-9]{{20}}")).expect("a constant pattern"));
 
 /// A text that the runner of a task replaces with a secret. It is valid only in the executions that have this record: a
 /// workflow, its tasks, and their re-runs. Callers can't guess it, and it is masked like the secret itself.

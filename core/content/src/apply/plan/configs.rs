@@ -30,7 +30,7 @@ pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, l
         }
         let stored = configs.remove(pack);
         let id = stored.as_ref().map_or_else(|| Id::fresh(services.now()), |stored| stored.id);
-        // Registering a pack adds the schema's defaults to its stored values, which is no change.
+        // Registering a pack adds the schema's defaults to its stored values, which isn't a change.
         let desired = stored.clone().filter(|stored| stored.values == complete);
         let desired = desired.unwrap_or_else(|| Config { id, pack: pack.clone(), values: values.clone() });
         let state = |values: Object| State { document: Some(id), digest: digest(values.into()) };
