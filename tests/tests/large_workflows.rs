@@ -167,6 +167,7 @@ async fn a_result_of_100_mb_is_handled_or_refused_by_name() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_context_of_20_mb_goes_through_forks_and_joins() -> Result<()> {
     let (node, api) = bed().await?;
+    let before = peak(&node);
     let ended = ends(&api, "large.context", json!({})).await?;
     eprintln!("a context of 20 MB: {}; at most {} MB", ended["status"], peak(&node) >> 20);
     assert_eq!(
@@ -176,7 +177,8 @@ async fn a_context_of_20_mb_goes_through_forks_and_joins() -> Result<()> {
         ended["status"],
         ended["result"]
     );
-    assert!(peak(&node) < MAX_RESIDENT, "the node held {} MB", peak(&node) >> 20);
+    let growth = peak(&node).saturating_sub(before);
+    assert!(growth < 20 * 20_000_000, "the node took {} MB more", growth >> 20);
     Ok(())
 }
 

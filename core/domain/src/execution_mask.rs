@@ -121,7 +121,7 @@ impl<'a> ExecutionMask<'a> {
             if let Some(task) = context.server.chain.to_value() {
                 context.server.chain = Field::from_value(self.masker.mask(task));
             }
-            level = context.parent.get_mut().map(Box::as_mut);
+            level = context.parent.get_mut().map(Arc::make_mut);
         }
         context.to_object()
     }

@@ -134,7 +134,8 @@ fn begin() -> Begin {
 
 /// Starts the workflow and processes it until it has completed. Each result is delivered once or twice.
 async fn run(state: &Arc<dyn WorkflowState>, files: &Arc<Files>) {
-    let options = Options { hold: Duration::from_millis(50), look_every: Duration::from_millis(20), cached: 4 };
+    let options =
+        Options { hold: Duration::from_millis(50), look_every: Duration::from_millis(20), cache_bytes: 1 << 20 };
     let engine = Engine::new(state.clone(), files.clone(), Arc::new(SystemClock), options);
     let deadline = Instant::now() + Duration::from_secs(60);
     engine.begin(begin()).await.unwrap();

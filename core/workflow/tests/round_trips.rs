@@ -97,7 +97,7 @@ async fn values_read_back_or_fail_their_workflow(factory: &impl Factory) {
         let result = value(&mut random, depth);
         let host = Arc::new(Recorder { result: result.clone(), ..Recorder::default() });
         // A new engine has no cache, so each step reads the state.
-        let options = || Options { hold: HOLD, look_every: HOLD, cached: 1 };
+        let options = || Options { hold: HOLD, look_every: HOLD, cache_bytes: 1 << 20 };
         let engine = || Engine::new(state.clone(), host.clone(), Arc::new(model::SystemClock), options());
         let (document, context, inputs) = (Document::load(DEFINITION).unwrap(), Default::default(), Default::default());
         engine()

@@ -124,6 +124,8 @@ impl WorkflowChanges {
         // A cell that is both written and removed is written.
         let place = |cell: &StateEntry| (cell.space.clone(), cell.key.clone());
         self.removed_cells.retain(|removed| self.cells.binary_search_by_key(removed, place).is_err());
+        // So is a launch.
+        self.acknowledged.retain(|id| self.launches.binary_search_by_key(id, |launch| launch.id).is_err());
         let mut documents = Vec::with_capacity(self.documents.len());
         for document in std::mem::take(&mut self.documents) {
             let document = document.compress().await?;
@@ -155,6 +157,27 @@ impl PreparedChanges {
         self.message = messages.into_iter().find(|message| message.seq == 0).map(|unstored| unstored.message);
         self
     }
+
+    /// Returns `true` if the change applies [`Self::message`].
+    pub fn uses_unstored(&self) -> bool {
+        self.changes.used.contains(&0)
+    }
+
+    /// Returns the `seq` of the stored messages that the change applies.
+    pub fn used_stored(&self) -> impl Iterator<Item = i64> {
+        self.changes.used.iter().filter(|seq| **seq > 0).map(|seq| seq.cast_signed())
+    }
+
+    /// Returns the new outbox entries, each after the times when it is due and when it may be taken.
+    pub fn outbox(&self) -> impl Iterator<Item = (Timestamp, Timestamp, &OutboxEntry)> {
+        let launches = self.changes.launches.iter().map(|launch| (self.changes.at, self.held_until, launch));
+        launches.chain(self.changes.delayed.iter().map(|(due, launch)| (*due, *due, launch)))
+    }
+}
+
+/// Returns the error for a change that applies a message which isn't waiting.
+pub(crate) fn unusable_message(workflow: Id) -> StateError {
+    StateError::Misuse(format!("a message that workflow {workflow} has used or never had can't be used"))
 }
 
 fn last_of_each<T, K: Ord>(rows: &mut Vec<T>, key: impl Fn(&T) -> K) {

@@ -9,7 +9,9 @@ use tokio::sync::watch;
 
 use crate::changes::{NewWorkflow, WorkflowChanges};
 use crate::error::Result;
-use crate::rows::{Event, InboxMessage, Item, LeasedOutboxEntry, Message, StateEntry, Task, TaskQuery, WorkflowRow};
+use crate::rows::{
+    Event, InboxMessage, Item, LeasedOutboxEntry, Message, Prefetched, StateEntry, Task, TaskQuery, WorkflowRow,
+};
 use crate::sql::transfer::Rows;
 
 /// Read access to committed state. A [`WorkflowTransaction`] reads the state that it has locked. Pages end after
@@ -39,6 +41,9 @@ pub trait Reader: Send + Sync + Debug {
     async fn outbox(&self, workflow: Id, limit: u32) -> Result<Vec<LeasedOutboxEntry>>;
 
     async fn document(&self, workflow: Id, key: &str) -> Result<Option<Vec<u8>>>;
+
+    /// Reads a document and the first full pages of cells and of tasks, with one statement.
+    async fn prefetch(&self, workflow: Id, document: &str) -> Result<Prefetched>;
 }
 
 /// Durable state of workflows.
@@ -63,6 +68,11 @@ pub trait WorkflowState: Reader {
     /// doesn't exist or is being deleted.
     async fn deliver(&self, workflow: Id, message: &Message) -> Result<bool>;
 
+    /// Like [`Self::deliver`], for a caller that [claims](Self::claim) the workflow next, so that no engine has to be woken.
+    async fn deliver_quietly(&self, workflow: Id, message: &Message) -> Result<bool> {
+        self.deliver(workflow, message).await
+    }
+
     /// Locks a workflow that has messages: the given one, or else the next, in an order that starves none. Reads at
     /// most `max_messages` of them.
     ///
@@ -83,7 +93,13 @@ pub trait WorkflowState: Reader {
 
     /// Removes launches from the outbox, once their effects are durable. Unknown ids are ignored. A power failure may
     /// bring launches back, which are then leased again.
-    async fn ack_outbox(&self, workflow: Id, launches: &[Id]) -> Result<()>;
+    async fn ack_outbox(&self, workflow: Id, launches: &[Id]) -> Result<()> {
+        let launches: Vec<(Id, Id)> = launches.iter().map(|launch| (workflow, *launch)).collect();
+        self.ack_outboxes(&launches).await
+    }
+
+    /// Like [`Self::ack_outbox`], for pairs of a workflow and a launch.
+    async fn ack_outboxes(&self, launches: &[(Id, Id)]) -> Result<()>;
 
     /// Deletes up to about `rows` rows of a workflow. From the first call on, the workflow can't be claimed, takes no
     /// messages and launches nothing. Repeat the call until it returns [`Deletion::Done`].
@@ -99,7 +115,7 @@ pub trait WorkflowState: Reader {
     /// Deletes all workflows. No engine may be running.
     async fn clear(&self) -> Result<()>;
 
-    /// Returns a receiver of notifications that there may be something to claim or to launch, on any node. They may be
+    /// Returns a receiver of notifications that there may be something to claim, on any node. They may be
     /// repeated, or lost if the sending node crashes, so wait for them only for a limited time.
     fn wake_receiver(&self) -> watch::Receiver<()>;
 

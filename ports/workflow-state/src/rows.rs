@@ -151,3 +151,11 @@ pub struct TaskQuery {
     pub after: Option<u32>,
     pub limit: u32,
 }
+
+/// What [`Reader::prefetch`](crate::Reader::prefetch) has read. The caller takes out what it uses.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Prefetched {
+    pub document: Option<Vec<u8>>,
+    pub cells: Option<Vec<StateEntry>>,
+    pub tasks: Option<Vec<Task>>,
+}

@@ -1,7 +1,7 @@
 //! The workflow engine's access to executions and the datastore.
 
-use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Weak};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use content::former_actions;
@@ -21,10 +21,8 @@ use expr::{KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::UntrustedText;
 use model::{Execution, ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
-use tokio::sync::OnceCell;
 use workflow::engine::{
     ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, StatusReport,
     WorkflowHost, message,
@@ -34,6 +32,7 @@ use workflow_state::WorkflowState;
 use super::control::control_request;
 use super::interim_result::InterimResult;
 use super::nesting::trim_result;
+use super::parents::Parents;
 use super::task_context::task_context;
 use super::{domain_error, reconcile, recursion};
 
@@ -41,11 +40,8 @@ use super::{domain_error, reconcile, recursion};
 pub struct NodeHost {
     services: Arc<Services>,
     state: Arc<dyn WorkflowState>,
-    /// Reads that are under way, by the execution of a workflow and the time of the step.
-    parents: Mutex<HashMap<(Id, Timestamp), Weak<ParentRead>>>,
+    parents: Parents,
 }
-
-type ParentRead = OnceCell<Option<Arc<Versioned<Execution>>>>;
 
 fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(error.to_string())
@@ -53,28 +49,11 @@ fn failed(error: impl std::fmt::Display) -> HostError {
 
 impl NodeHost {
     pub fn new(services: Arc<Services>, state: Arc<dyn WorkflowState>) -> Self {
-        Self { services, state, parents: Mutex::default() }
+        Self { services, state, parents: Parents::new() }
     }
 
     async fn execution(&self, id: Id) -> Result<Option<Versioned<Execution>>, HostError> {
         self.services.store.read::<Execution>(id).await.map_err(failed)
-    }
-
-    /// Reads the execution of a workflow that launches a task. A step may launch thousands of items, so those that are
-    /// launched at the same time share the answer.
-    async fn parent(&self, order: &ChildExecutionRequest) -> Result<Option<Arc<Versioned<Execution>>>, HostError> {
-        let read = {
-            let mut parents = self.parents.lock();
-            let step = (order.parent, order.at);
-            parents.get(&step).and_then(Weak::upgrade).unwrap_or_else(|| {
-                parents.retain(|_, read| read.strong_count() > 0);
-                let read = Arc::new(ParentRead::new());
-                parents.insert(step, Arc::downgrade(&read));
-                read
-            })
-        };
-        let answer = || async { Ok::<_, HostError>(self.execution(order.parent).await?.map(Arc::new)) };
-        read.get_or_try_init(answer).await.cloned()
     }
 
     /// Returns the authors of a workflow whom roles limit.
@@ -86,7 +65,8 @@ impl NodeHost {
 
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
     async fn request(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome, HostError> {
-        let Some(parent) = self.parent(order).await? else {
+        let parent = self.parents.read_for_step(&*self.services.store, order.parent, order.at).await;
+        let Some(parent) = parent.map_err(failed)? else {
             return Ok(LaunchOutcome::Refused("The workflow's execution no longer exists.".to_owned()));
         };
         if is_stopping(parent.status) && self.execution(order.id).await?.is_none() {
@@ -400,8 +380,11 @@ impl WorkflowHost for NodeHost {
 
     async fn report(&self, _: Id, report: &StatusReport) -> Result<(), HostError> {
         let Some(status) = shown(report.status) else { return Ok(()) };
-        let Some(execution) = self.execution(report.execution).await? else { return Ok(()) };
+        let execution = self.parents.read(&*self.services.store, report.execution).await;
+        let Some(execution) = execution.map_err(failed)? else { return Ok(()) };
         if status.is_completed() {
+            self.parents.forget(execution.id);
+            let execution = Arc::unwrap_or_clone(execution);
             if cancels_parent(&execution) {
                 self.notify_parent(&execution, report.at).await?;
             }
@@ -413,7 +396,7 @@ impl WorkflowHost for NodeHost {
             return self.store_control_request(&execution).await.map_err(failed);
         }
         let execution = if report.first && before == status {
-            Arc::new(execution)
+            execution
         } else {
             let max_bytes = self.services.settings.inline_result_limit;
             let result = report.result.clone().map(|result| InterimResult::new(result, max_bytes));

@@ -37,7 +37,7 @@ impl InspectedDefinition {
     fn read(text: &str) -> Result<Arc<Self>, LoadError> {
         let document = Document::load(text)?;
         let faults = inspect(&document, &GIVEN).into_iter().map(shown).collect();
-        let size = serde_json::to_string(document.root()).map_or(usize::MAX, |text| text.len());
+        let size = document.as_json().len();
         Ok(Arc::new(Self { definition: Definition::read(&document), document, faults, size }))
     }
 }

@@ -8,6 +8,7 @@ mod host;
 mod inspect;
 mod interim_result;
 mod nesting;
+mod parents;
 mod past_values;
 mod reconcile;
 mod recursion;

@@ -1,6 +1,8 @@
 //! Bounds for what grows with the nesting of workflows: each context contains those of the workflows above, and each
 //! result those of the workflows below. Without bounds, both would become too deep to be read.
 
+use std::sync::Arc;
+
 use model::ExecutionContext;
 use serde_json::{Value, json};
 
@@ -16,9 +18,12 @@ const INNERMOST: &str = "innermost_result";
 
 /// Removes the most distant workflows from the context of an execution.
 pub(super) fn trim_context(mut context: &mut ExecutionContext) {
+    if context.levels().count() <= MAX_CONTEXT_PARENTS {
+        return;
+    }
     for _ in 0..MAX_CONTEXT_PARENTS {
         let Some(parent) = context.parent.get_mut() else { return };
-        context = parent;
+        context = Arc::make_mut(parent);
     }
     context.parent.take();
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use expr::params::{FinalParameters, ParamError, render_final};
+use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final};
 use model::{Action, Execution, Object, Status};
 use serde_json::{Value, json};
 
@@ -93,7 +93,9 @@ impl Plan {
             false => Object::new(),
         };
         let mut vars = Object::new();
-        vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
+        if needs_context([action, runner], GivenParameters::new(given, true)) {
+            vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
+        }
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = execution.datastore_user().unwrap_or(user);
         let render = |context: &expr::Context<'_>| render_final([action, runner], given, context);

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use expr::params::{GivenParameters, LiveParameters, ParamError, render_request, render_templates};
+use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
 use model::Object;
 use serde_json::Value;
 
@@ -68,7 +68,6 @@ pub(super) async fn live_parameters(
     let untrusted_variables =
         own_variables.iter().map(String::as_str).chain(untrusted.in_context.then_some(ACTION_CONTEXT));
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
-    vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.to_object()));
     let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
     let action_schemas = &*deferred.other_schemas(plan);
     let rendering = Rendering { services, plan, action_schemas, request, user, reader, wants_config };
@@ -78,6 +77,9 @@ pub(super) async fn live_parameters(
         untrusted: &request.untrusted.parameters,
         untrusted_variables: &untrusted_variables,
     };
+    if needs_context(rendering.schemas(), given) {
+        vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.to_object()));
+    }
     let mut secrets = SecretTexts::default();
     let live = match is_limited {
         // Boxed, so that other requests don't carry its large future.

@@ -90,6 +90,8 @@ async fn write(
     }
     let mut batch = Batch::new();
     batch.update(&execution);
+    // Each task reads the execution of its workflow.
+    batch.is_read_often = execution.action_is_workflow && execution.status == Status::Running;
     for permit in held.iter().filter(|permit| !execution.permits.contains(permit)) {
         batch.delete::<Permit>(Permit::derive_id(&permit.key, permit.slot), None);
     }

@@ -142,6 +142,12 @@ pub fn render_final(schemas: Schemas<'_>, live: &Object, context: &Context<'_>) 
     Ok(result)
 }
 
+/// Returns `true` if a default or a given parameter is a template. Otherwise rendering doesn't read its context.
+pub fn needs_context(schemas: Schemas<'_>, given: GivenParameters<'_>) -> bool {
+    let mut defaults = schemas.iter().flat_map(|schema| schema.values()).filter_map(|schema| schema.get("default"));
+    defaults.any(has_template) || given.templates().next().is_some()
+}
+
 /// Returns the given parameters and all defaults, rendered, maybe with the variables of the context. Defaults replace
 /// null, and whatever is given for an immutable parameter.
 fn resolve(
@@ -149,13 +155,11 @@ fn resolve(
     given: GivenParameters<'_>,
     context: &Context<'_>,
 ) -> Result<LiveParameters, ParamError> {
-    let parameters = || schemas.iter().flat_map(|schema| schema.iter());
-    let has_default_template = parameters().any(|(_, schema)| schema.get("default").is_some_and(has_template));
-    if has_default_template || given.templates().next().is_some() {
+    if needs_context(schemas, given) {
         return Graph::new(schemas, given, context)?.resolve(None);
     }
     let mut resolved = given.values.clone();
-    for (name, schema) in parameters() {
+    for (name, schema) in schemas.iter().flat_map(|schema| schema.iter()) {
         if resolved.get(name).is_none_or(Value::is_null) || is_immutable(schema) {
             resolved.insert(name.clone(), schema.get("default").cloned().unwrap_or_default());
         }

@@ -18,7 +18,7 @@ use serde_json::Value;
 pub use crate::error::EvalError;
 pub use inspection::{InvalidExpression, Variable, each_text, function_names, validate, variables};
 pub use model::execution::UntrustedData;
-pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks};
+pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks, Variables};
 pub use text::{Language, is_expression};
 
 /// Result of an evaluation, and its origin.

@@ -14,12 +14,30 @@ use crate::keys::{KeyRequest, KeySource};
 #[derive(Debug, Clone, Copy)]
 pub struct Scope<'a> {
     /// Variables of the context. Names that start with `__` are hidden from expressions.
-    pub ctx: &'a Object,
+    pub ctx: &'a dyn Variables,
     pub task: Option<CurrentTask<'a>>,
     /// Value of `item()`. In Mistral, the value that `$` and `_` stand for instead of the context.
     pub item: Option<&'a Value>,
     pub tasks: &'a dyn Tasks,
     pub keys: &'a dyn KeySource,
+}
+
+/// The variables of a context.
+pub trait Variables: fmt::Debug {
+    fn get(&self, name: &str) -> Option<&Value>;
+
+    /// Returns the variables in the order in which they were first set.
+    fn iter(&self) -> Box<dyn Iterator<Item = (&String, &Value)> + '_>;
+}
+
+impl Variables for Object {
+    fn get(&self, name: &str) -> Option<&Value> {
+        Self::get(self, name)
+    }
+
+    fn iter(&self) -> Box<dyn Iterator<Item = (&String, &Value)> + '_> {
+        Box::new(Self::iter(self))
+    }
 }
 
 /// The task that an expression belongs to.

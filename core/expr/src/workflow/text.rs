@@ -143,6 +143,7 @@ impl Evaluation<'_> {
             let mut result = result.map_err(self.failed(piece))?;
             if let Value::String(inner) = &result.value
                 && !is_final
+                && (text != piece || contains(inner, Language::Yaql))
             {
                 let (value, is_list) = self.text(inner, depth + 1)?;
                 result = yaql::Evaluated { text: pycompat::to_str(&value), value, is_list };

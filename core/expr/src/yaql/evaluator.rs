@@ -188,29 +188,29 @@ impl<'s> Evaluator<'s> {
 
     /// Returns a value of the workflow's data without converting it, if the expression is a variable, a result or a
     /// field of either: reading one field then doesn't convert all others. Returns `None` for any other expression.
-    fn stored(&self, expression: &Expr, environment: &Rc<Environment>) -> Option<YaqlResult<&'s Value>> {
+    pub(super) fn stored(&self, expression: &Expr, environment: &Rc<Environment>) -> Option<YaqlResult<&'s Value>> {
         let is_own = |name: &str| environment.function(name).is_none();
         match expression {
             Expr::Dot { left, right, .. } => {
                 let Expr::Word(key) = &**right else { return None };
-                let fields = match &**left {
+                let field = match &**left {
                     Expr::Call(name, arguments) if &**name == "ctx" && arguments.is_empty() => {
-                        (!key.starts_with("__") && is_own(name)).then_some(self.scope.ctx)?
+                        (!key.starts_with("__") && is_own(name)).then(|| self.scope.ctx.get(key))?
                     }
                     Expr::Variable(name) => {
                         let is_context = self.scope.item.is_none()
                             && !key.starts_with("__")
                             && self.is_mistral_root(name)
                             && environment.variable(name).is_none();
-                        is_context.then_some(self.scope.ctx)?
+                        is_context.then(|| self.scope.ctx.get(key))?
                     }
                     left => match self.stored(left, environment)? {
-                        Ok(Value::Object(fields)) => fields,
+                        Ok(Value::Object(fields)) => fields.get(&**key),
                         Ok(_) => return None,
                         Err(fault) => return Some(Err(fault)),
                     },
                 };
-                Some(fields.get(&**key).ok_or_else(|| RawEvalError::Key(key.to_string())))
+                Some(field.ok_or_else(|| RawEvalError::Key(key.to_string())))
             }
             Expr::Call(name, arguments) => match (&**name, arguments.as_slice()) {
                 ("ctx", [Arg::Plain(argument)]) => match &**argument {

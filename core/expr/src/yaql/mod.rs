@@ -19,6 +19,7 @@ mod lexer;
 mod operators;
 mod ordering;
 mod parser;
+mod placeholders;
 mod python_str;
 mod registry;
 mod signature;
@@ -55,7 +56,16 @@ pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<E
     let expr = compile(text)?;
     budget::check_time()?;
     let evaluator = evaluator::Evaluator::new(scope);
-    let value = budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &Rc::default())?, &evaluator))?;
+    let environment = Rc::default();
+    // Data that is only passed on needn't be converted there and back, which would take a further copy.
+    if !as_text
+        && let Some(Ok(data)) = evaluator.stored(&expr, &environment)
+        && !model::stored_json::is_deeper(data, model::stored_json::MAX_INPUT_DEPTH)
+    {
+        budget::charge(budget::json::footprint(data))?;
+        return Ok(Evaluated { value: data.clone(), text: String::new(), is_list: data.is_array() });
+    }
+    let value = budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &environment)?, &evaluator))?;
     let is_list = matches!(&value, value::YaqlValue::Sequence(sequence) if !sequence.kind.is_set());
     let json = value.to_json()?;
     let text = if as_text { python_str::to_exported_str(&value) } else { String::new() };

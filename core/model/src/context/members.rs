@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
+use std::sync::Arc;
 
 use budget::json::{FIELD_BYTES, OBJECT_BYTES, VALUE_BYTES, footprint};
 use serde::de::{MapAccess, Visitor};
@@ -123,27 +124,35 @@ impl<'de, T: Members> Visitor<'de> for MembersVisitor<T> {
     }
 }
 
-/// Nested structs are boxed, so that those that are absent take little room.
-impl<T: Members + Serialize> FieldValue for Box<T> {
-    fn from_json(value: Value) -> Result<Self, Value> {
-        let (object, mut members) = (Object::from_json(value)?, T::default());
-        extend(&mut members, object);
-        Ok(Self::new(members))
-    }
+/// Nested structs are behind pointers, so that those that are absent take little room. Those that each task has are shared
+/// by the copies of its execution.
+macro_rules! nested_struct {
+    ($pointer:ident) => {
+        impl<T: Members + Serialize> FieldValue for $pointer<T> {
+            fn from_json(value: Value) -> Result<Self, Value> {
+                let (object, mut members) = (Object::from_json(value)?, T::default());
+                extend(&mut members, object);
+                Ok(Self::new(members))
+            }
 
-    fn to_json(&self) -> Value {
-        Value::Object(to_object(&**self))
-    }
+            fn to_json(&self) -> Value {
+                Value::Object(to_object(&**self))
+            }
 
-    fn json_footprint(&self) -> usize {
-        struct_footprint(&**self)
-    }
+            fn json_footprint(&self) -> usize {
+                struct_footprint(&**self)
+            }
 
-    fn read_object<'de, A: MapAccess<'de>>(object: A) -> Result<Field<Self>, A::Error> {
-        let members = MembersVisitor::<T>(PhantomData).visit_map(object)?;
-        Ok(Field::new(Self::new(members)))
-    }
+            fn read_object<'de, A: MapAccess<'de>>(object: A) -> Result<Field<Self>, A::Error> {
+                let members = MembersVisitor::<T>(PhantomData).visit_map(object)?;
+                Ok(Field::new(Self::new(members)))
+            }
+        }
+    };
 }
+
+nested_struct!(Box);
+nested_struct!(Arc);
 
 /// Declares a struct of [`Members`]: first its [`Field`]s, each with its name in JSON, then after `..` the parts that have
 /// further members. A whole object ends in [`OtherMembers`].

@@ -8,6 +8,8 @@ mod members;
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Deserializer};
 
 use self::members::{Members, json_struct};
@@ -38,7 +40,7 @@ json_struct! {
         permissions: Vec<String> = "permissions",
         rbac: Box<CheckedUser> = "rbac",
         /// The context of the parent workflow.
-        parent: Box<ExecutionContext> = "parent",
+        parent: Arc<ExecutionContext> = "parent",
         /// In the context of a parent: its execution.
         execution_id: Id = "execution_id",
         paused_by: String = "paused_by",
@@ -58,7 +60,7 @@ json_struct! {
         /// command without being permitted to read the author's keys.
         key_user: String = "key_user",
         /// The execution's task in an Orquesta workflow.
-        orquesta: Box<TaskLink> = "orquesta",
+        orquesta: Arc<TaskLink> = "orquesta",
         /// The execution's task in a Mistral workflow, and the Mistral workflow that it runs.
         mistral: Box<TaskLink> = "mistral",
         /// The execution's task in an action chain.

@@ -1,7 +1,8 @@
 //! In-memory cache of recently processed workflows, each in the state after its last commit.
 
-use std::collections::VecDeque;
+use std::time::Duration;
 
+use hashlink::LinkedHashMap;
 use model::{Id, Timestamp};
 use parking_lot::Mutex;
 use workflow_state::WorkflowRow;
@@ -12,71 +13,80 @@ use super::WorkflowInstance;
 /// belongs to a commit of another node.
 pub type Commit = (u64, Timestamp);
 
-/// Sizes in bytes with which a workflow counts at least and at most: instead of one large workflow, 16 small ones are
-/// cached.
-const MIN_WEIGHT: usize = 16 << 10;
-const MAX_WEIGHT: usize = 256 << 10;
+/// Size in bytes with which a workflow counts at least.
+const MIN_SIZE: usize = 16 << 10;
+/// Time without a step after which a workflow is removed. It waits for something slow, or has moved to another node.
+const MAX_IDLE_TIME: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 struct CachedWorkflow {
     instance: Box<dyn WorkflowInstance>,
-    /// Size of its state in bytes.
+    /// Estimated memory in bytes.
     size: usize,
     commit: Commit,
 }
 
-impl CachedWorkflow {
-    fn weight(&self) -> usize {
-        self.size.clamp(MIN_WEIGHT, MAX_WEIGHT)
+#[derive(Debug, Default)]
+struct Entries {
+    /// The last one that was processed is at the end.
+    workflows: LinkedHashMap<Id, CachedWorkflow>,
+    size: usize,
+}
+
+impl Entries {
+    fn remove(&mut self, workflow: Id) -> Option<CachedWorkflow> {
+        self.workflows.remove(&workflow).inspect(|removed| self.size -= removed.size)
     }
 }
 
 #[derive(Debug)]
 pub struct Cache {
-    /// Maximum total weight.
+    /// Maximum total size in bytes. A larger workflow is cached alone, or each of its items would load it again.
     capacity: usize,
-    /// The last one that was processed is at the end.
-    workflows: Mutex<VecDeque<(Id, CachedWorkflow)>>,
+    entries: Mutex<Entries>,
 }
 
 impl Cache {
-    /// Creates a cache with room for this number of large workflows.
-    pub fn new(count: usize) -> Self {
-        Self { capacity: count * MAX_WEIGHT, workflows: Mutex::default() }
+    pub fn new(capacity: usize) -> Self {
+        Self { capacity, entries: Mutex::default() }
     }
 
     /// Removes and returns a workflow and its size, if it is in the state that its head describes.
     pub fn take(&self, head: &WorkflowRow) -> Option<(Box<dyn WorkflowInstance>, usize)> {
-        let CachedWorkflow { instance, size, commit } = self.remove(head.id)?;
+        let CachedWorkflow { instance, size, commit } = self.entries.lock().remove(head.id)?;
         (commit == (head.rev, head.updated)).then_some((instance, size))
     }
 
     /// Removes a workflow, because its state is unknown.
     pub fn invalidate(&self, workflow: Id) {
-        drop(self.remove(workflow));
-    }
-
-    fn remove(&self, workflow: Id) -> Option<CachedWorkflow> {
-        let mut workflows = self.workflows.lock();
-        let place = workflows.iter().position(|(id, _)| *id == workflow)?;
-        workflows.remove(place).map(|(_, removed)| removed)
+        let _freed_without_the_lock = self.entries.lock().remove(workflow);
     }
 
     /// Caches a workflow in the state after a commit. Finished workflows are not cached.
     pub fn insert(&self, instance: Box<dyn WorkflowInstance>, size: usize, commit: Commit) {
-        let workflow = instance.identity().id;
-        self.invalidate(workflow);
-        if instance.is_finished() {
-            return;
+        let (workflow, size) = (instance.identity().id, size.max(MIN_SIZE));
+        if instance.is_finished() || self.capacity == 0 {
+            return self.invalidate(workflow);
         }
-        let mut workflows = self.workflows.lock();
-        workflows.push_back((workflow, CachedWorkflow { instance, size, commit }));
-        let mut weight: usize = workflows.iter().map(|(_, cached)| cached.weight()).sum();
-        while weight > self.capacity
-            && let Some((_, oldest)) = workflows.pop_front()
-        {
-            weight -= oldest.weight();
-        }
+        let mut entries = self.entries.lock();
+        let _replaced = entries.remove(workflow);
+        entries.workflows.insert(workflow, CachedWorkflow { instance, size, commit });
+        entries.size += size;
+        drop(entries);
+        self.evict(commit.1);
+    }
+
+    /// Removes the workflows that are idle, and the oldest ones beyond the capacity.
+    pub fn evict(&self, now: Timestamp) {
+        while self.remove_oldest(now).is_some() {}
+    }
+
+    fn remove_oldest(&self, now: Timestamp) -> Option<CachedWorkflow> {
+        let mut entries = self.entries.lock();
+        let (&workflow, oldest) = entries.workflows.front()?;
+        let is_idle = now.saturating_duration_since(oldest.commit.1) >= MAX_IDLE_TIME;
+        let is_full = entries.size > self.capacity && entries.workflows.len() > 1;
+        if is_idle || is_full { entries.remove(workflow) } else { None }
     }
 }
 
@@ -122,7 +132,7 @@ mod tests {
 
     #[test]
     fn cache_ignores_state_of_lost_commit() {
-        let cache = Cache::new(2);
+        let cache = Cache::new(32 * MIN_SIZE);
         let id = Id::of_content(b"workflow");
         let (lost, stored) = ((2, Timestamp::from_micros(1)), (2, Timestamp::from_micros(2)));
         // The outcome of the first commit is still unknown when another node's commit with the same revision is
@@ -137,10 +147,10 @@ mod tests {
     }
 
     #[test]
-    fn cache_has_room_for_many_small_workflows() {
+    fn cache_is_bounded_in_bytes_and_time() {
         let commit = (1, Timestamp::default());
-        for (size, room) in [(1, 32), (MAX_WEIGHT * 5, 2)] {
-            let cache = Cache::new(2);
+        for (size, room) in [(1, 32), (15 * MIN_SIZE, 2), (99 * MIN_SIZE, 1)] {
+            let cache = Cache::new(32 * MIN_SIZE);
             let ids: Vec<Id> = (0..40_u8).map(|n| Id::of_content(&[n])).collect();
             ids.iter().for_each(|id| cache.insert(instance(*id), size, commit));
             let cached = ids.iter().map(|id| cache.take(&head(*id, commit)).is_some()).collect::<Vec<_>>();
@@ -149,6 +159,10 @@ mod tests {
         }
         let none = Cache::new(0);
         none.insert(instance(Id::of_content(b"workflow")), 1, commit);
-        assert!(none.workflows.lock().is_empty());
+        assert!(none.entries.lock().workflows.is_empty());
+        let idle = Cache::new(MIN_SIZE);
+        idle.insert(instance(Id::of_content(b"workflow")), 1, commit);
+        idle.evict(commit.1.saturating_add(MAX_IDLE_TIME));
+        assert_eq!(idle.entries.lock().size, 0);
     }
 }

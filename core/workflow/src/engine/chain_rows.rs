@@ -41,6 +41,7 @@ pub fn write(chain: &mut Chain, rows: &mut WorkflowChanges, rev: u64) -> Result<
 
 pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Chain> {
     let body: HeadBody = loader.parse(&head.body)?;
+    loader.prefetch("chain").await?;
     let mut chain = Chain::new(loader.required_document("chain").await?, head.created);
     chain.status =
         Status::parse(&head.status).ok_or_else(|| loader.corrupt(format!("the status '{}'", head.status)))?;

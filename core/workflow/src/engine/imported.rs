@@ -14,7 +14,7 @@ use super::instance::changes;
 use super::{ActiveExecution, EngineError, ORQUESTA, OrquestaInstance, Result};
 use crate::orquesta::contexts::{Contexts, Link, ListId};
 use crate::orquesta::state::{Items, RetryState, StagedTask, TaskState, VERSION};
-use crate::orquesta::{Conductor, Definition, Document, ErrorEntry, Identity, Program, State, Status};
+use crate::orquesta::{Conductor, Context, Definition, Document, ErrorEntry, Identity, Program, State, Status};
 
 /// A workflow execution of StackStorm, as its database has it.
 #[derive(Debug, Clone, Deserialize)]
@@ -29,8 +29,6 @@ pub struct ImportedWorkflow {
     pub finished: Option<Timestamp>,
     /// The definition, below `spec`.
     pub spec: Value,
-    #[serde(default, rename = "input")]
-    pub inputs: Object,
     /// The conductor's state: `{contexts, routes, sequence, staged, status}`.
     pub state: Value,
     #[serde(default)]
@@ -83,7 +81,7 @@ fn status_of(item: &Value) -> Status {
 
 #[derive(Deserialize)]
 struct StoredState {
-    contexts: Vec<Arc<Object>>,
+    contexts: Vec<Arc<Context>>,
     routes: Vec<Vec<Arc<str>>>,
     sequence: Vec<StoredTask>,
     staged: Vec<StoredStaged>,
@@ -208,7 +206,6 @@ impl ImportedWorkflow {
         let state = State {
             version: VERSION,
             status: stored.status,
-            inputs: self.inputs,
             contexts: Contexts::restore(stored.contexts, lists.links),
             routes: stored.routes,
             tasks,

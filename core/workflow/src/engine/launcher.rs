@@ -44,13 +44,10 @@ impl Engine {
 
     /// Removes launches of several workflows from the outbox.
     pub(super) async fn acknowledge(&self, launches: Vec<(Id, Vec<Id>)>) -> Result<()> {
-        let acknowledge = |(workflow, launches): (Id, Vec<Id>)| {
-            async move { self.state.ack_outbox(workflow, &launches).await }.boxed()
-        };
-        let attempts: Vec<_> = launches.into_iter().map(acknowledge).collect();
-        let mut acknowledged = stream::iter(attempts).buffer_unordered(MAX_CONCURRENT_LAUNCHES);
-        while let Some(done) = acknowledged.next().await {
-            done?;
+        let entries = launches.iter().flat_map(|(workflow, launches)| launches.iter().map(|id| (*workflow, *id)));
+        let entries: Vec<(Id, Id)> = entries.collect();
+        for batch in entries.chunks(OUTBOX_ACK_BATCH) {
+            self.state.ack_outboxes(batch).await?;
         }
         Ok(())
     }

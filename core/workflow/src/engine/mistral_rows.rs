@@ -82,6 +82,7 @@ pub fn write(instance: &mut Instance, rows: &mut WorkflowChanges) -> Result<Stri
 
 pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<Instance> {
     let body: HeadBody = loader.parse(&head.body)?;
+    loader.prefetch("mistral").await?;
     let mut instance = Instance::new(loader.required_document("mistral").await?, head.created);
     instance.effects.execution = head.execution;
     instance.control = body.control;

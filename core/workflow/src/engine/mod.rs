@@ -76,13 +76,17 @@ pub struct Options {
     pub hold: Duration,
     /// Maximum interval between searches for work. Notifications trigger earlier ones.
     pub look_every: Duration,
-    /// Number of large workflows that are cached. There is room for many more small ones.
-    pub cached: usize,
+    /// Memory for workflows between their steps.
+    pub cache_bytes: usize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { hold: Duration::from_secs(10), look_every: Duration::from_secs(5), cached: 64 }
+        Self {
+            hold: Duration::from_secs(10),
+            look_every: Duration::from_secs(5),
+            cache_bytes: budget::limits().node_memory / 2,
+        }
     }
 }
 
@@ -105,7 +109,7 @@ impl Engine {
         clock: Arc<dyn Clock>,
         options: Options,
     ) -> Self {
-        let (cache, alarm, acknowledgements) = (Cache::new(options.cached), Alarm::default(), Default::default());
+        let (cache, alarm, acknowledgements) = (Cache::new(options.cache_bytes), Alarm::default(), Default::default());
         Self { state, host, clock, options, cache, alarm, acknowledgements }
     }
 
@@ -135,7 +139,7 @@ impl Engine {
     ) -> Result<()> {
         let now = self.clock.now();
         let mut keys = StepKeys::new(&*self.host);
-        let before = budget::mark();
+        let (before, room) = (budget::mark(), budget::remaining());
         let mut instance = loop {
             before.refund();
             let started = budget::compute(|| start(Env { keys: &keys, now })).await;
@@ -146,7 +150,7 @@ impl Engine {
         let changes = instance::changes(&mut *instance, 1, now)?;
         let (id, launches) = (instance.identity().id, changes.launches.clone());
         changes.delayed.iter().for_each(|(due, _)| self.alarm.set(*due));
-        let size = changes.state_size();
+        let size = growth(&changes, room);
         let workflow = NewWorkflow { id, engine: engine.to_owned(), changes };
         let is_new = self.state.create(workflow, self.options.hold).await?;
         failpoint::hit(failpoint::BEGUN);
@@ -167,7 +171,7 @@ impl Engine {
             Some(false) => return Ok(()),
             Some(true) => {}
             None => {
-                self.state.deliver(workflow, message).await?;
+                self.state.deliver_quietly(workflow, message).await?;
             }
         }
         if let Err(error) = self.process(Some(workflow)).await {
@@ -224,6 +228,7 @@ impl Engine {
     /// Processes one workflow once, and carries out launches that were left behind. Returns `false` if there was nothing
     /// to do. Fails if the state or the host is unavailable.
     pub async fn process_one(&self) -> Result<bool> {
+        self.cache.evict(self.clock.now());
         let processed = self.process(None).await;
         // Neither an error in one workflow nor its many messages must delay the launches and timers of others.
         let relayed = self.relay().await;
@@ -315,7 +320,7 @@ impl Engine {
         let has_next = instance.as_ref().is_some_and(|(instance, _)| !instance.is_finished());
         // Cached before the lock is released, so that the next claim on this node finds it.
         if let Some((instance, size)) = instance {
-            self.cache.insert(instance, size + changes.state_size(), (rev, now));
+            self.cache.insert(instance, size, (rev, now));
         }
         let committed = transaction.commit(changes, self.options.hold).await;
         if committed.is_err() {
@@ -336,22 +341,23 @@ impl Engine {
         now: Timestamp,
     ) -> Result<Step> {
         let head = transaction.state();
-        let bodies = self.read_messages(messages).await?;
         let mut keys = StepKeys::new(&*self.host);
-        let mut cached = self.cache.take(head);
+        let (mut cached, room) = (self.cache.take(head), budget::remaining());
         let (mut instance, size) = loop {
             let (mut instance, size) = match cached.take() {
                 Some(cached) => cached,
                 None => instance::load(transaction, head).await?,
             };
-            let before = budget::mark();
+            // Results may be large, so they are read again rather than copied.
+            let bodies = self.read_messages(messages).await?;
+            let (before, has_several) = (budget::mark(), bodies.len() > 1);
             let ((), exceeded) = budget::observe(|| {
-                for (source, body) in &bodies {
-                    instance.handle_message(*source, body.clone(), Env { keys: &keys, now });
+                for (source, body) in bodies {
+                    instance.handle_message(source, body, Env { keys: &keys, now });
                 }
             });
             // An expression has failed on the limit. That counts only if no other work or message shares the blame.
-            if let Some(limit) = exceeded.filter(|limit| *limit == LimitExceeded::Node || bodies.len() > 1) {
+            if let Some(limit) = exceeded.filter(|limit| *limit == LimitExceeded::Node || has_several) {
                 return Err(limit.into());
             }
             // With keys missing, the instance has failed for a wrong reason, so it is loaded again.
@@ -370,7 +376,7 @@ impl Engine {
         }
         changes.used = messages.iter().map(|message| message.seq).collect();
         changes.check()?;
-        Ok((Some((instance, size)), changes))
+        Ok((Some((instance, size + growth(&changes, room))), changes))
     }
 
     /// Decodes messages and fetches results that they don't contain.
@@ -401,8 +407,14 @@ pub async fn awaited_executions(state: &dyn Reader, head: &WorkflowRow) -> Resul
     Ok(instance::load(state, head).await?.0.awaited())
 }
 
-/// Workflow after a step and its size before, if its state could be read, and the changes to write.
+/// Workflow after a step and its size, if its state could be read, and the changes to write.
 type Step = (Option<(Box<dyn WorkflowInstance>, usize)>, WorkflowChanges);
+
+/// Estimates by how many bytes a step has grown its workflow: by what it stores, or by the results of its expressions, such
+/// as the inputs of items. `room` is what the budget had left before.
+fn growth(changes: &WorkflowChanges, room: usize) -> usize {
+    changes.state_size().max(room.saturating_sub(budget::remaining()))
+}
 
 /// Returns changes that fail the workflow instead of applying the messages.
 async fn fail(

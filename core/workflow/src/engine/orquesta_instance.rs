@@ -325,7 +325,8 @@ impl WorkflowInstance for OrquestaInstance {
 
     fn context(&self) -> Object {
         let contexts = self.conductor.state().contexts.values();
-        contexts.first().map(|initial| Object::clone(initial)).unwrap_or_default()
+        let st2 = contexts.first().and_then(|initial| initial.get("st2"));
+        Object::from_iter(st2.map(|st2| ("st2".to_owned(), st2.clone())))
     }
 
     fn has_untrusted_result(&self) -> bool {

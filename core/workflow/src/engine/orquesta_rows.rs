@@ -8,7 +8,7 @@
 //! | cells `staged` | staged tasks without their items |
 //! | cells `link`, `route`, `error`, `ctx` | lists of contexts, routes, the error log, contexts |
 //! | cells `run` | active executions |
-//! | documents | definition, inputs, output |
+//! | documents | definition, output |
 
 use std::collections::BTreeMap;
 
@@ -18,11 +18,13 @@ use serde_json::Value;
 use workflow_state::{Reader, Task, WorkflowChanges, WorkflowRow};
 
 use super::message::NestedRerun;
-use super::storage::{Loader, WriteRows as _, list_key, to_json};
+use super::storage::{Loader, WriteRows as _, check_readable, list_key, to_json};
 use super::{ActiveExecution, ORQUESTA, OrquestaInstance, Result, WorkflowInstance as _};
 use crate::orquesta::contexts::Contexts;
 use crate::orquesta::state::{ErrorEntry, Items, StagedTask, State, TaskState};
 use crate::orquesta::{Conductor, Document, Identity, Program, Status};
+
+const DEFINITION: &str = "definition";
 
 #[derive(Debug, Serialize, Deserialize)]
 struct HeadBody {
@@ -98,8 +100,8 @@ pub fn write(instance: &mut OrquestaInstance, rows: &mut WorkflowChanges) -> Res
         rows.json_document("output", output)?;
     }
     if let Some(definition) = definition {
-        rows.json_document("definition", definition.root())?;
-        rows.json_document("inputs", &state.inputs)?;
+        check_readable(definition.as_json())?;
+        rows.document(DEFINITION, definition.as_json().into());
     }
     to_json(&HeadBody {
         version: state.version,
@@ -116,12 +118,12 @@ pub fn write(instance: &mut OrquestaInstance, rows: &mut WorkflowChanges) -> Res
 
 pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<OrquestaInstance> {
     let body: HeadBody = loader.parse(&head.body)?;
+    loader.prefetch(DEFINITION).await?;
     let mut errors: Vec<ErrorEntry> = loader.list("error").await?;
     errors.truncate(body.errors);
     let state = State {
         version: body.version,
         status: Status::parse(&head.status).ok_or_else(|| loader.corrupt(format!("the status '{}'", head.status)))?,
-        inputs: loader.document("inputs").await?.unwrap_or_default(),
         contexts: Contexts::restore(loader.list("ctx").await?, loader.list("link").await?),
         routes: loader.list("route").await?,
         tasks: loader.tasks::<TaskState>().await?,
@@ -156,7 +158,7 @@ pub async fn load_conductor(state: &dyn Reader, head: &WorkflowRow) -> Result<Op
 }
 
 pub async fn load_definition(loader: &Loader<'_>) -> Result<Document> {
-    let definition: Value = loader.document("definition").await?.unwrap_or_default();
+    let definition: Value = loader.document(DEFINITION).await?.unwrap_or_default();
     Document::from_value(definition).map_err(|error| loader.corrupt(error.to_string()))
 }
 

@@ -6,17 +6,20 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use model::Id;
 use model::stored_json::{self, Excess, MAX_READABLE_DEPTH};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
 use workflow_state::limits::{MAX_BODY_BYTES, MAX_PAGE};
-use workflow_state::{Item, OutboxEntry, Reader, StateEntry, StateError, TaskQuery, WorkflowChanges};
+use workflow_state::{Item, OutboxEntry, Prefetched, Reader, StateEntry, StateError, TaskQuery, WorkflowChanges};
 
 use super::{ControlRequest, Effect, EngineError, HostError, Result, StatusReport};
 use crate::orquesta::{Identity, Items, Status};
 
 /// Maximum size of a body in a row. Larger ones are documents.
 const MAX_INLINE_BYTES: usize = MAX_BODY_BYTES / 4;
+/// Bodies up to this size are mostly the engine's own records, which take less memory than JSON values.
+const MAX_RECORD_BYTES: usize = 512;
 /// Prefix of a body that refers to a document.
 const REFERENCE: &str = "\u{1}document:";
 
@@ -35,13 +38,19 @@ pub fn is_order(launch: &OutboxEntry) -> bool {
 pub fn to_json(value: &impl Serialize) -> Result<String> {
     // JSON escapes NUL characters, which PostgreSQL can't store in texts.
     let text = serde_json::to_string(value).map_err(|error| HostError(error.to_string()))?;
-    stored_json::check(&text, MAX_READABLE_DEPTH).map_err(|Excess { size, limit, unit }| StateError::TooLarge {
-        what: "a value",
-        size,
-        limit,
-        unit,
-    })?;
+    check_readable(&text)?;
     Ok(text)
+}
+
+/// Fails for a JSON text that couldn't be read again.
+pub fn check_readable(text: &str) -> Result<()> {
+    let too_large = |Excess { size, limit, unit }| StateError::TooLarge { what: "a value", size, limit, unit };
+    Ok(stored_json::check(text, MAX_READABLE_DEPTH).map_err(too_large)?)
+}
+
+/// Estimates the memory that a body takes once it is parsed, in bytes.
+fn parsed_size(body: &[u8]) -> usize {
+    if body.len() <= MAX_RECORD_BYTES { body.len() * 4 } else { budget::json::measure(body).bytes }
 }
 
 /// Returns the key of a cell in a numbered list.
@@ -64,7 +73,7 @@ pub(super) trait WriteRows {
 
     fn json_document(&mut self, key: &str, value: &impl Serialize) -> Result<()>;
 
-    /// Returns the size of what the workflow's state consists of, in bytes: without events and outbox entries.
+    /// Estimates the memory that these parts of the workflow's state take, in bytes: without events and outbox entries.
     fn state_size(&self) -> usize;
 
     /// Adds events and outbox entries of the step that leads to `revision`.
@@ -109,10 +118,11 @@ impl WriteRows for WorkflowChanges {
     }
 
     fn state_size(&self) -> usize {
-        let tasks = self.tasks.iter().map(|task| task.body.len());
-        let items = self.items.iter().map(|item| item.body.len());
-        let cells = self.cells.iter().map(|cell| cell.body.len());
-        tasks.chain(items).chain(cells).chain(self.documents.iter().map(|document| document.bytes.len())).sum()
+        let tasks = self.tasks.iter().map(|task| task.body.as_bytes());
+        let items = self.items.iter().map(|item| item.body.as_bytes());
+        let cells = self.cells.iter().map(|cell| cell.body.as_bytes());
+        let documents = self.documents.iter().filter(|document| !document.key.starts_with("large/launch/"));
+        tasks.chain(items).chain(cells).chain(documents.map(|document| &document.bytes[..])).map(parsed_size).sum()
     }
 
     fn effects(&mut self, effects: Vec<Effect>, identity: Identity, revision: u64) -> Result<()> {
@@ -145,20 +155,33 @@ pub struct Loader<'a> {
     pub workflow: Id,
     /// Keys and bodies of all cells, by space. They are read at once when the first ones are needed.
     cells: OnceCell<BTreeMap<String, Vec<(String, String)>>>,
-    /// Size of the bodies and documents that were decoded, in bytes.
+    /// Rows that were read ahead and aren't used yet, and the key of their document.
+    prefetched: Mutex<(Prefetched, &'static str)>,
+    /// Estimated memory of the bodies and documents that were decoded, in bytes.
     size: AtomicUsize,
 }
 
 impl<'a> Loader<'a> {
     pub fn new(state: &'a dyn Reader, workflow: Id) -> Self {
-        Self { state, workflow, cells: OnceCell::new(), size: AtomicUsize::new(0) }
+        Self { state, workflow, cells: OnceCell::new(), prefetched: Mutex::default(), size: AtomicUsize::new(0) }
+    }
+
+    /// Reads a document, the cells and the tasks with one statement, for the calls that follow.
+    pub async fn prefetch(&self, document: &'static str) -> Result<()> {
+        let rows = self.state.prefetch(self.workflow, document).await?;
+        *self.prefetched.lock() = (rows, document);
+        Ok(())
     }
 
     async fn read_cells(&self) -> Result<BTreeMap<String, Vec<(String, String)>>> {
         let mut cells: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
         let mut after = (String::new(), String::new());
         loop {
-            let page = self.state.cells(self.workflow, (after.0.as_str(), after.1.as_str()), MAX_PAGE).await?;
+            let first = self.prefetched.lock().0.cells.take();
+            let page = match first {
+                Some(first) => first,
+                None => self.state.cells(self.workflow, (after.0.as_str(), after.1.as_str()), MAX_PAGE).await?,
+            };
             let is_last = page.len() < MAX_PAGE as usize;
             if let Some(last) = page.last() {
                 after = (last.space.clone(), last.key.clone());
@@ -181,13 +204,20 @@ impl<'a> Loader<'a> {
     }
 
     pub fn parse<T: DeserializeOwned>(&self, body: &str) -> Result<T> {
-        self.size.fetch_add(body.len(), Ordering::Relaxed);
+        self.size.fetch_add(parsed_size(body.as_bytes()), Ordering::Relaxed);
         stored_json::parse(body.as_bytes()).map_err(|error| self.corrupt(error.to_string()))
     }
 
     pub async fn document<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
-        let Some(bytes) = self.state.document(self.workflow, key).await? else { return Ok(None) };
-        self.size.fetch_add(bytes.len(), Ordering::Relaxed);
+        let mut bytes = {
+            let (rows, prefetched_key) = &mut *self.prefetched.lock();
+            rows.document.take_if(|_| *prefetched_key == key)
+        };
+        if bytes.is_none() {
+            bytes = self.state.document(self.workflow, key).await?;
+        }
+        let Some(bytes) = bytes else { return Ok(None) };
+        self.size.fetch_add(parsed_size(&bytes), Ordering::Relaxed);
         stored_json::parse(&bytes).map(Some).map_err(|error| self.corrupt(error.to_string()))
     }
 
@@ -252,7 +282,11 @@ impl<'a> Loader<'a> {
         let mut found = Vec::new();
         let mut query = TaskQuery { limit: MAX_PAGE, ..TaskQuery::default() };
         loop {
-            let page = self.state.tasks(self.workflow, &query).await?;
+            let first = self.prefetched.lock().0.tasks.take();
+            let page = match first {
+                Some(first) => first,
+                None => self.state.tasks(self.workflow, &query).await?,
+            };
             query.after = page.last().map(|task| task.seq);
             for task in &page {
                 found.push(self.body(&task.body).await?);

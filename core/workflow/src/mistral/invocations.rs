@@ -159,7 +159,7 @@ impl Instance {
         let failure = |info: &str| Object::from_iter([("result".to_owned(), info.into())]);
         match status {
             Status::Succeeded => match evaluate(&plan.output) {
-                Ok(output) if output.is_empty() => (status, info, ctx),
+                Ok(output) if output.is_empty() => (status, info, ctx.into_object()),
                 Ok(output) => (status, info, output),
                 Err(error) => {
                     let output = failure(&error);

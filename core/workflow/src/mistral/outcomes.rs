@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{AppliedPolicy, Caller, Instance, Policies, Result, Stage, Successor, Target, Task, TaskInstance};
 use crate::engine::ControlOperation;
-use crate::orquesta::{Env, Status, merge};
+use crate::orquesta::{Context, Env, Status, merge};
 
 impl Instance {
     /// Takes the result of an action or workflow. Results of earlier runs and of completed tasks are ignored.
@@ -155,7 +155,7 @@ impl Instance {
     }
 
     /// Returns the targets whose conditions are true.
-    fn fired(&self, targets: &[Target], ctx: &Object, seq: u32, env: Env<'_>) -> Result<Vec<Successor>> {
+    fn fired(&self, targets: &[Target], ctx: &Context, seq: u32, env: Env<'_>) -> Result<Vec<Successor>> {
         let mut fired = Vec::new();
         for target in targets {
             if let Some(condition) = &target.condition

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::standard_actions::{self, StandardAction};
 use super::{Call, Instance, Result, Task};
-use crate::orquesta::{Env, Status};
+use crate::orquesta::{Context, Env, Status};
 
 /// Maximum number of ad-hoc actions that are based on each other.
 const MAX_AD_HOC_NESTING: usize = 20;
@@ -44,7 +44,7 @@ pub(super) struct ActionCall {
 }
 
 impl Instance {
-    pub(super) fn request(&self, seq: u32, task: &Task, ctx: &Object, env: Env<'_>) -> Result<Request> {
+    pub(super) fn request(&self, seq: u32, task: &Task, ctx: &Context, env: Env<'_>) -> Result<Request> {
         let (Call::Action(name) | Call::Workflow(name)) = &task.call;
         let name = match self.evaluate(&json!(name), ctx, seq, env)? {
             Value::String(name) => name,

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use expr::workflow::{CurrentTask, Dialect, Scope, Tasks, UntrustedData, evaluate, evaluate_input};
-use model::Object;
+use expr::workflow::{CurrentTask, Dialect, Scope, Tasks, UntrustedData, Variables, evaluate, evaluate_input};
 use serde_json::Value;
 
 use super::{Instance, Result};
-use crate::orquesta::Env;
+use crate::orquesta::{Context, Env};
 
 /// Owner of an expression: a task, or a workflow itself.
 #[derive(Debug, Clone, Copy)]
@@ -34,23 +33,23 @@ impl Instance {
         ExpressionScope { instance: self, invocation, task: None, untrusted: &self.untrusted }
     }
 
-    pub(super) fn evaluate(&self, value: &Value, ctx: &Object, seq: u32, env: Env<'_>) -> Result<Value> {
+    pub(super) fn evaluate(&self, value: &Value, ctx: &Context, seq: u32, env: Env<'_>) -> Result<Value> {
         self.scope_of_task(seq).evaluate(value, ctx, None, env)
     }
 }
 
 impl ExpressionScope<'_> {
     /// Evaluates the expressions inside a value. `$` and `_` stand for `item` if there is one, otherwise for `ctx`.
-    pub fn evaluate(self, value: &Value, ctx: &Object, item: Option<&Value>, env: Env<'_>) -> Result<Value> {
+    pub fn evaluate(self, value: &Value, ctx: &dyn Variables, item: Option<&Value>, env: Env<'_>) -> Result<Value> {
         evaluate(value, &self.scope(ctx, item, env)).map_err(|error| error.to_string())
     }
 
     /// Evaluates the input of an action. Also returns the names of the untrusted parameters.
-    pub fn evaluate_input(self, input: &Value, ctx: &Object, env: Env<'_>) -> Result<(Value, BTreeSet<String>)> {
+    pub fn evaluate_input(self, input: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<(Value, BTreeSet<String>)> {
         evaluate_input(input, &self.scope(ctx, None, env)).map_err(|error| error.to_string())
     }
 
-    fn scope<'s>(&'s self, ctx: &'s Object, item: Option<&'s Value>, env: Env<'s>) -> Scope<'s> {
+    fn scope<'s>(&'s self, ctx: &'s dyn Variables, item: Option<&'s Value>, env: Env<'s>) -> Scope<'s> {
         let id = self.task.map_or("", |seq| &*self.instance.tasks[seq as usize].id);
         let task = CurrentTask { id, route: self.invocation, result: None };
         Scope { ctx, task: Some(task), item, tasks: self, keys: env.keys }

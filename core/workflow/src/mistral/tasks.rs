@@ -7,7 +7,7 @@ use super::instance::number;
 use super::requests::{ActionCall, Request};
 use super::{ActiveExecution, AppliedPolicy, Caller, Instance, Policies, Result, Stage, Task};
 use crate::engine::{ChildExecutionRequest, ControlOperation, Effect, WorkflowInstance as _};
-use crate::orquesta::{Env, Items, Status};
+use crate::orquesta::{Context, Env, Items, Status};
 
 impl Instance {
     pub(super) fn start_task(&mut self, seq: u32, env: Env<'_>) {
@@ -77,7 +77,7 @@ impl Instance {
     }
 
     /// Runs the action or workflow of a task, or of one of its items.
-    pub(super) fn call(&mut self, caller: Caller, definition: &Task, ctx: &Object, env: Env<'_>) {
+    pub(super) fn call(&mut self, caller: Caller, definition: &Task, ctx: &Context, env: Env<'_>) {
         match self.request(caller.task, definition, ctx, env) {
             Ok(Request::Action(action)) => self.launch(caller, action, env),
             Ok(Request::Workflow { name, target, inputs }) => self.invoke(&name, target, inputs, Some(caller), env),
@@ -119,7 +119,7 @@ impl Instance {
 /// Data from which the inputs of the items are rendered. It isn't stored, but evaluated again when it is needed.
 #[derive(Debug, Clone)]
 pub(super) struct ItemSource {
-    ctx: Object,
+    ctx: Context,
     variables: Vec<Object>,
     concurrency: usize,
 }
@@ -161,12 +161,12 @@ impl Instance {
         }
         let mut variables = vec![Object::new(); count];
         // As in Mistral, a variable of the context hides an item of the same name.
-        for (name, list) in lists.into_iter().filter(|(name, _)| !ctx.contains_key(*name)) {
+        for (name, list) in lists.into_iter().filter(|(name, _)| ctx.get(name).is_none()) {
             for (variables, value) in variables.iter_mut().zip(list) {
                 variables.insert(name.clone(), value);
             }
         }
-        Ok(ItemSource { ctx: Object::clone(&ctx), variables, concurrency })
+        Ok(ItemSource { ctx: Context::clone(&ctx), variables, concurrency })
     }
 
     /// Starts as many items of a running task as may run now, or completes the task after the last one.

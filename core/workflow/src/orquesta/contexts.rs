@@ -10,13 +10,16 @@ use std::sync::Arc;
 use model::resource::Object;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+
+use super::Context;
 
 /// Number of a list of context indexes. List 0 contains only the initial context.
 pub type ListId = u32;
 
 /// Maximum number of cached merged contexts.
 const MAX_CACHED_CONTEXTS: usize = 24;
+/// Maximum size in bytes of the values that cached contexts don't share, besides those of the latest one.
+const MAX_COPIED_BYTES: usize = 1 << 20;
 
 /// Difference of a list to another one. Each list begins with context 0 and contains it only once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,25 +57,33 @@ impl Link {
     }
 }
 
+#[derive(Debug)]
+struct MergedList {
+    list: ListId,
+    context: Arc<Context>,
+    /// Size of the values that merging has copied, in bytes.
+    copied: usize,
+}
+
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Contexts {
-    values: Vec<Arc<Object>>,
+    values: Vec<Arc<Context>>,
     links: Vec<Link>,
     /// Set if lists begin with a root instead of the initial context: see [`Self::with_roots`].
     #[serde(skip)]
     has_roots: bool,
     /// Merged contexts of lists; the last one that was added is at the end.
     #[serde(skip)]
-    merged: Mutex<Vec<(ListId, Arc<Object>)>>,
+    merged: Mutex<Vec<MergedList>>,
 }
 
 impl Contexts {
     /// Creates contexts with an initial one, which list 0 contains.
-    pub fn new(initial: Object) -> Self {
-        Self::restore(vec![Arc::new(initial)], vec![Link::Initial])
+    pub fn new(initial: impl Into<Context>) -> Self {
+        Self::restore(vec![Arc::new(initial.into())], vec![Link::Initial])
     }
 
-    pub(crate) fn restore(values: Vec<Arc<Object>>, links: Vec<Link>) -> Self {
+    pub(crate) fn restore(values: Vec<Arc<Context>>, links: Vec<Link>) -> Self {
         Self { values, links, has_roots: false, merged: Mutex::default() }
     }
 
@@ -89,7 +100,7 @@ impl Contexts {
     }
 
     /// Returns the context that a list begins with.
-    fn root(&self, mut list: ListId) -> &Arc<Object> {
+    fn root(&self, mut list: ListId) -> &Arc<Context> {
         while self.has_roots
             && let Some((base, _)) = self.parts(list)
         {
@@ -110,14 +121,14 @@ impl Contexts {
         &self.links
     }
 
-    pub fn values(&self) -> &[Arc<Object>] {
+    pub fn values(&self) -> &[Arc<Context>] {
         &self.values
     }
 
     /// Adds a context to the list `base`. Returns the context's index and the new list.
-    pub fn push(&mut self, base: ListId, context: Object) -> (u32, ListId) {
+    pub fn push(&mut self, base: ListId, context: impl Into<Context>) -> (u32, ListId) {
         let index = number(self.values.len());
-        self.values.push(Arc::new(context));
+        self.values.push(Arc::new(context.into()));
         (index, self.link(Link::Push { base, context: index }))
     }
 
@@ -148,7 +159,7 @@ impl Contexts {
         id
     }
 
-    pub fn merged(&self, list: ListId) -> Arc<Object> {
+    pub fn merged(&self, list: ListId) -> Arc<Context> {
         if self.is_empty() {
             return Arc::default();
         }
@@ -156,8 +167,8 @@ impl Contexts {
             return self.values[0].clone();
         }
         let mut cache = self.merged.lock();
-        let find = |cache: &[(ListId, Arc<Object>)], list: ListId| {
-            cache.iter().find(|(cached, _)| *cached == list).map(|(_, merged)| Arc::clone(merged))
+        let find = |cache: &[MergedList], list: ListId| {
+            cache.iter().find(|cached| cached.list == list).map(|cached| Arc::clone(&cached.context))
         };
         if let Some(merged) = find(&cache, list) {
             return merged;
@@ -165,33 +176,33 @@ impl Contexts {
         // Most lists extend one that was merged a short time ago.
         let extended = self.parts(list).and_then(|(base, rest)| Some((find(&cache, base)?, rest)));
         let (begin, rest) = extended.unwrap_or_else(|| (Arc::clone(self.root(list)), Part::List(list)));
-        let mut merged = Object::clone(&begin);
-        self.merge_part(&mut merged, rest);
+        let mut merged = Context::clone(&begin);
+        let copied = self.merge_part(&mut merged, rest);
         let merged = Arc::new(merged);
-        if cache.len() >= MAX_CACHED_CONTEXTS {
+        while cache.len() >= MAX_CACHED_CONTEXTS
+            || cache.iter().map(|cached| cached.copied).sum::<usize>() > MAX_COPIED_BYTES
+        {
             cache.remove(0);
         }
-        cache.push((list, Arc::clone(&merged)));
+        cache.push(MergedList { list, context: Arc::clone(&merged), copied });
         merged
     }
 
     /// Merges all contexts of a list except context 0 and roots into `merged`.
-    pub fn merge_rest(&self, merged: &mut Object, list: ListId) {
+    pub fn merge_rest(&self, merged: &mut Context, list: ListId) {
         self.merge_part(merged, Part::List(list));
     }
 
     /// Merges contexts as if with all repetitions, of which there can be very many: the first occurrences determine the
-    /// order of keys, the last ones the values.
-    fn merge_part(&self, merged: &mut Object, part: Part) {
+    /// order of keys, the last ones the values. Returns the number of bytes that were copied.
+    fn merge_part(&self, merged: &mut Context, part: Part) -> usize {
         let first = self.occurrences(part, false);
         let mut last = self.occurrences(part, true);
         last.reverse();
         if first == last {
             last.clear();
         }
-        for index in first.into_iter().chain(last) {
-            merge(merged, &self.values[index as usize]);
-        }
+        first.into_iter().chain(last).map(|index| merged.merge(&self.values[index as usize])).sum()
     }
 
     /// Returns the contexts of a part in the order in which they occur first, looking from its beginning or its end.
@@ -223,19 +234,6 @@ impl Clone for Contexts {
     }
 }
 
-/// Merges `from` into `into`. Nested maps are merged recursively; any other value replaces the old one.
-pub fn merge(into: &mut Object, from: &Object) {
-    for (key, value) in from {
-        match (into.get_mut(key), value) {
-            (Some(Value::Object(known)), Value::Object(value)) => merge(known, value),
-            (Some(known), _) => *known = value.clone(),
-            (None, _) => {
-                into.insert(key.clone(), value.clone());
-            }
-        }
-    }
-}
-
 fn number(len: usize) -> u32 {
     u32::try_from(len).unwrap_or(u32::MAX)
 }
@@ -245,6 +243,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::orquesta::merge;
 
     fn context(n: u32) -> Object {
         let nested = json!({"n": n, (format!("of {}", n % 5)): n});
@@ -263,6 +262,23 @@ mod tests {
     }
 
     #[test]
+    fn large_values_are_shared_and_few_copies_are_kept() {
+        let variable = |name: &str, value| Object::from_iter([(name.to_owned(), value)]);
+        let mut contexts = Contexts::new(variable("large", json!({})));
+        let (_, mut list) = contexts.push(0, variable("large", json!({"text": "x".repeat(MAX_COPIED_BYTES)})));
+        for n in 0..5 {
+            list = contexts.push(list, context(n)).1;
+            let merged = contexts.merged(list);
+            assert!(std::ptr::eq(merged.get("large").unwrap(), contexts.values[1].get("large").unwrap()));
+        }
+        for n in 0..5 {
+            list = contexts.push(list, variable("large", json!({ "n": n }))).1;
+            assert_eq!(contexts.merged(list).get("large").unwrap()["n"], n);
+        }
+        assert_eq!(contexts.merged.lock().len(), 1);
+    }
+
+    #[test]
     fn lists_are_merged_as_if_with_all_repetitions() {
         let mut contexts = Contexts::new(context(0));
         for n in 1..40_u32 {
@@ -277,7 +293,7 @@ mod tests {
         for list in (0..40).chain((0..40).rev()) {
             let mut merged = Object::new();
             for index in expand(&contexts, list) {
-                merge(&mut merged, &contexts.values[index as usize]);
+                merge(&mut merged, &contexts.values[index as usize].to_object());
             }
             // As texts, because the order of keys counts.
             assert_eq!(json!(*contexts.merged(list)).to_string(), json!(merged).to_string(), "{list}");

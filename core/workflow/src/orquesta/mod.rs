@@ -7,6 +7,7 @@
 //! conductor can be stored (as [`State`], or by the changes from [`Conductor::take_delta`]) and loaded again.
 
 pub mod conductor;
+pub mod context;
 pub mod contexts;
 pub mod graph;
 pub mod identity;
@@ -17,7 +18,8 @@ pub mod state;
 pub mod status;
 
 pub use conductor::{ActionRequest, ConductError, Conductor, Delta, Env, Program, TaskEvent, TaskRequest, TaskRerun};
-pub use contexts::{Contexts, Link, ListId, merge};
+pub use context::{Context, merge};
+pub use contexts::{Contexts, Link, ListId};
 pub use graph::{Edge, Graph, Node, NodeId};
 pub use identity::Identity;
 pub use inspect::{InspectionFault, inspect};

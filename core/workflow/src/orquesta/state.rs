@@ -19,8 +19,6 @@ pub const VERSION: u32 = 1;
 pub struct State {
     pub version: u32,
     pub status: Status,
-    /// Inputs as given by the caller, including undeclared ones.
-    pub inputs: Object,
     pub contexts: Contexts,
     /// Back references of the splits that lead to each route. Route 0 has none.
     pub routes: Vec<Vec<Arc<str>>>,

@@ -4,7 +4,6 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use model::Timestamp;
-use model::resource::Object;
 use serde_json::{Value, json};
 use workflow::orquesta::{ConductError, Conductor, Definition, Document, Env, Program, Status, TaskEvent};
 
@@ -161,7 +160,7 @@ impl Run<'_> {
                 let mut shown = compare::request(&request);
                 shown.insert("event".to_owned(), "schedule".into());
                 if self.case.show_ctx {
-                    let mut ctx = Object::clone(&request.ctx);
+                    let mut ctx = request.ctx.to_object();
                     // The reference engine stores this key in the context, but expressions can't read it.
                     ctx.insert("__current_task".to_owned(), json!({"id": request.id, "route": request.route}));
                     shown.insert("ctx".to_owned(), ctx.into());

@@ -39,7 +39,7 @@ fn step(conductor: &mut Conductor, op: &Value, env: Env<'_>) -> Result<Value, Co
             let shown: Vec<Value> = requests
                 .iter()
                 .map(|request| {
-                    let mut ctx = (*request.ctx).clone();
+                    let mut ctx = request.ctx.to_object();
                     ctx.insert("__current_task".to_owned(), json!({"id": request.id, "route": request.route}));
                     let mut shown = compare::request(request);
                     shown.insert("ctx".to_owned(), ctx.into());

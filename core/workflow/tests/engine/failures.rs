@@ -129,7 +129,7 @@ async fn a_step_that_can_never_succeed_fails_the_workflow() {
 async fn a_workflow_whose_state_nobody_can_read_fails_after_a_while() {
     let (database, state, world, engine) = setup(World::default(), 0).await;
     engine.begin(begin("tasks:\n  a: {action: x.y}\n", json!({}))).await.unwrap();
-    database.connect().execute_batch("UPDATE workflows SET body = '{}'").unwrap();
+    database.connect().execute_batch("UPDATE tasks SET body = '{}'").unwrap();
     let completed = told(&world, "a", None, Status::Succeeded);
     engine.deliver(id(1), &completed).await.unwrap();
     assert!(engine.process_one().await.is_err() && world.end().is_none());

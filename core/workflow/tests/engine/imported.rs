@@ -58,7 +58,6 @@ fn imported() -> ImportedWorkflow {
         created: started,
         finished: None,
         spec: json!({"spec": definition}),
-        inputs: json!({"list": [1, 2]}).as_object().cloned().unwrap(),
         state,
         errors: Vec::new(),
         output: None,

@@ -6,4 +6,5 @@ mod ids;
 mod imported;
 mod mistral;
 mod progress;
+mod statements;
 mod world;

@@ -62,9 +62,9 @@ async fn a_workflow_comes_to_its_end_with_each_result_used_once() {
     }
 }
 
-/// One read, and one write with all rows.
+/// No read, and one write with all rows.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_step_takes_two_calls() {
+async fn a_step_takes_one_call() {
     let database = Database::new();
     let state: Arc<dyn WorkflowState> = database.state().await;
     let world = Arc::new(World::default());
@@ -88,7 +88,7 @@ async fn a_step_takes_two_calls() {
         let completed = told(&world, task, None, Status::Succeeded);
         let before = state.stats().calls;
         engine.deliver(id(1), &completed).await.unwrap();
-        assert_eq!(state.stats().calls - before, 2, "{task}");
+        assert_eq!(state.stats().calls - before, 1, "{task}");
         assert!(world.orders.lock().values().any(|order| order.task == next));
     }
     stop.send(true).unwrap();

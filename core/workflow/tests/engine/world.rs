@@ -122,11 +122,12 @@ pub fn begin(text: &str, inputs: Value) -> Begin {
 }
 
 pub fn engine(state: &Arc<dyn WorkflowState>, world: &Arc<World>, cached: usize) -> Arc<Engine> {
-    let options = Options { hold: Duration::from_millis(200), look_every: Duration::from_millis(100), cached };
+    let options =
+        Options { hold: Duration::from_millis(200), look_every: Duration::from_millis(100), cache_bytes: cached << 20 };
     Arc::new(Engine::new(state.clone(), world.clone(), Arc::new(SystemClock), options))
 }
 
-/// Creates a database, and an engine on it that caches `cached` large workflows.
+/// Creates a database, and an engine on it that caches `cached` MiB of workflows.
 pub async fn setup(world: World, cached: usize) -> (Database, Arc<dyn WorkflowState>, Arc<World>, Arc<Engine>) {
     let database = Database::new();
     let state: Arc<dyn WorkflowState> = database.state().await;

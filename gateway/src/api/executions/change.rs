@@ -37,7 +37,7 @@ pub(crate) async fn settle_user(ctx: &RequestContext, user: &str, context: &mut 
     if !ctx.identity.is_admin() {
         context.user.set(user);
         // The parent's user would become the child's.
-        if let Some(parent) = context.parent.get_mut() {
+        if let Some(parent) = context.parent.get_mut().map(std::sync::Arc::make_mut) {
             parent.user.take();
         }
         let speaks_for = context.api_user.as_deref().filter(|other| *other != user);

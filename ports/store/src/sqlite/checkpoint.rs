@@ -35,7 +35,7 @@ const COPY: &str = "PRAGMA wal_checkpoint(PASSIVE)";
 
 /// Decides when to run a checkpoint; owned by the writer.
 #[derive(Debug)]
-pub(super) struct Checkpoints {
+pub struct Checkpoints {
     options: ConnectOptions,
     /// Estimated number of bytes written to the log since the last round started.
     logged: u64,
@@ -48,12 +48,12 @@ pub(super) struct Checkpoints {
 }
 
 impl Checkpoints {
-    pub(super) const fn new(options: ConnectOptions) -> Self {
+    pub const fn new(options: ConnectOptions) -> Self {
         Self { options, logged: 0, length: 0, unchecked: 0, round: None, rounds: 0 }
     }
 
     /// Records the size of a transaction.
-    pub(super) fn record_write(&mut self, requests: usize, bytes: usize) {
+    pub fn record_write(&mut self, requests: usize, bytes: usize) {
         let logged = requests as u64 * WAL_OVERHEAD_BYTES_PER_WRITE + bytes as u64;
         self.logged += logged;
         self.length += logged;
@@ -61,7 +61,7 @@ impl Checkpoints {
     }
 
     /// Starts, continues or finishes a checkpoint if necessary. Called between two transactions.
-    pub(super) fn checkpoint_if_due(&mut self, connection: &Connection) {
+    pub fn checkpoint_if_due(&mut self, connection: &Connection) {
         if self.check_for_lack_of_space() {
             self.wait_for_checkpoint();
             // The writer reports a full disk.
@@ -91,7 +91,7 @@ impl Checkpoints {
     }
 
     /// Waits for the current round, if there is one.
-    pub(super) fn wait_for_checkpoint(&mut self) {
+    pub fn wait_for_checkpoint(&mut self) {
         if let Some(round) = self.round.take() {
             finished(round);
         }

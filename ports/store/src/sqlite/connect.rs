@@ -6,7 +6,7 @@ use std::time::Duration;
 use rusqlite::{Connection, OpenFlags};
 
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
-const CACHED_STATEMENTS: usize = 64;
+const CACHED_STATEMENTS: usize = 128;
 /// Size to which the log is truncated when it restarts.
 const MAX_RESTARTED_WAL_BYTES: u64 = 64 << 20;
 
@@ -36,7 +36,7 @@ impl ConnectOptions {
     }
 
     /// Adds a statement to the end of the setup.
-    pub(super) fn and_then(mut self, sql: impl Into<String>) -> Self {
+    pub fn and_then(mut self, sql: impl Into<String>) -> Self {
         self.setup.push(sql.into());
         self
     }

@@ -10,6 +10,7 @@
 mod blobs;
 mod checkpoint;
 mod connect;
+mod document_cache;
 mod error;
 mod far_page;
 mod fences;
@@ -43,7 +44,9 @@ use crate::keys::{check_query, kind_of};
 use crate::limits::check_batch;
 use crate::port::{Document, Store};
 use crate::query::{Condition, Query};
+pub use checkpoint::Checkpoints;
 pub use connect::ConnectOptions;
+use document_cache::DocumentCache;
 pub use error::OpenError;
 pub use lock::{DatabaseLock, LockError};
 use prepared::{Outcome, PreparedBatch};
@@ -119,6 +122,7 @@ pub struct SqliteStore {
     tables: Tables,
     writer: WriterThread<WriteRequest, Outcome>,
     readers: Arc<ReadPool>,
+    cache: Arc<DocumentCache>,
     next_upload: AtomicI64,
     timeout: Duration,
     #[cfg(feature = "contract")]
@@ -140,11 +144,13 @@ impl SqliteStore {
         let first = connection.connect(false).map_err(StoreError::from)?;
         schema::prepare(first, &tables)?;
         let next_upload = blobs::load_next_upload(first)?;
-        let writer = Writer::new(connection, options.checkpoint_options());
+        let cache = Arc::default();
+        let writer = Writer::new(connection, options.checkpoint_options(), Arc::clone(&cache));
         Ok(Self {
             tables,
             writer: WriterThread::start("store-writer", QUEUE_PLACES, move |requests| writer.run(&requests))?,
             readers: ReadPool::new(ConnectOptions::reader(&options.path, READER_CACHE_KIB), options.readers),
+            cache,
             next_upload,
             timeout: options.timeout,
             #[cfg(feature = "contract")]
@@ -217,6 +223,9 @@ impl Store for SqliteStore {
     }
 
     async fn get(&self, collection: &'static Collection, id: Id) -> Result<Option<Document>> {
+        if let Some(cached) = self.cache.get(collection, id) {
+            return Ok(Some(cached));
+        }
         Ok(self.find(collection, &Query::filter(Condition::IdIn(vec![id]))).await?.pop())
     }
 

@@ -21,7 +21,7 @@ pub(super) type Outcome = Result<Vec<WriteOutcome>>;
 #[derive(Debug)]
 pub(super) struct PreparedWrite {
     pub(super) table: Arc<Table>,
-    write: Write,
+    pub(super) write: Write,
 }
 
 #[derive(Debug)]
@@ -29,13 +29,14 @@ pub(super) struct PreparedBatch {
     pub(super) writes: Vec<PreparedWrite>,
     fence: Option<Fence>,
     pub(super) can_be_lost: bool,
+    pub(super) is_read_often: bool,
 }
 
 impl PreparedBatch {
     pub(super) fn new(batch: Batch, tables: &Tables) -> Result<Self> {
         let prepare = |write: Write| Ok(PreparedWrite { table: Arc::clone(tables.get(write.collection())?), write });
         let writes = batch.writes.into_iter().map(prepare).collect::<Result<_>>()?;
-        Ok(Self { writes, fence: batch.fence, can_be_lost: batch.can_be_lost })
+        Ok(Self { writes, fence: batch.fence, can_be_lost: batch.can_be_lost, is_read_often: batch.is_read_often })
     }
 
     /// Runs the batch in the open transaction, in which a rejected one changes no document. After an error, the
@@ -88,6 +89,7 @@ impl PreparedWrite {
         let id = ValueRef::Blob(id.as_bytes());
         let revision = |rev: &u64| ValueRef::Integer(clamp(*rev));
         let mut values = Vec::with_capacity(table.collection.fields.len() + 3);
+        let update;
         let sql = match &self.write {
             Write::Insert { body, keys, or_ignore, .. } => {
                 values.push(id);
@@ -96,9 +98,20 @@ impl PreparedWrite {
                 if *or_ignore { &table.insert_or_ignore } else { &table.insert }
             }
             Write::Update { rev, body, keys, .. } => {
-                values.extend(table.changing.iter().map(|field| value_of(keys, field)));
-                values.extend([body.as_str().into(), id, revision(rev)]);
-                &table.update
+                let mut select = connection.prepare_cached(&table.select_changing)?;
+                let mut rows = select.query([id, revision(rev)].map(ToSqlOutput::Borrowed))?;
+                let Some(stored) = rows.next()? else { return Ok(0) };
+                let mut changed = Vec::new();
+                for (column, field) in (1..).zip(&table.changing) {
+                    let value = value_of(keys, field);
+                    if stored.get_ref::<usize>(column)? != value {
+                        changed.push(*field);
+                        values.push(value);
+                    }
+                }
+                values.extend([body.as_str().into(), ValueRef::Integer(stored.get(0)?)]);
+                update = table.update(&changed);
+                &update
             }
             Write::Delete { rev, .. } => {
                 values.push(id);

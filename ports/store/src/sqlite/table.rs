@@ -17,11 +17,11 @@ pub(super) struct Table {
     pub(super) insert: String,
     /// Ignores a document whose id exists.
     pub(super) insert_or_ignore: String,
-    pub(super) update: String,
+    /// Selects the row's number and the [`changing`](Self::changing) fields, by id and revision.
+    pub(super) select_changing: String,
     pub(super) delete: String,
     pub(super) delete_at: String,
-    /// Fields whose values an update can change. SQLite writes a new entry in each index that contains one of them, even
-    /// if the value stays the same.
+    /// Fields whose values an update can change.
     pub(super) changing: Vec<&'static str>,
     leading: Vec<LeadingField>,
     /// Number of documents, updated by the writer: counting them scans an index, which long lists would do for each
@@ -60,7 +60,7 @@ impl Table {
         let columns: String = fields().map(|field| format!(", k_{field}")).collect();
         let marks = ", ?".repeat(collection.fields.len());
         let insert = format!("INSERT INTO {name} (id, rev{columns}, body) VALUES (?, 1{marks}, ?)");
-        let assignments: String = changing.iter().map(|field| format!(", k_{field} = ?")).collect();
+        let selected: String = changing.iter().map(|field| format!(", k_{field}")).collect();
         let finding = collection.indexes.iter().filter(|index| !index.only_values);
         let leading: BTreeSet<&str> = finding.map(|index| index.fields[0]).collect();
         let leading = leading.into_iter().map(|name| LeadingField { name, ..LeadingField::default() });
@@ -68,7 +68,7 @@ impl Table {
             collection,
             insert_or_ignore: format!("{insert} ON CONFLICT (id) DO NOTHING"),
             insert,
-            update: format!("UPDATE {name} SET rev = rev + 1{assignments}, body = ? WHERE id = ? AND rev = ?"),
+            select_changing: format!("SELECT rowid{selected} FROM {name} WHERE id = ? AND rev = ?"),
             delete: format!("DELETE FROM {name} WHERE id = ?"),
             delete_at: format!("DELETE FROM {name} WHERE id = ? AND rev = ?"),
             changing,
@@ -76,6 +76,14 @@ impl Table {
             rows: AtomicU64::new(UNKNOWN_ROW_COUNT),
             changes: AtomicU64::new(0),
         }
+    }
+
+    /// Returns the statement that sets some fields and the body of a row. SQLite writes a new entry in each index that
+    /// contains one of the fields, even if its value stays the same.
+    pub(super) fn update(&self, fields: &[&str]) -> String {
+        let assignments = fields.iter().flat_map(|field| [", k_", *field, " = ?"]);
+        let start = ["UPDATE ", self.collection.name, " SET rev = rev + 1"];
+        start.into_iter().chain(assignments).chain([", body = ? WHERE rowid = ?"]).collect()
     }
 
     /// Returns the leading fields that are missing in `keys` and aren't yet stored as lacking.
@@ -223,7 +231,7 @@ mod tests {
     #[test]
     fn updates_write_only_fields_that_can_change() {
         let table = Table::new(Execution::COLLECTION);
-        assert!(table.update.contains("k_status = ?") && table.insert.contains("k_liveaction"));
-        assert!(!table.update.contains("k_liveaction") && !table.update.contains("k_start_timestamp"));
+        assert!(table.changing.contains(&"status") && table.insert.contains("k_liveaction"));
+        assert!(!table.changing.contains(&"liveaction") && !table.changing.contains(&"start_timestamp"));
     }
 }

@@ -40,7 +40,7 @@ impl WriteConnection {
     }
 
     /// Returns the connection between two transactions, if it is open.
-    pub(super) fn idle(&self) -> Option<&Connection> {
+    pub fn idle(&self) -> Option<&Connection> {
         self.open.as_ref().map(|(connection, _)| connection)
     }
 

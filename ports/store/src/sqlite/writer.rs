@@ -6,6 +6,8 @@
 //! Nothing depends soon on requests that [can be lost](crate::Batch::can_be_lost). They wait until several of them share a
 //! transaction, so that they delay no others.
 
+use std::collections::HashSet;
+use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};
 
@@ -13,6 +15,7 @@ use rusqlite::Connection;
 
 use super::checkpoint::Checkpoints;
 use super::connect::ConnectOptions;
+use super::document_cache::DocumentCache;
 use super::fences::Fences;
 use super::prepared::{Outcome, PreparedBatch, PreparedWrite};
 use super::statement::Statement;
@@ -60,6 +63,10 @@ impl WriteRequest {
         matches!(&self.work, Work::Commit(batch) if batch.can_be_lost)
     }
 
+    const fn is_read_often(&self) -> bool {
+        matches!(&self.work, Work::Commit(batch) if batch.is_read_often)
+    }
+
     /// Runs the request in the open transaction.
     fn run(&self, connection: &Connection, fences: &mut Fences) -> Result<Outcome> {
         match &self.work {
@@ -79,6 +86,7 @@ type QueuedWrite = Queued<WriteRequest, Outcome>;
 
 pub(super) struct Writer {
     connection: WriteConnection,
+    cache: Arc<DocumentCache>,
     /// Requests that can be lost, and the end of their wait.
     waiting: Vec<QueuedWrite>,
     waits_until: Instant,
@@ -92,9 +100,10 @@ pub(super) struct Writer {
 
 impl Writer {
     /// `checkpoints` are the options for the connections that copy the log.
-    pub(super) fn new(connection: WriteConnection, checkpoints: ConnectOptions) -> Self {
+    pub(super) fn new(connection: WriteConnection, checkpoints: ConnectOptions, cache: Arc<DocumentCache>) -> Self {
         Self {
             connection,
+            cache,
             waiting: Vec::new(),
             waits_until: Instant::now(),
             checkpoints: Checkpoints::new(checkpoints),
@@ -174,6 +183,7 @@ impl Writer {
 
     /// Runs a group of requests in one transaction and returns their outcomes.
     fn commit(&mut self, group: &[QueuedWrite]) -> Vec<Outcome> {
+        group.iter().flat_map(|queued| queued.request.writes()).for_each(|write| self.cache.invalidate(&write.write));
         let outcomes = match self.transact(group) {
             Ok(outcomes) => {
                 if std::mem::take(&mut self.failing) {
@@ -195,7 +205,23 @@ impl Writer {
                 write.table.note(*outcome);
             }
         }
+        self.fill_cache(group, &outcomes);
         outcomes
+    }
+
+    /// Caches the documents that are read often, unless a later write of the group has changed them again.
+    fn fill_cache(&self, group: &[QueuedWrite], outcomes: &[Outcome]) {
+        if !group.iter().any(|queued| queued.request.is_read_often()) {
+            return;
+        }
+        let mut changed_later = HashSet::new();
+        for (Queued { request, .. }, _) in group.iter().zip(outcomes).rev().filter(|(_, outcome)| outcome.is_ok()) {
+            for PreparedWrite { write, .. } in request.writes().iter().rev() {
+                if changed_later.insert(write.id()) && request.is_read_often() {
+                    self.cache.insert(write);
+                }
+            }
+        }
     }
 
     fn transact(&mut self, group: &[QueuedWrite]) -> Result<Vec<Outcome>> {

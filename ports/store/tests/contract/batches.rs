@@ -49,6 +49,24 @@ pub async fn batches_that_can_be_lost_take_effect(factory: &impl Factory) {
     assert!(matches!(refused, Err(StoreError::Stale { .. })), "{refused:?}");
 }
 
+pub async fn documents_that_are_read_often_are_never_outdated(factory: &impl Factory) {
+    let store = factory.open("often").await;
+    let write = |rev: u64, is_read_often| {
+        store.commit(Batch { is_read_often, ..batch([update(id(1), rev, &format!("{{\"v\":{rev}}}"), vec![])]) })
+    };
+    store.commit(batch([insert(id(1), "{}", vec![])])).await.unwrap();
+    for round in 0..12 {
+        let rev = store.get(DOCS, id(1)).await.unwrap().unwrap().rev;
+        // They may share a transaction, and at least one is rejected.
+        join_all([write(rev, round % 2 == 0), write(rev + 1, round % 3 == 0), write(rev, true)]).await;
+        let found = store.find(DOCS, &Query::default()).await.unwrap().pop();
+        assert_eq!(store.get(DOCS, id(1)).await.unwrap(), found);
+    }
+    write(store.get(DOCS, id(1)).await.unwrap().unwrap().rev, true).await.unwrap();
+    store.commit(batch([delete(id(1), None)])).await.unwrap();
+    assert_eq!(store.get(DOCS, id(1)).await.unwrap(), None);
+}
+
 /// If the store counts changes, each write changes the count of its collection before it returns.
 pub async fn changes_are_counted_if_at_all(factory: &impl Factory) {
     let store = factory.open("changes").await;

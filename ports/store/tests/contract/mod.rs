@@ -50,7 +50,7 @@ pub const DOCS: &Collection = &Collection {
         ("tag", KeyKind::Text),
         ("plain", KeyKind::Int),
     ],
-    indexes: &[unique(&["name"]), unique(&["group", "slot"]), index(&["rank"]), index(&["tag", "rank"])],
+    indexes: &[unique(&["name"]), unique(&["group", "slot"]), index(&["rank"]), index(&["tag", "rank"]).sparse()],
 };
 
 /// Documents without keys.
@@ -124,7 +124,7 @@ macro_rules! store_contract {
     (@all $factory:expr) => {
         $crate::store_contract!(@module $factory, batches: [
             documents_go_through_their_life, batches_that_can_be_lost_take_effect, changes_are_counted_if_at_all,
-            ids_are_unique, or_ignore_leaves_what_is_there,
+            documents_that_are_read_often_are_never_outdated, ids_are_unique, or_ignore_leaves_what_is_there,
             stale_revisions_are_refused, unique_keys_are_refused, absent_keys_do_not_collide,
             unique_keys_are_freed, a_refused_batch_leaves_nothing, writes_of_a_batch_happen_in_order,
             duplicates_within_a_batch, long_batches, large_batches, limits, misuse, fences, fences_are_listed_and_lowered,
@@ -141,7 +141,7 @@ macro_rules! store_contract {
         $crate::store_contract!(@module $factory, concurrency: [
             compare_and_set_counts_exactly, one_of_many_inserts, replaced_documents_are_found, slots_are_given_once, transfers_are_never_half_seen,
             abandoned_commits_are_whole, refusals_do_not_touch_others, grouped_writes_have_their_own_outcomes,
-            many_readers, check_answers,
+            grouped_batches_keep_their_order, many_readers, check_answers,
         ]);
         $crate::store_contract!(@module $factory, random: [
             one_by_one_as_the_reference, at_once_as_in_some_order, random_queries,

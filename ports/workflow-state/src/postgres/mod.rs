@@ -6,6 +6,7 @@
 //! * The tables have their own schema, which [`startup`] creates.
 
 mod cluster_wake;
+mod commit;
 mod export;
 mod options;
 mod pool;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sqlx::postgres::PgArguments;
+use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::query::Query;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Postgres};
 
@@ -17,6 +17,13 @@ pub(super) struct PostgresSession {
 }
 
 impl PostgresSession {
+    /// Runs a query with parameters that only PostgreSQL has, and returns its first row.
+    pub async fn first_row(&mut self, query: Query<'_, Postgres, PgArguments>) -> Result<Option<PgRow>, SqlError> {
+        self.counters.lock().calls += 1;
+        // All rows, because a statement outside of a transaction is committed only after the last one.
+        Ok(query.fetch_all(&mut self.connection).await.map_err(SqlError::of_postgres)?.into_iter().next())
+    }
+
     pub async fn close(self) {
         if let Err(error) = self.connection.close().await {
             tracing::debug!(%error, "closing a connection of the workflow state");
@@ -42,16 +49,11 @@ impl Session for PostgresSession {
         let done = sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut self.connection).await;
         done.map(drop).map_err(SqlError::of_postgres)
     }
-
-    fn counters(&self) -> &Mutex<Stats> {
-        &self.counters
-    }
 }
 
 fn query(statement: &Statement) -> Query<'_, Postgres, PgArguments> {
     statement.parameters.iter().fold(sqlx::query(statement.sql.postgres), |query, parameter| match parameter {
         Parameter::Number(number) => query.bind(number),
         Parameter::Text(text) => query.bind(text),
-        Parameter::Bytes(bytes) => query.bind(bytes),
     })
 }

@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::cluster_wake::ClusterWaker;
+use super::commit;
 use super::export::PostgresExport;
 use super::options::PostgresOptions;
 use super::pool::Pool;
@@ -100,26 +101,33 @@ impl WorkflowState for PostgresState {
         let NewWorkflow { id, engine, changes } = workflow;
         let (engine, prepared) = (&engine, &changes.prepare(hold).await?);
         let attempt = || async move {
-            let mut open = OpenTransaction::begin(&self.pool, &self.transactions).await?;
-            let is_new = sql::create(open.session(), id, engine, prepared).await?;
-            open.commit().await?;
+            if commit::has_further_chunks(prepared) {
+                let mut open = OpenTransaction::begin(&self.pool, &self.transactions).await?;
+                let is_new = commit::create(open.session(), id, engine, prepared).await?;
+                return open.commit().await.map(|()| is_new);
+            }
+            let _permit = self.transactions.acquire().await.map_err(|_| sql::closed())?;
+            let mut pooled = self.pool.take().await?;
+            let is_new = commit::create(&mut pooled.session, id, engine, prepared).await?;
+            pooled.release();
             Ok(is_new)
         };
-        let is_new = self.pool.retry(self.pool.deadline_for(prepared.bytes), attempt).await?;
+        self.pool.retry(self.pool.deadline_for(prepared.bytes), attempt).await
+    }
+
+    async fn deliver(&self, workflow: Id, message: &Message) -> Result<bool> {
+        let is_new = self.deliver_quietly(workflow, message).await?;
         if is_new {
             self.waker.notify();
         }
         Ok(is_new)
     }
 
-    async fn deliver(&self, workflow: Id, message: &Message) -> Result<bool> {
+    async fn deliver_quietly(&self, workflow: Id, message: &Message) -> Result<bool> {
         let bytes = message.check()?;
         let is_new = self.pool.execute(&sql::deliver(workflow, message)).await? > 0;
         self.pool.counters.lock().bytes_written += bytes as u64;
         failpoint::hit(failpoint::INBOX_INSERTED);
-        if is_new {
-            self.waker.notify();
-        }
         Ok(is_new)
     }
 
@@ -177,12 +185,18 @@ impl WorkflowState for PostgresState {
         Ok(leased)
     }
 
-    async fn ack_outbox(&self, workflow: Id, launches: &[Id]) -> Result<()> {
+    async fn ack_outboxes(&self, launches: &[(Id, Id)]) -> Result<()> {
         if launches.is_empty() {
             return Ok(());
         }
         failpoint::hit(failpoint::LAUNCHED);
-        self.pool.execute(&sql::acknowledge(workflow, launches)).await.map(drop)
+        let attempt = || async move {
+            let mut pooled = self.pool.take().await?;
+            commit::acknowledge(&mut pooled.session, launches).await?;
+            pooled.release();
+            Ok(())
+        };
+        self.pool.retry(self.pool.deadline(), attempt).await
     }
 
     async fn delete(&self, workflow: Id, rows: u32) -> Result<Deletion> {
@@ -283,7 +297,7 @@ mod tests {
         let mut session = state.pool.connect().await.unwrap();
         for (rev, good) in [(1, true), (1, false), (0, false), (3, false), (2, true)] {
             head.rev = rev;
-            let outcome = sql::update(&mut session, &head, &prepared).await.map_err(StateError::from);
+            let outcome = commit::update(&mut session, &head, &prepared).await.map_err(StateError::from);
             let stale = Err(StateError::Stale { workflow, expected: rev });
             assert_eq!(outcome, if good { Ok(()) } else { stale });
         }

@@ -9,10 +9,11 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::timeout_at;
 
 use super::cluster_wake::ClusterWaker;
+use super::commit;
 use super::pool::{Pool, PooledSession};
 use super::session::PostgresSession;
 use crate::sql::reader::{self, read_head, select_heads};
-use crate::sql::{self, Fetch, Select, Session as _, SqlError, Statement, closed};
+use crate::sql::{Fetch, Select, Session as _, SqlError, Statement, closed};
 use crate::{InboxMessage, Result, StateError, WorkflowChanges, WorkflowRow, WorkflowTransaction, failpoint};
 
 /// Connection with an open transaction. Dropping it closes the connection, by which the server rolls the transaction
@@ -110,7 +111,7 @@ impl WorkflowTransaction for PostgresTransaction {
         let mut open = self.open.get_mut().take().ok_or_else(lost)?;
         let pool = Arc::clone(open.pooled.pool());
         let write = async {
-            sql::update(open.session(), &self.head, &prepared).await?;
+            commit::update(open.session(), &self.head, &prepared).await?;
             failpoint::hit(failpoint::BEFORE_COMMIT);
             open.session().run("COMMIT").await?;
             failpoint::hit(failpoint::COMMITTED);
@@ -119,9 +120,6 @@ impl WorkflowTransaction for PostgresTransaction {
         timeout_at(pool.deadline_for(prepared.bytes), write).await.map_err(|_| pool.timeout_error())??;
         // The change is committed, so later errors are not reported as errors of the commit.
         self.is_finished = true;
-        if !prepared.changes.launches.is_empty() {
-            self.waker.notify();
-        }
         let messages = reader::any_message_of(self.head.id);
         match timeout_at(pool.deadline(), open.session().fetch(&messages)).await {
             Ok(Ok(messages)) => {

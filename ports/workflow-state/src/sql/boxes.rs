@@ -5,7 +5,7 @@ use std::time::Duration;
 use model::{Id, Timestamp};
 
 use super::reader::{page, read_head, read_outbox_entry, select_heads};
-use super::statement::{Select, Sql, Statement, rows};
+use super::statement::{Select, Sql, Statement};
 use crate::{LeasedOutboxEntry, Message, WorkflowRow};
 
 /// Reserves entries whose reservation has expired until `now + hold`, and returns them in any order.
@@ -35,13 +35,6 @@ pub fn lease(now: Timestamp, hold: Duration, limit: u32) -> Select<LeasedOutboxE
 /// Selects a row if the reservation of an entry has expired.
 pub fn any_due_launch(now: Timestamp) -> Select<()> {
     Select::any(Statement::new("SELECT 1 FROM outbox WHERE at <= $1 LIMIT 1").number(now.as_micros()))
-}
-
-/// Removes entries from the outbox.
-pub fn acknowledge(workflow: Id, entries: &[Id]) -> Statement {
-    const SQL: Sql = rows!("DELETE FROM outbox WHERE workflow = $1 AND id IN (SELECT value ->> 0 FROM", "$2", ")");
-    let rows: Vec<_> = entries.iter().map(|id| (id,)).collect();
-    Statement::new(SQL).text(workflow).rows(&rows)
 }
 
 /// Inserts a message that is new, if the workflow exists. PostgreSQL locks the head, only against deletion.

@@ -6,7 +6,6 @@
 //! [`Sql`](statement::Sql) has both.
 
 mod boxes;
-mod commit;
 mod deletion;
 mod error;
 mod migrations;
@@ -16,8 +15,7 @@ mod session;
 mod statement;
 pub mod transfer;
 
-pub use boxes::{acknowledge, any_due_launch, deliver, head_for, lease};
-pub use commit::{create, update};
+pub use boxes::{any_due_launch, deliver, head_for, lease};
 pub use deletion::delete;
 pub use error::{Cause, SqlError, closed};
 pub use migrations::migrate;

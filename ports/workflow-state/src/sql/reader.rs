@@ -3,6 +3,8 @@
 //! The SQL says `LIMIT $n + 0`, because SQLite takes the value of a parameter after `LIMIT` into account when it plans
 //! a statement, and therefore prepares the statement again for each run.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use model::Id;
 
@@ -12,8 +14,8 @@ use super::statement::{Select, Statement};
 use crate::document::{Chunk, decompress};
 use crate::limits::MAX_PAGE;
 use crate::{
-    Event, InboxMessage, Item, LeasedOutboxEntry, Message, OutboxEntry, Reader, Result, StateEntry, Task, TaskQuery,
-    WorkflowRow,
+    Event, InboxMessage, Item, LeasedOutboxEntry, Message, OutboxEntry, Prefetched, Reader, Result, StateEntry, Task,
+    TaskQuery, WorkflowRow,
 };
 
 /// Text of a query for heads, which [`read_head`] reads.
@@ -53,19 +55,7 @@ impl<F: Fetch> Reader for F {
         if let Some(task) = &query.task {
             statement = statement.text(task);
         }
-        let select = Select::new(statement, |row| {
-            Ok(Task {
-                seq: row.number()?,
-                id: row.id()?,
-                task: row.text()?,
-                route: row.number()?,
-                status: row.text()?,
-                created: row.time()?,
-                updated: row.time()?,
-                body: row.text()?,
-            })
-        });
-        self.fetch(&select).await
+        self.fetch(&Select::new(statement, read_task)).await
     }
 
     async fn items(&self, workflow: Id, task: u32, from: Option<u32>, limit: u32) -> Result<Vec<Item>> {
@@ -119,6 +109,63 @@ impl<F: Fetch> Reader for F {
         let chunks = self.fetch(&select).await?;
         if chunks.is_empty() { Ok(None) } else { decompress(workflow, chunks).await.map(Some) }
     }
+
+    async fn prefetch(&self, workflow: Id, document: &str) -> Result<Prefetched> {
+        // All parts have the columns of a task, and those of a chunk's data and of their kind.
+        const SQL: &str = "
+            SELECT 'chunk', c.chunk, d.hash, '', d.size, '', 0, 0, '', c.data FROM documents d
+                JOIN chunks c ON c.workflow = d.workflow AND c.key = d.key WHERE d.workflow = $1 AND d.key = $2
+            UNION ALL SELECT 'task', seq, id, task, route, status, created, updated, body, NULL
+                FROM (SELECT * FROM tasks WHERE workflow = $1 ORDER BY seq LIMIT $3 + 0) t
+            UNION ALL SELECT 'cell', 0, space, key, 0, '', 0, 0, body, NULL
+                FROM (SELECT * FROM cells WHERE workflow = $1 ORDER BY space, key LIMIT $3 + 0) c";
+        let statement = Statement::new(SQL).text(workflow).text(document).number(page(MAX_PAGE));
+        let (mut chunks, mut tasks, mut cells) = (BTreeMap::new(), Vec::new(), Vec::new());
+        for part in self.fetch(&Select::new(statement, read_part)).await? {
+            match part {
+                Part::Chunk(number, chunk) => drop(chunks.insert(number, chunk)),
+                Part::Task(task) => tasks.push(task),
+                Part::Cell(cell) => cells.push(cell),
+            }
+        }
+        // A union has no order.
+        tasks.sort_by_key(|task| task.seq);
+        cells.sort_by(|one, other| (&one.space, &one.key).cmp(&(&other.space, &other.key)));
+        let document =
+            if chunks.is_empty() { None } else { Some(decompress(workflow, chunks.into_values().collect()).await?) };
+        Ok(Prefetched { document, cells: Some(cells), tasks: Some(tasks) })
+    }
+}
+
+/// Row of [`Reader::prefetch`].
+enum Part {
+    Chunk(u32, Chunk),
+    Task(Task),
+    Cell(StateEntry),
+}
+
+fn read_part(row: &mut Row<'_>) -> Result<Part, SqlError> {
+    Ok(match row.text()?.as_str() {
+        "chunk" => Part::Chunk(
+            row.number()?,
+            Chunk { document_hash: row.id()?, document_size: row.skip(1).number()?, data: row.skip(4).bytes()? },
+        ),
+        "task" => Part::Task(read_task(row)?),
+        _ => Part::Cell(StateEntry { space: row.skip(1).text()?, key: row.text()?, body: row.skip(4).text()? }),
+    })
+}
+
+fn read_task(row: &mut Row<'_>) -> Result<Task, SqlError> {
+    Ok(Task {
+        seq: row.number()?,
+        id: row.id()?,
+        task: row.text()?,
+        route: row.number()?,
+        status: row.text()?,
+        created: row.time()?,
+        updated: row.time()?,
+        body: row.text()?,
+    })
 }
 
 /// Clamps the length of a page to the limits.

@@ -36,6 +36,11 @@ impl<'r> Row<'r> {
         }
     }
 
+    pub const fn skip(&mut self, columns: usize) -> &mut Self {
+        self.next += columns;
+        self
+    }
+
     pub fn text(&mut self) -> Result<String> {
         let text: String = self.take()?;
         self.size += text.len();

@@ -1,10 +1,7 @@
 //! The operations of a connection that the shared SQL needs.
 
-use parking_lot::Mutex;
-
 use super::error::SqlError;
 use super::statement::{Select, Statement};
-use crate::Stats;
 
 /// Connection to either database, which counts its work.
 pub trait Session: Send {
@@ -15,6 +12,4 @@ pub trait Session: Send {
 
     /// Runs any number of statements without parameters.
     fn run(&mut self, sql: &str) -> impl Future<Output = Result<(), SqlError>> + Send;
-
-    fn counters(&self) -> &Mutex<Stats>;
 }

@@ -20,19 +20,6 @@ impl From<&'static str> for Sql {
     }
 }
 
-/// Creates a [`Sql`] with a query of a [set of rows](Statement::rows) between two texts. In each row, `value` is the
-/// list of its columns.
-macro_rules! rows {
-    ($before:literal, $parameter:literal, $after:literal $(,)?) => {
-        // Without the condition, SQLite takes the `ON` of `ON CONFLICT` for that of a join.
-        Sql {
-            postgres: concat!($before, " jsonb_array_elements(", $parameter, "::jsonb) WHERE true ", $after),
-            sqlite: concat!($before, " json_each(", $parameter, ") WHERE true ", $after),
-        }
-    };
-}
-pub(super) use rows;
-
 #[derive(Debug, Clone)]
 pub struct Statement {
     pub sql: Sql,
@@ -43,7 +30,6 @@ pub struct Statement {
 pub enum Parameter {
     Number(Option<i64>),
     Text(String),
-    Bytes(Vec<u8>),
 }
 
 impl Statement {
@@ -59,14 +45,15 @@ impl Statement {
         self.with(Parameter::Text(text.to_string()))
     }
 
-    pub fn bytes(self, bytes: Vec<u8>) -> Self {
-        self.with(Parameter::Bytes(bytes))
-    }
-
     /// Adds a set of rows, which are tuples of numbers and texts, as JSON.
     #[expect(clippy::expect_used, reason = "numbers and texts always have a JSON form")]
     pub fn rows(self, rows: &[impl Serialize]) -> Self {
         self.with(Parameter::Text(serde_json::to_string(rows).expect("a list of rows")))
+    }
+
+    /// Returns the size of the texts among the parameters.
+    pub fn bytes(&self) -> usize {
+        self.parameters.iter().map(|parameter| if let Parameter::Text(text) = parameter { text.len() } else { 0 }).sum()
     }
 
     fn with(mut self, parameter: Parameter) -> Self {

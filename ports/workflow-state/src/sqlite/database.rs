@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use super::session;
 use super::writer::{WriteReply, WriteRequest};
-use crate::sql::{Fetch, Select, SqlError, Statement, closed, reader};
+use crate::sql::{Fetch, Select, SqlError, Statement, reader};
 use crate::{InboxMessage, Result, StateError, Stats, WorkflowChanges, WorkflowRow, WorkflowTransaction};
 
 /// Maximum duration of a call, including waits.
@@ -46,12 +46,8 @@ impl Database {
         self.call(self.writer.call(request, 1).err_into()).await?
     }
 
-    /// Runs a statement and returns the number of affected rows.
-    pub async fn execute(&self, statement: Statement, can_be_lost: bool) -> Result<u64> {
-        match self.write(WriteRequest::Execute { statement, can_be_lost }).await? {
-            WriteReply::Executed(affected) => Ok(affected),
-            _ => Err(closed()),
-        }
+    pub async fn execute(&self, statement: Statement) -> Result<()> {
+        self.write(WriteRequest::Execute(statement)).await.map(drop)
     }
 
     async fn has_messages(&self, workflow: Id) -> Result<bool> {

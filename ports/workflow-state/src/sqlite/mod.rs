@@ -6,7 +6,9 @@
 //! * One process can open the database ([`store::sqlite::DatabaseLock`]); within it, a set contains the locked workflows
 //!   ([`database`]).
 
+mod commit;
 mod database;
+mod head_cache;
 mod session;
 mod state;
 mod writer;

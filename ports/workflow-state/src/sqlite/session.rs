@@ -28,10 +28,6 @@ impl Session for SqliteSession<'_> {
     fn run(&mut self, sql: &str) -> impl Future<Output = Result<(), SqlError>> + Send {
         ready(self.connection.execute_batch(sql).map_err(SqlError::from))
     }
-
-    fn counters(&self) -> &Mutex<Stats> {
-        self.counters
-    }
 }
 
 pub(super) fn fetch<T>(
@@ -52,7 +48,6 @@ fn prepare<'c>(connection: &'c Connection, statement: &Statement) -> rusqlite::R
         match number.and_then(|number| statement.parameters.get(number.checked_sub(1)?)) {
             Some(Parameter::Number(number)) => prepared.raw_bind_parameter(place, number)?,
             Some(Parameter::Text(text)) => prepared.raw_bind_parameter(place, text)?,
-            Some(Parameter::Bytes(bytes)) => prepared.raw_bind_parameter(place, bytes)?,
             None => return Err(rusqlite::Error::InvalidParameterName(name.to_owned())),
         }
     }

@@ -8,11 +8,12 @@ use async_trait::async_trait;
 use futures::executor::block_on;
 use model::{Id, Timestamp};
 use parking_lot::Mutex;
-use store::sqlite::{ConnectOptions, DatabaseLock, ReadPool, WriteConnection, WriterThread};
+use store::sqlite::{Checkpoints, ConnectOptions, DatabaseLock, ReadPool, WriteConnection, WriterThread};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::database::{CALL_TIMEOUT, Database, SqliteTransaction, WorkflowLockGuard};
+use super::head_cache::HeadCache;
 use super::session::SqliteSession;
 use super::writer::{WriteReply, WriteRequest, Writer};
 use crate::port::Reader as _;
@@ -32,8 +33,9 @@ const DROP_UNUSED_INDEXES: &str = "DROP INDEX IF EXISTS workflows_live; DROP IND
     DROP INDEX IF EXISTS tasks_status; DROP INDEX IF EXISTS items_status";
 const MAX_QUEUED_WRITES: u32 = 512;
 const MAX_READERS: u32 = 3;
-/// Page cache of each connection.
-const CACHE_KIB: u32 = 2 << 10;
+/// Sizes of the page caches of the writing connection and of each reading one.
+const WRITER_CACHE_KIB: u32 = 6 << 10;
+const READER_CACHE_KIB: u32 = 1 << 10;
 const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_millis(900);
 
 #[derive(Debug, Clone)]
@@ -54,6 +56,7 @@ impl SqliteOptions {
 #[derive(Debug)]
 pub struct SqliteState {
     database: Arc<Database>,
+    heads: Arc<HeadCache>,
     /// Last workflow that was claimed. The next search continues after it, so that none starves.
     cursor: Mutex<String>,
 }
@@ -62,16 +65,18 @@ impl SqliteState {
     /// Opens the database, creates or migrates its tables, and starts the writer.
     pub async fn open(options: SqliteOptions) -> Result<Self, OpenError> {
         let lock = DatabaseLock::acquire(&options.path).await?;
-        let mut connection =
-            WriteConnection::new(ConnectOptions::writer(&options.path, CACHE_KIB), options.durable, lock);
+        let writing = ConnectOptions::writer(&options.path, WRITER_CACHE_KIB).and_then("PRAGMA wal_autocheckpoint = 0");
+        let sync = if options.durable { "PRAGMA synchronous = FULL" } else { "PRAGMA synchronous = OFF" };
+        let checkpoints = Checkpoints::new(writing.clone().and_then(sync));
+        let mut connection = WriteConnection::new(writing, options.durable, lock);
         let migrating = tokio::task::spawn_blocking(move || migrate(&mut connection).map(|()| connection));
         let connection = migrating.await.map_err(|error| StateError::Unavailable(error.to_string()))??;
-        let counters = Arc::default();
-        let writer = Writer { connection, counters: Arc::clone(&counters) };
+        let (counters, heads) = (Arc::default(), Arc::default());
+        let writer = Writer { connection, checkpoints, heads: Arc::clone(&heads), counters: Arc::clone(&counters) };
         let writer = WriterThread::start("workflow-writer", MAX_QUEUED_WRITES, move |requests| writer.run(&requests));
-        let readers = ReadPool::new(ConnectOptions::reader(&options.path, CACHE_KIB), MAX_READERS);
+        let readers = ReadPool::new(ConnectOptions::reader(&options.path, READER_CACHE_KIB), MAX_READERS);
         let database = Database { writer: writer.map_err(SqlError::from)?, readers, locks: Arc::default(), counters };
-        Ok(Self { database: Arc::new(database), cursor: Mutex::default() })
+        Ok(Self { database: Arc::new(database), heads, cursor: Mutex::default() })
     }
 
     /// Locks a workflow, unless it is locked already or has no messages.
@@ -173,7 +178,8 @@ impl WorkflowState for SqliteState {
 
     async fn deliver(&self, workflow: Id, message: &Message) -> Result<bool> {
         let bytes = message.check()?;
-        let is_new = self.database.execute(sql::deliver(workflow, message), false).await? > 0;
+        let request = WriteRequest::Deliver { workflow, statement: sql::deliver(workflow, message) };
+        let is_new = matches!(self.database.write(request).await?, WriteReply::Executed(1));
         self.database.counters.lock().bytes_written += bytes as u64;
         failpoint::hit(failpoint::INBOX_INSERTED);
         if is_new {
@@ -199,7 +205,11 @@ impl WorkflowState for SqliteState {
     async fn claim_with(&self, workflow: Id, message: &Message) -> Result<Option<Box<dyn WorkflowTransaction>>> {
         message.check()?;
         let Some(lock) = self.database.locks.lock(workflow) else { return Ok(None) };
-        let Some(head) = self.fetch(&sql::head_for(workflow, message)).await?.pop() else {
+        let head = match self.heads.head_for(workflow, message) {
+            None => self.fetch(&sql::head_for(workflow, message)).await?.pop(),
+            cached => cached,
+        };
+        let Some(head) = head else {
             if lock.release() {
                 self.database.locks.waker.send_replace(());
             }
@@ -220,12 +230,12 @@ impl WorkflowState for SqliteState {
         Ok(leased)
     }
 
-    async fn ack_outbox(&self, workflow: Id, launches: &[Id]) -> Result<()> {
+    async fn ack_outboxes(&self, launches: &[(Id, Id)]) -> Result<()> {
         if launches.is_empty() {
             return Ok(());
         }
         failpoint::hit(failpoint::LAUNCHED);
-        self.database.execute(sql::acknowledge(workflow, launches), true).await.map(drop)
+        self.database.write(WriteRequest::Acknowledge(launches.to_vec())).await.map(drop)
     }
 
     async fn delete(&self, workflow: Id, rows: u32) -> Result<Deletion> {
@@ -241,12 +251,14 @@ impl WorkflowState for SqliteState {
     }
 
     async fn import(&self, rows: &Rows) -> Result<()> {
-        self.database.execute(transfer::insert(rows), false).await.map(drop)
+        self.heads.clear();
+        self.database.execute(transfer::insert(rows)).await
     }
 
     async fn clear(&self) -> Result<()> {
+        self.heads.clear();
         for statement in transfer::clear() {
-            self.database.execute(statement, false).await?;
+            self.database.execute(statement).await?;
         }
         Ok(())
     }
@@ -258,8 +270,8 @@ impl WorkflowState for SqliteState {
     async fn health_check(&self) -> Result<()> {
         let late = |_| StateError::Unavailable("SQLite: no answer within a second".to_owned());
         // This writes a page and changes nothing. SQLite writes none for an update that leaves a row as it is.
-        let write = self.database.execute(Statement::new("PRAGMA user_version = 0"), false);
-        timeout(HEALTH_CHECK_TIMEOUT, write).await.map_err(late)?.map(drop)
+        let write = self.database.execute(Statement::new("PRAGMA user_version = 0"));
+        timeout(HEALTH_CHECK_TIMEOUT, write).await.map_err(late)?
     }
 
     fn stats(&self) -> Stats {

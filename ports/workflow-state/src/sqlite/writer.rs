@@ -10,9 +10,11 @@ use std::sync::mpsc::Receiver;
 use futures::executor::block_on;
 use model::Id;
 use parking_lot::Mutex;
-use store::sqlite::{Queued, WriteConnection};
+use store::sqlite::{Checkpoints, Queued, WriteConnection};
 
+use super::commit;
 use super::database::WorkflowLockGuard;
+use super::head_cache::HeadCache;
 use super::session::SqliteSession;
 use crate::changes::PreparedChanges;
 use crate::sql::{self, Select, Session as _, SqlError, Statement};
@@ -20,6 +22,8 @@ use crate::{Deletion, LeasedOutboxEntry, Result, StateError, Stats, WorkflowRow,
 
 /// Maximum number of requests in one transaction.
 const MAX_GROUP: usize = 128;
+/// A request changes about as many pages as this number of writes to the store.
+const WRITES_PER_REQUEST: usize = 4;
 
 #[derive(Debug)]
 pub(super) enum WriteRequest {
@@ -40,18 +44,28 @@ pub(super) enum WriteRequest {
         rows: u32,
         lock: WorkflowLockGuard,
     },
-    Execute {
+    Deliver {
+        workflow: Id,
         statement: Statement,
-        /// A power failure may undo the statement, unless a later request is synced. This is for statements that are
-        /// repeated then.
-        can_be_lost: bool,
     },
+    /// Pairs of a workflow and a launch.
+    Acknowledge(Vec<(Id, Id)>),
+    Execute(Statement),
 }
 
 impl WriteRequest {
     /// Returns `true` if a power failure may undo the request. Launches are then leased again.
     const fn can_be_lost(&self) -> bool {
-        matches!(self, Self::Lease(_) | Self::Execute { can_be_lost: true, .. })
+        matches!(self, Self::Lease(_) | Self::Acknowledge(_))
+    }
+
+    /// Returns the size of what it writes.
+    fn bytes(&self) -> usize {
+        match self {
+            Self::Create { prepared, .. } | Self::Commit { prepared, .. } => prepared.bytes,
+            Self::Deliver { statement, .. } | Self::Execute(statement) => statement.bytes(),
+            _ => 0,
+        }
     }
 }
 
@@ -69,21 +83,10 @@ pub(super) enum WriteReply {
 
 type QueuedWrite = Queued<WriteRequest, Result<WriteReply>>;
 
-/// Releases the workflow, then sends the result. The caller may have gone away.
-fn finish(queued: QueuedWrite, result: Result<WriteReply>) {
-    let result = match queued.request {
-        WriteRequest::Commit { lock, .. } => result.map(|_| WriteReply::Released { has_new_messages: lock.release() }),
-        WriteRequest::Delete { lock, .. } => {
-            lock.release();
-            result
-        }
-        _ => result,
-    };
-    let _ = queued.reply.send(result);
-}
-
 pub(super) struct Writer {
     pub connection: WriteConnection,
+    pub checkpoints: Checkpoints,
+    pub heads: Arc<HeadCache>,
     pub counters: Arc<Mutex<Stats>>,
 }
 
@@ -91,17 +94,54 @@ impl Writer {
     /// Processes requests until all senders are dropped, then closes the database.
     pub fn run(mut self, requests: &Receiver<QueuedWrite>) {
         while let Ok(first) = requests.recv() {
-            self.serve(std::iter::once(first).chain(requests.try_iter()).take(MAX_GROUP).collect());
+            let group: Vec<QueuedWrite> = std::iter::once(first).chain(requests.try_iter()).take(MAX_GROUP).collect();
+            let bytes = group.iter().map(|queued| queued.request.bytes()).sum();
+            self.checkpoints.record_write(group.len() * WRITES_PER_REQUEST, bytes);
+            self.serve(group);
+            if let Some(connection) = self.connection.idle() {
+                self.checkpoints.checkpoint_if_due(connection);
+            }
         }
+        self.checkpoints.wait_for_checkpoint();
         self.connection.close();
     }
 
     fn serve(&mut self, group: Vec<QueuedWrite>) {
         match self.transact(&group) {
-            Ok(replies) => group.into_iter().zip(replies).for_each(|(queued, reply)| finish(queued, Ok(reply))),
-            Err(error) if group.len() == 1 => group.into_iter().for_each(|queued| finish(queued, Err(error.clone()))),
+            Ok(replies) => group.into_iter().zip(replies).for_each(|(queued, reply)| self.finish(queued, Ok(reply))),
+            Err(error) if group.len() == 1 => {
+                group.into_iter().for_each(|queued| self.finish(queued, Err(error.clone())))
+            }
             Err(_) => group.into_iter().for_each(|queued| self.serve(vec![queued])),
         }
+    }
+
+    /// Updates the cache and releases the workflow, then sends the result. The caller may have gone away.
+    fn finish(&self, queued: QueuedWrite, mut result: Result<WriteReply>) {
+        let is_written = matches!(result, Ok(WriteReply::Executed(1)));
+        if is_written && matches!(queued.request, WriteRequest::Create { .. } | WriteRequest::Commit { .. }) {
+            self.counters.lock().bytes_written += queued.request.bytes() as u64;
+        }
+        match queued.request {
+            WriteRequest::Create { workflow, engine, prepared } if is_written => {
+                self.heads.on_create(workflow, engine, prepared);
+            }
+            WriteRequest::Commit { head, prepared, lock } => {
+                if is_written {
+                    self.heads.on_commit(head, prepared)
+                } else {
+                    self.heads.invalidate(head.id)
+                }
+                result = result.map(|_| WriteReply::Released { has_new_messages: lock.release() });
+            }
+            WriteRequest::Delete { workflow, lock, .. } => {
+                self.heads.invalidate(workflow);
+                lock.release();
+            }
+            WriteRequest::Deliver { workflow, .. } => self.heads.invalidate(workflow),
+            _ => {}
+        }
+        let _ = queued.reply.send(result);
     }
 
     fn transact(&mut self, group: &[QueuedWrite]) -> Result<Vec<WriteReply>> {
@@ -129,15 +169,21 @@ impl Writer {
 async fn write(session: &mut SqliteSession<'_>, request: &WriteRequest) -> Result<WriteReply, SqlError> {
     match request {
         WriteRequest::Create { workflow, engine, prepared } => {
-            sql::create(session, *workflow, engine, prepared).await.map(|is_new| WriteReply::Executed(is_new.into()))
+            commit::create(session.connection, *workflow, engine, prepared)
+                .map(|is_new| WriteReply::Executed(is_new.into()))
         }
         WriteRequest::Commit { head, prepared, .. } => {
-            sql::update(session, head, prepared).await.map(|()| WriteReply::Executed(1))
+            commit::update(session.connection, head, prepared).map(|()| WriteReply::Executed(1))
         }
         WriteRequest::Lease(select) => session.fetch(select).await.map(WriteReply::Leased),
         WriteRequest::Delete { workflow, rows, .. } => {
             sql::delete(session, *workflow, *rows).await.map(WriteReply::Deleted)
         }
-        WriteRequest::Execute { statement, .. } => session.execute(statement).await.map(WriteReply::Executed),
+        WriteRequest::Acknowledge(launches) => {
+            commit::acknowledge(session.connection, launches).map(|count| WriteReply::Executed(count as u64))
+        }
+        WriteRequest::Deliver { statement, .. } | WriteRequest::Execute(statement) => {
+            session.execute(statement).await.map(WriteReply::Executed)
+        }
     }
 }

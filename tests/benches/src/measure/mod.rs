@@ -8,12 +8,16 @@ mod executions;
 pub mod fairness;
 pub mod history;
 mod idle;
+mod oversized;
 mod pack_edits;
 mod packs;
+pub mod purge;
 mod rules;
 mod storms;
 mod timers;
 mod validation;
+mod workflow_context;
+mod workflow_cost;
 mod workflow_tests;
 pub mod workflows;
 
@@ -30,7 +34,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-tests validation python sensors pack-edits api history";
+const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests validation python sensors pack-edits oversized api history purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -54,9 +58,17 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
             "cli" => cli::run(&bench).await?,
             "validation" => validation::run(&bench).await?,
             "api" => api::run(&bench).await?,
+            "purge" => {
+                crate::packs::write_flows(&bench.packs())?;
+                let (_server, client) = bench.start().await?;
+                purge::run(std::slice::from_ref(&client.access)).await?;
+            }
             "history" => history::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
+            "workflow-cost" => workflow_cost::run(&bench).await?,
+            "workflow-context" => workflow_context::run(&bench).await?,
             "workflow-tests" => workflow_tests::run(&bench)?,
+            "oversized" => oversized::run(&bench).await?,
             "pack-edits" => pack_edits::run(&bench).await?,
             "python" => packs::python(&bench).await?,
             "sensors" => packs::sensors(&bench).await?,

@@ -12,8 +12,8 @@ use serde_json::Value;
 use super::super::machines::{task, workflow};
 use super::index::{self, Delta, Index};
 use crate::orquesta::{
-    Assignment, Contexts, Definition, Document, ErrorEntry, Graph, Identity, Items, StagedTask, State, Status, VERSION,
-    merge,
+    Assignment, Context, Contexts, Definition, Document, ErrorEntry, Graph, Identity, Items, StagedTask, State, Status,
+    VERSION,
 };
 
 /// Definition and graph of a workflow, which don't change while it runs.
@@ -34,8 +34,7 @@ impl Program {
 
     /// Returns the program of a definition. Workflows that run at the same time share it.
     pub fn from_document(document: &Document) -> Arc<Self> {
-        let text = Value::Object(document.root().clone()).to_string();
-        PROGRAMS.get_or_compile(&text, || Arc::new(Self::new(Definition::read(document))))
+        PROGRAMS.get_or_compile(document.as_json(), || Arc::new(Self::new(Definition::read(document))))
     }
 }
 
@@ -68,9 +67,9 @@ impl Conductor {
         env: Env<'_>,
     ) -> Self {
         let untrusted = UntrustedData { variables: untrusted, ..UntrustedData::default() };
-        let state = State { version: VERSION, inputs, untrusted, ..State::default() };
+        let state = State { version: VERSION, untrusted, ..State::default() };
         let mut conductor = Self { index: Index::default(), program, identity, state };
-        match conductor.initial_context(parent, env) {
+        match conductor.initial_context(parent, &inputs, env) {
             Ok(initial) => {
                 conductor.state.contexts = Contexts::new(initial);
                 conductor.state.routes.push(Vec::new());
@@ -126,21 +125,23 @@ impl Conductor {
     }
 
     /// Returns the initial context, or all errors of its evaluation.
-    fn initial_context(&mut self, parent: Object, env: Env<'_>) -> Result<Object, Vec<EvalError>> {
-        let mut context = parent;
+    fn initial_context(&mut self, parent: Object, given: &Object, env: Env<'_>) -> Result<Context, Vec<EvalError>> {
+        let mut context = Context::from(parent);
         let mut failures = Vec::new();
         let program = self.program.clone();
         let Definition { inputs, vars, .. } = &program.definition;
         let assignments = inputs.iter().map(|input| (input, true)).chain(vars.iter().map(|var| (var, false)));
         for (Assignment { name, value, .. }, is_input) in assignments {
-            let evaluated = match self.state.inputs.get(name).filter(|_| is_input) {
+            let evaluated = match given.get(name).filter(|_| is_input) {
                 Some(given) if self.state.untrusted.variables.contains(name) => {
                     Ok(Traced { value: given.clone(), is_untrusted: true })
                 }
                 given => evaluate_traced(given.unwrap_or(value), &self.scope(&context, None, env)),
             };
             match evaluated {
-                Ok(value) => merge(&mut context, &Object::from_iter([(name.clone(), self.assign(name, value))])),
+                Ok(value) => {
+                    context.merge(&Object::from_iter([(name.clone(), self.assign(name, value))]).into());
+                }
                 Err(failure) => failures.push(failure),
             }
         }

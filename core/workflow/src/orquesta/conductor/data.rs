@@ -9,14 +9,14 @@ use model::resource::Object;
 use serde_json::{Value, json};
 
 use super::base::{ConductError, Conductor, Env, Result};
-use crate::orquesta::{ErrorEntry, Status, TaskState};
+use crate::orquesta::{Context, ErrorEntry, Status, TaskState};
 
 /// Changes data before expressions can read them.
 type Mask<'a> = &'a dyn Fn(Value) -> Value;
 
 impl Conductor {
     /// Returns the scope for expressions of a task, or of the whole workflow.
-    pub(super) fn scope<'a>(&'a self, ctx: &'a Object, task: Option<CurrentTask<'a>>, env: Env<'a>) -> Scope<'a> {
+    pub(super) fn scope<'a>(&'a self, ctx: &'a Context, task: Option<CurrentTask<'a>>, env: Env<'a>) -> Scope<'a> {
         Scope { ctx, task, item: None, tasks: self, keys: env.keys }
     }
 
@@ -55,14 +55,14 @@ impl Conductor {
 
     /// Returns the merged context of all terminal tasks, in which the output is rendered. Fails if the workflow hasn't
     /// completed.
-    pub fn terminal_context(&self) -> Result<Object> {
+    pub fn terminal_context(&self) -> Result<Context> {
         if !self.state.status.is_completed() {
             return Err(ConductError::NotCompleted);
         }
-        let mut merged: Option<Object> = None;
+        let mut merged: Option<Context> = None;
         for task in self.state.tasks.iter().filter(|task| task.term) {
             match &mut merged {
-                None => merged = Some(Object::clone(&self.state.contexts.merged(task.ctx_in))),
+                None => merged = Some(Context::clone(&self.state.contexts.merged(task.ctx_in))),
                 Some(merged) => self.state.contexts.merge_rest(merged, task.ctx_in),
             }
         }
@@ -77,11 +77,11 @@ impl Conductor {
             return;
         }
         let Ok(mut ctx) = self.terminal_context() else { return };
-        let mut output = Object::new();
+        let mut output = Context::default();
         for entry in &program.definition.output {
             match evaluate_traced(&entry.value, &self.scope(&ctx, None, env)) {
                 Ok(value) => {
-                    let value = self.assign(&entry.name, value);
+                    let value = Arc::new(self.assign(&entry.name, value));
                     ctx.insert(entry.name.clone(), value.clone());
                     output.insert(entry.name.clone(), value);
                 }
@@ -93,7 +93,9 @@ impl Conductor {
                 }
             }
         }
-        self.state.output = (!output.is_empty()).then_some(output);
+        // It shares the values, which would have to be copied.
+        drop(ctx);
+        self.state.output = Some(output.into_object()).filter(|output| !output.is_empty());
     }
 
     /// Evaluates texts with the data of a task's latest instance, or without a task with those of the whole workflow.
@@ -108,12 +110,12 @@ impl Conductor {
             Some(name) => Some(self.state.tasks.iter().rfind(|instance| &*instance.id == name)?),
             None => None,
         };
-        let initial = || Object::clone(&self.state.contexts.merged(0));
+        let initial = || Context::clone(&self.state.contexts.merged(0));
         let ctx = match instance {
-            Some(instance) => Object::clone(&self.state.contexts.merged(instance.ctx_in)),
+            Some(instance) => Context::clone(&self.state.contexts.merged(instance.ctx_in)),
             None => self.terminal_context().unwrap_or_else(|_| initial()),
         };
-        let ctx = match mask(Value::Object(ctx)) {
+        let ctx = match mask(Value::Object(ctx.into_object())) {
             Value::Object(ctx) => ctx,
             _ => Object::new(),
         };

@@ -4,19 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use model::resource::Object;
-
 use super::super::machines::task::OtherItems;
 use super::base::{ConductError, Result};
 use super::schedule::ActionRequest;
-use crate::orquesta::{ErrorEntry, Graph, Items, NodeId, State, Status, StatusCounts, TaskState};
+use crate::orquesta::{Context, ErrorEntry, Graph, Items, NodeId, State, Status, StatusCounts, TaskState};
 
 pub(super) type TaskRoute = (NodeId, u32);
 
 /// With-items task, rendered once for all calls that schedule its items.
 #[derive(Debug, Clone)]
 pub(super) struct RenderedItems {
-    pub ctx: Arc<Object>,
+    pub ctx: Arc<Context>,
     pub delay: Option<i64>,
     pub actions: Vec<ActionRequest>,
     pub concurrency: Option<i64>,
@@ -179,7 +177,7 @@ pub(super) fn others(items: &Items, item: Option<usize>) -> OtherItems {
     }
 }
 
-/// Parts of a state that aren't stored yet. Status, inputs, output and re-runs are not included: they are small and may
+/// Parts of a state that aren't stored yet. Status, output and re-runs are not included: they are small and may
 /// change with any step.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Delta {

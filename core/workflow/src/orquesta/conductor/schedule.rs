@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::base::{Conductor, Env};
 use super::index::RenderedItems;
-use crate::orquesta::{ErrorEntry, Items, StagedTask, Status, Task, WithItems};
+use crate::orquesta::{Context, ErrorEntry, Items, StagedTask, Status, Task, WithItems};
 
 type Result<T, E = EvalError> = std::result::Result<T, E>;
 
@@ -20,7 +20,7 @@ pub struct TaskRequest {
     pub id: Arc<str>,
     pub route: u32,
     /// Merged context of the task.
-    pub ctx: Arc<Object>,
+    pub ctx: Arc<Context>,
     /// One action, or for a with-items task the items that may run now. Empty if its list is empty.
     pub actions: Vec<ActionRequest>,
     /// Delay in seconds.

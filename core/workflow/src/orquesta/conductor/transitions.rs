@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use expr::workflow::{CurrentTask, EvalError, evaluate_traced};
-use model::resource::Object;
 
 use super::super::machines::task::Command;
 use super::base::{Conductor, Env};
 use super::data;
 use super::index::{self, TaskRoute};
-use crate::orquesta::{Edge, ErrorEntry, ListId, StagedTask};
+use crate::orquesta::{Context, Edge, ErrorEntry, ListId, StagedTask};
 
 impl Conductor {
     /// Evaluates all transitions of an instance and stages their targets. Returns the engine commands to run.
@@ -109,14 +108,14 @@ impl Conductor {
         let publish = task.and_then(|task| task.next.get(edge.transition)).map(|next| &next.publish);
         let Some(publish) = publish.filter(|publish| !publish.is_empty()) else { return Some(ctx_in) };
         let result = self.state.tasks[seq as usize].result.clone();
-        let mut rolling = Object::clone(&self.state.contexts.merged(ctx_in));
-        let mut published = Object::new();
+        let mut rolling = Context::clone(&self.state.contexts.merged(ctx_in));
+        let mut published = Context::default();
         let mut failures = Vec::new();
         for publication in publish {
             let task = CurrentTask { id: &node.name, route: place.1, result: result.as_deref() };
             match evaluate_traced(&publication.value, &self.scope(&rolling, Some(task), env)) {
                 Ok(value) => {
-                    let value = self.assign(&publication.name, value);
+                    let value = Arc::new(self.assign(&publication.name, value));
                     // Within one transition, a value replaces the old one instead of being merged.
                     rolling.insert(publication.name.clone(), value.clone());
                     published.insert(publication.name.clone(), value);

@@ -1,5 +1,7 @@
 //! Parsing of definitions, including the expansion of short forms.
 
+use std::sync::{Arc, OnceLock};
+
 use model::resource::Object;
 use serde_json::Value;
 
@@ -20,18 +22,27 @@ pub enum LoadError {
 }
 
 /// Definition with expanded short forms: parameters and published variables are never inline, `with` is a mapping.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Document(Object);
+#[derive(Debug, Clone)]
+pub struct Document {
+    root: Arc<Object>,
+    json: Arc<OnceLock<String>>,
+}
+
+impl PartialEq for Document {
+    fn eq(&self, other: &Self) -> bool {
+        self.root == other.root
+    }
+}
 
 impl Document {
     /// Parses a definition. Returns a [`LoadError`] if the text isn't valid YAML, or if its structure is too different
     /// from a definition to be inspected.
     pub fn load(text: &str) -> Result<Self, LoadError> {
-        let value = pycompat::yaml::load_rejecting_duplicates(text).map_err(|error| {
-            let message = error.message.clone();
-            LoadError::Yaml(if message.starts_with("found duplicate key") { message } else { error.to_string() })
-        })?;
-        Self::from_value(value)
+        match pycompat::yaml::load_with_duplicate(text) {
+            Ok((value, None)) => Self::from_value(value),
+            Ok((_, Some(duplicate))) => Err(LoadError::Yaml(duplicate.message)),
+            Err(error) => Err(LoadError::Yaml(error.to_string())),
+        }
     }
 
     /// Expands the short forms of a parsed definition. Fails like [`Self::load`].
@@ -52,11 +63,16 @@ impl Document {
                 expand_task(name, task)?;
             }
         }
-        Ok(Self(root))
+        Ok(Self { root: Arc::new(root), json: Arc::default() })
     }
 
-    pub const fn root(&self) -> &Object {
-        &self.0
+    pub fn root(&self) -> &Object {
+        &self.root
+    }
+
+    pub fn as_json(&self) -> &str {
+        // A mapping with texts as keys always has a JSON form.
+        self.json.get_or_init(|| serde_json::to_string(self.root()).unwrap_or_default())
     }
 }
 

@@ -34,6 +34,7 @@ pub async fn documents_come_back(factory: &impl Factory) {
     for (n, body) in bodies.iter().enumerate() {
         let key = format!("result/{n}");
         assert!(state.document(id(1), &key).await.unwrap().as_ref() == Some(body), "{key}");
+        assert!(state.prefetch(id(1), &key).await.unwrap().document.as_ref() == Some(body), "{key}");
     }
     assert_eq!(state.document(id(1), "result").await.unwrap(), None);
     assert_eq!(state.document(id(2), "result/0").await.unwrap(), None);
