@@ -82,6 +82,10 @@ impl RawEvalError {
         Self::new(LIMIT_ERROR, format!("{what}: {WAY_OUT}"))
     }
 
+    pub(crate) fn is_limit(&self) -> bool {
+        matches!(self, Self::Raised { class: LIMIT_ERROR, .. })
+    }
+
     /// Returns the text without the class.
     pub(crate) fn into_text(self) -> String {
         match self {

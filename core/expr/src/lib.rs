@@ -17,6 +17,7 @@ mod jinja;
 pub mod jsonpath;
 mod keys;
 pub mod params;
+pub mod placeholder;
 pub mod workflow;
 mod yaql;
 

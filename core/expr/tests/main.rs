@@ -6,4 +6,5 @@ mod changing;
 mod expressions;
 mod jinja2;
 mod limits;
+mod placeholders;
 mod recorded;

@@ -121,6 +121,11 @@ async fn check_actions(api: &Api) -> Result<()> {
     assert_eq!(run(api, "shop.shell", json!({"password": "mine"})).await?["result"]["stdout"], "mine\nMINE");
     let flow = run(api, "shop.flow", json!({"text": "<% ctx(password) %>"})).await?;
     assert!(flow["result"]["output"]["stdout"].to_string().contains("<% ctx(password) %>"), "{flow}");
+    let compared = run(api, "shop.compare", json!({})).await?;
+    let is_explained = compared["result"].to_string().contains("can't be applied to an external secret");
+    assert!(compared["status"] == "failed" && is_explained, "{compared}");
+    let other = run_default(api, "shop", "other", "${secret:start:length} ${secret:aws:a/b#c} ${secret:x").await?;
+    assert_eq!(other["status"], "succeeded", "{other}");
     let inside = run_default(api, "shop", "inside", "{{ '${secret:file:shop/user}' | upper }}").await;
     assert!(inside.is_err_and(|error| format!("{error:#}").contains("inside a template expression")));
     Ok(())
@@ -215,7 +220,7 @@ async fn waits_end_and_limited_authors_read_no_secrets() -> Result<()> {
     assert_failed(&run_default(&api, "shop", "trusted", FILE_REFERENCE).await?, "Gave up after 1s");
 
     write(&files, "shop/user", "walnut-user")?;
-    let flow = run(&api, "shop.upper", json!({})).await?;
+    let flow = run(&api, "shop.encode", json!({})).await?;
     let task = format!("/v1/executions/{}", flow["children"][0].as_str().context("a task")?);
     assert_failed(&api.get(&task).await?, "\"cmd\" contains an external secret that an expression has transformed");
     let (rerun, changes) = (format!("{task}/re_run"), json!({"parameters": {"cmd": "echo user $U"}}));
@@ -228,7 +233,7 @@ async fn waits_end_and_limited_authors_read_no_secrets() -> Result<()> {
     api.post(&rerun, &json!({})).await?;
     assert_eq!(api.call(Method::POST, &rerun, Some(&changes)).await?.status, 403);
     let rerun = format!("/v1/executions/{}/re_run", flow["id"].as_str().context("an id")?);
-    let again = api.post(&rerun, &json!({"tasks": ["upper"], "input": {"upper": changes["parameters"]}})).await?;
+    let again = api.post(&rerun, &json!({"tasks": ["encode"], "input": {"encode": changes["parameters"]}})).await?;
     let again = api.finished(again["id"].as_str().context("an id")?, TIMEOUT).await;
     assert!(again["result"].to_string().contains("Only an administrator"), "{again}");
     assert_eq!(api.get_raw("/v1/secrets/references").await?.status, 403);

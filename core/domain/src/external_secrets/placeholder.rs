@@ -1,11 +1,13 @@
 //! Random texts that stand for secrets in workflows.
 //!
-//! An expression that transforms such a text would yield a wrong value. So the text has two random numbers, and between
-//! them characters that quoting, escaping, splitting and changes of case alter. A number without the rest shows that.
+//! Expressions can't inspect such a text ([`expr::placeholder`]), but they can encode it, alone or in a list or mapping.
+//! So the text has two random numbers, and between them characters that quoting, escaping and changes of case alter. A
+//! number without the rest shows that.
 
 use std::fmt;
 use std::sync::LazyLock;
 
+use expr::placeholder::{DIGITS, PREFIX};
 use model::{Object, has_text};
 use regex::Regex;
 use secret_source::SecretReference;
@@ -14,14 +16,13 @@ use serde::{Deserialize, Serialize};
 use crate::executions::rights::is_limited;
 use crate::{DomainError, Result, Services};
 
-const PREFIX: &str = "squall-secret-";
-
 /// It has no `"` or `\`, because templates in mappings are rendered as JSON text.
 const SEPARATOR: &str = "'': ,Ä";
 
 #[expect(clippy::expect_used, reason = "a constant pattern")]
-static PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(&format!("{PREFIX}[0-9]{{20}}{SEPARATOR}[0-9]{{20}}")).expect("a constant pattern"));
+static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(&format!("{PREFIX}[0-9]{{{DIGITS}}}{SEPARATOR}[0-9]{{{DIGITS}}}")).expect("a constant pattern")
+});
 
 /// A text that the runner of a task replaces with a secret. It is valid only in the executions that have this record: a
 /// workflow, its tasks, and their re-runs. Callers can't guess it, and it is masked like the secret itself.
@@ -51,7 +52,7 @@ impl fmt::Debug for Placeholder {
 }
 
 pub(super) fn random_text() -> String {
-    format!("{PREFIX}{:020}{SEPARATOR}{:020}", rand::random::<u64>(), rand::random::<u64>())
+    format!("{PREFIX}{:0DIGITS$}{SEPARATOR}{:0DIGITS$}", rand::random::<u64>(), rand::random::<u64>())
 }
 
 fn numbers(placeholder: &str) -> impl Iterator<Item = &str> {
@@ -102,13 +103,13 @@ mod tests {
             let text = render_text(&format!("{{{{ {expression} }}}}"), &context).unwrap();
             find_use(&parameters(&text.replace(&placeholder, "")), &placeholder).is_some()
         };
-        for filter in "shell_quote shell_words urlencode to_json_string to_yaml_string escape upper lower".split(' ') {
+        for filter in ["shell_quote", "to_json_string", "json_escape"] {
             assert!(is_transformed(&format!("p | {filter}")), "{filter}");
         }
-        for expression in ["p.split(':')[0]", "p.split(',')[1]", "p[1:]"] {
+        for expression in ["{'a': p} | urlencode", "{'a': p} | to_yaml_string", "[p] | upper"] {
             assert!(is_transformed(expression), "{expression}");
         }
-        for expression in ["'Bearer ' ~ p", "p | trim", "[p, p] | join(':')", "p | to_json_string | from_json_string"] {
+        for expression in ["'Bearer ' ~ p", "[p, p] | join(':')", "p | to_json_string | from_json_string"] {
             assert!(!is_transformed(expression), "{expression}");
         }
         assert!(contains_placeholder(&placeholder));

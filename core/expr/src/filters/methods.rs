@@ -8,8 +8,8 @@ use crate::error::{failed, raised};
 use crate::jinja::arguments::{Args, bind, flag, not_none};
 use crate::jinja::guards::{check_method_call, check_printable};
 use crate::jinja::limits::{charge, check_time};
-use crate::jinja::mutable;
 use crate::jinja::values::{input, repr, type_name};
+use crate::jinja::{mutable, placeholders};
 
 /// Maximum size in bytes of a text that a method or filter returns.
 const MAX_TEXT: usize = 16 << 20;
@@ -29,6 +29,9 @@ pub(crate) fn call_method(
     method: &str,
     args: &[Value],
 ) -> Result<Value, Error> {
+    if let Some(checked) = placeholders::check_method(value, method, args)? {
+        return Ok(checked);
+    }
     check_method_call(value, method, args)?;
     let ours = match value.as_str() {
         Some(text) => {

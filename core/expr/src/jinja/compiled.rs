@@ -13,8 +13,9 @@ use super::lookups::{Answer, Lookup, Lookups};
 use super::names::context_names;
 use super::paths::{Path, continued_paths};
 use super::syntax_errors::{Source, syntax_error};
-use super::{complexity, dialect, errors, guards, mutable};
+use super::{complexity, dialect, errors, guards, mutable, placeholders};
 use crate::error::RawEvalError;
+use crate::placeholder;
 
 /// Maximum size in MiB of a template, and of the rendered text.
 const MAX_TEMPLATE_MIB: usize = 1;
@@ -38,6 +39,8 @@ enum Code {
 pub(crate) struct Compiled {
     env: &'static Environment<'static>,
     code: Code,
+    /// The source as a template.
+    written: Box<str>,
     /// Names that it takes from its context.
     pub(crate) names: Vec<String>,
     /// Paths below `st2kv` that an attribute or subscript follows.
@@ -60,6 +63,7 @@ impl Compiled {
         if complexity::is_too_complex(&text) {
             return Err(RawEvalError::limit(complexity::TOO_COMPLEX));
         }
+        let written = Box::from(&*text);
         let text = dialect::to_engine(&text);
         let parsed = parse(&text, TEMPLATE, SyntaxConfig::default()).map_err(|error| syntax_error(&error, source))?;
         let mut names = context_names(&parsed);
@@ -88,6 +92,7 @@ impl Compiled {
         Ok(Self {
             env,
             code: code.map_err(|error| syntax_error(&error, source))?,
+            written,
             names,
             continued,
             changes,
@@ -103,11 +108,35 @@ impl Compiled {
         answer: &dyn Fn(&Lookup) -> Answer,
     ) -> Result<Jinja, RawEvalError> {
         budget::check_time()?;
-        let evaluate = || budget::transient(|| self.evaluate_until_settled(variable, answer));
+        let evaluate = || {
+            let (value, has_read_placeholder) =
+                placeholders::watch(|| budget::transient(|| self.evaluate_until_settled(variable, answer)));
+            if has_read_placeholder {
+                budget::transient(|| self.check_placeholders(variable, answer))?;
+            }
+            value
+        };
         let value = if self.may_take_long { budget::uninterruptible(evaluate) } else { evaluate() }?;
         // Callers keep the text. They charge other values when they convert them.
         budget::charge(value.as_str().map_or(0, str::len))?;
         Ok(value)
+    }
+
+    /// Fails if the template inspects a placeholder. Other errors are left to the evaluation without checks.
+    fn check_placeholders(
+        &self,
+        variable: &dyn Fn(&str, &Arc<Lookups>) -> Option<Jinja>,
+        answer: &dyn Fn(&Lookup) -> Answer,
+    ) -> Result<(), RawEvalError> {
+        let Some(text) = placeholders::rewrite(&self.written) else { return Ok(()) };
+        let source = match self.code {
+            Code::Expression(_) => Source::Expression(&text[2..text.len() - 2]),
+            Code::Template(_) => Source::Template(&text),
+        };
+        match Self::new(self.env, source).and_then(|checked| checked.evaluate_until_settled(variable, answer)) {
+            Err(error) if placeholder::is_rejection(&error) || error.is_limit() => Err(error),
+            _ => Ok(()),
+        }
     }
 
     fn evaluate_until_settled(

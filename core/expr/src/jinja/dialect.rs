@@ -70,7 +70,7 @@ fn strings_end(tokens: &[Token<'_>], start: usize) -> usize {
 }
 
 /// Returns `true` if the last tokens are `is` or `is not`, and the name of a test.
-fn ends_with_test(tokens: &[Token<'_>]) -> bool {
+pub(super) fn ends_with_test(tokens: &[Token<'_>]) -> bool {
     let operator = match tokens {
         [.., is, not, name] if not.text == "not" && name.kind == Kind::Word => is,
         [.., is, name] if name.kind == Kind::Word => is,

@@ -10,7 +10,7 @@ use super::datastore::Node;
 use super::limits::{MAX_FUEL, is_exhausted, too_much_work};
 use super::lookups::Lookups;
 use super::syntax_errors::Source;
-use super::{guards, mutable, values};
+use super::{guards, mutable, placeholders, values};
 use crate::error::RenderError;
 use crate::filters;
 use crate::keys::KeySource;
@@ -41,6 +41,7 @@ pub(crate) static BASE: LazyLock<Environment<'static>> = LazyLock::new(|| {
     filters::register(&mut env);
     guards::register(&mut env);
     mutable::register(&mut env);
+    placeholders::register(&mut env);
     env
 });
 

@@ -19,6 +19,7 @@ pub(crate) mod mutable;
 mod names;
 mod operands;
 mod paths;
+pub(crate) mod placeholders;
 pub(crate) mod syntax_errors;
 mod tokens;
 mod tree;

@@ -1,7 +1,8 @@
-//! Finds the operands of a template whose size has to be checked before MiniJinja works on them.
+//! Finds the operands of a template that have to be checked before MiniJinja works on them.
 
 use std::ops::Range;
 
+use super::dialect::ends_with_test;
 use super::tokens::{Kind, Token};
 
 /// The coming use of an operand.
@@ -15,12 +16,36 @@ pub(super) enum Check {
 
 /// Returns the tokens of each operand to check, inner ones first.
 pub(super) fn find(tokens: &[Token<'_>]) -> Vec<(Range<usize>, Check)> {
-    let has_statements = tokens.iter().any(|token| token.kind == Kind::Start && token.text.starts_with("{%"));
-    let mut finder =
-        OperandFinder { tokens, has_statements, levels: Vec::new(), position: Position::Operand, found: Vec::new() };
+    let mut found = read_all(tokens).found;
+    found.dedup();
+    found
+}
+
+/// The tokens of the operands of a comparison or of `in`.
+#[derive(Debug)]
+pub(super) struct Comparison {
+    pub left: Range<usize>,
+    pub right: Range<usize>,
+}
+
+/// Returns all comparisons, and the positions of the brackets that open subscripts.
+pub(super) fn find_inspections(tokens: &[Token<'_>]) -> (Vec<Comparison>, Vec<usize>) {
+    let finder = read_all(tokens);
+    (finder.comparisons, finder.subscripts)
+}
+
+fn read_all<'a, 't>(tokens: &'a [Token<'t>]) -> OperandFinder<'a, 't> {
+    let mut finder = OperandFinder {
+        tokens,
+        has_statements: tokens.iter().any(|token| token.kind == Kind::Start && token.text.starts_with("{%")),
+        levels: Vec::new(),
+        position: Position::Operand,
+        found: Vec::new(),
+        comparisons: Vec::new(),
+        subscripts: Vec::new(),
+    };
     (0..tokens.len()).for_each(|at| finder.read(at));
-    finder.found.dedup();
-    finder.found
+    finder
 }
 
 /// The kind of token that the grammar expects next.
@@ -71,6 +96,8 @@ struct Level {
     /// Start of the current operand of a comparison: terms with `+`, `-` or `~` between them.
     operand: usize,
     pending: Option<Pending>,
+    /// The left operand of the current comparison, whatever its size.
+    compared: Option<Range<usize>>,
     keys: Keys,
     /// Set between `for` and its `in`, which isn't an operator.
     is_loop_target: bool,
@@ -84,6 +111,8 @@ struct OperandFinder<'a, 't> {
     levels: Vec<Level>,
     position: Position,
     found: Vec<(Range<usize>, Check)>,
+    comparisons: Vec<Comparison>,
+    subscripts: Vec<usize>,
 }
 
 impl OperandFinder<'_, '_> {
@@ -96,6 +125,7 @@ impl OperandFinder<'_, '_> {
             follows_tilde: false,
             operand: at + 1,
             pending: None,
+            compared: None,
             keys,
             is_loop_target: false,
         };
@@ -107,6 +137,9 @@ impl OperandFinder<'_, '_> {
             }
             (Kind::Sign, text, position) if token.opens_bracket() => {
                 let literal = (position == Position::Operand).then_some(at);
+                if text == "[" && literal.is_none() && !ends_with_test(&self.tokens[..at]) {
+                    self.subscripts.push(at);
+                }
                 let keys = match (text, literal) {
                     ("{", _) => Keys::UntilColon,
                     ("[", None) => Keys::All,
@@ -177,14 +210,17 @@ impl OperandFinder<'_, '_> {
         }
         // The operator `not in` has no operand between its words.
         if !operand.is_empty() {
+            let is_comparison = matches!(sign, "==" | "!=" | "<" | "<=" | ">" | ">=");
+            self.comparisons.extend(level.compared.take().map(|left| Comparison { left, right: operand.clone() }));
+            level.compared = (is_comparison || is_search).then(|| operand.clone());
             match level.pending.take().filter(|_| may_expand) {
                 Some(Pending::Comparison(left)) => self.found.push((left, Check::Printable)),
                 Some(Pending::Search) => self.found.push((operand.clone(), Check::Searched)),
                 None => {}
             }
-            level.pending = match sign {
-                "==" | "!=" | "<" | "<=" | ">" | ">=" if may_expand => Some(Pending::Comparison(operand)),
-                _ => (is_search && !self.is_constant(&operand)).then_some(Pending::Search),
+            level.pending = match is_comparison && may_expand {
+                true => Some(Pending::Comparison(operand)),
+                false => (is_search && !self.is_constant(&operand)).then_some(Pending::Search),
             };
         }
         level.keys = match (level.keys, sign) {

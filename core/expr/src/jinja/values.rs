@@ -48,6 +48,7 @@ impl Object for Group {
 
 /// Converts a JSON value to one of MiniJinja.
 pub(crate) fn to_jinja(value: &Value) -> Jinja {
+    super::placeholders::on_read(value);
     Jinja::from(Serde(value))
 }
 

@@ -16,6 +16,7 @@ use crate::jinja::arguments::{Args, bind, bind_to, not_none, required};
 use crate::jinja::limits::charge;
 use crate::jinja::lookups::{Lookup, Lookups};
 use crate::jinja::values::{copy_to_jinja, defined, from_jinja, text, to_jinja};
+use crate::placeholder;
 
 /// Filters that are functions too, with the name of the parameter that such a filter applies to.
 const FILTERS: [(&str, &str); 3] = [
@@ -38,7 +39,9 @@ pub(super) fn register(env: &mut Environment<'_>) {
     for (parameter, names) in FILTERS {
         for name in names.split(' ') {
             env.add_function(name, move |state: &mut State<'_, '_>, args: Args| {
-                state.apply_filter(name, &value_first(parameter, args)?)
+                let args = value_first(parameter, args)?;
+                placeholder::check_filter(name, args.first().and_then(Jinja::as_str))?;
+                state.apply_filter(name, &args)
             });
         }
     }

@@ -18,6 +18,7 @@ use crate::jinja::limits::{begin_rendering, is_exhausted, too_much_work};
 use crate::jinja::mutable::modifiable;
 use crate::jinja::syntax_errors::Source;
 use crate::jinja::values::{charge_expansion, convert_charged, to_jinja};
+use crate::placeholder;
 
 static ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut env = BASE.clone();
@@ -115,6 +116,7 @@ fn convert_leniently(value: &Jinja) -> Result<Value, Error> {
 
 /// Calls a filter by name, for YAQL.
 pub(crate) fn call_filter(name: &str, values: &[Value]) -> Result<Value, RawEvalError> {
+    placeholder::check_filter(name, values.first().and_then(Value::as_str))?;
     let values: Vec<Jinja> = values.iter().map(to_jinja).collect();
     begin_rendering();
     let found = ENV.empty_state().apply_filter(name, &values);

@@ -11,6 +11,7 @@ use super::environment::{Environment, Lambda, positional_variables};
 use super::evaluator::Evaluator;
 use super::expression::{Arg, Expr};
 use super::iterator::{Cursor, materialize};
+use super::placeholders::check_call;
 use super::python_str;
 use super::registry::{self, Definition};
 use super::signature::Parameter;
@@ -174,6 +175,7 @@ fn dispatch(
             *argument = parameter.default_argument();
         }
     }
+    check_call(definition, &values)?;
     let depth = values.iter().map(Argument::depth).chain(others.iter().map(|(_, value)| value.size().depth)).max();
     let (function, depth) = (definition.name, depth.unwrap_or(0));
     (definition.body)(&mut Call { evaluator, environment, function, arguments: values, named: others, depth })

@@ -8,6 +8,7 @@ use super::dict::Dict;
 use super::evaluator::Evaluator;
 use super::functions::{arithmetic_of_dates, concat, is_match, without};
 use super::iterator::Cursor;
+use super::placeholders::{check_operator, search_check};
 use super::value::{Kind, YaqlResult, YaqlValue, fail};
 use crate::error::RawEvalError;
 
@@ -27,6 +28,7 @@ pub(super) fn too_large() -> RawEvalError {
 }
 
 pub(super) fn binary(evaluator: &Evaluator<'_>, operator: &str, left: YaqlValue, right: YaqlValue) -> YaqlResult {
+    check_operator(operator, &left, &right)?;
     let found = match operator {
         "=" => Some(YaqlValue::Bool(left == right)),
         "!=" => Some(YaqlValue::Bool(left != right)),
@@ -182,13 +184,20 @@ fn compare(operator: &str, left: &YaqlValue, right: &YaqlValue) -> Option<YaqlVa
 
 /// `item in collection`.
 pub(super) fn contains(evaluator: &Evaluator<'_>, collection: YaqlValue, item: &YaqlValue) -> YaqlResult<bool> {
+    let check = search_check(item);
     if let YaqlValue::Sequence(sequence) = &collection {
         // Comparing is cheaper than evaluating.
         evaluator.consume_steps(sequence.items.len() / 16)?;
         if sequence.kind.is_set() {
             item.check_hashable()?;
         }
-        return Ok(sequence.items.contains(item));
+        for found in &sequence.items {
+            check(found)?;
+            if found == item {
+                return Ok(true);
+            }
+        }
+        return Ok(false);
     }
-    Ok(Cursor::new(collection)?.position(evaluator, false, |found| Ok(found == *item))?.is_some())
+    Ok(Cursor::new(collection)?.position(evaluator, false, |found| check(&found).map(|()| found == *item))?.is_some())
 }
