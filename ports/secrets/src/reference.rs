@@ -103,10 +103,24 @@ impl fmt::Display for SecretReference {
     }
 }
 
-/// Returns the offsets at which references begin. A shell's `${secret:-default}` and `${secret:0:4}` are none.
+/// Returns the offsets at which references begin. Only the name of a source makes one: `${secret:start:length}` belongs
+/// to a shell, and other tools have similar notations.
 fn starts(text: &str) -> impl Iterator<Item = usize> {
-    let is_name = |rest: &str| rest.trim_start().starts_with(|letter: char| letter.is_ascii_alphabetic());
-    text.match_indices(OPENING).map(|(start, _)| start).filter(move |start| is_name(&text[start + OPENING.len()..]))
+    let has_source = move |start: &usize| begins_with_source(&text[start + OPENING.len()..]);
+    text.match_indices(OPENING).map(|(start, _)| start).filter(has_source)
+}
+
+fn begins_with_source(text: &str) -> bool {
+    ["vault:", "file:"].iter().any(|source| text.trim_start().starts_with(source))
+}
+
+/// Returns `true` if a text has what may be meant as a reference, but names no source, and so stays text.
+pub fn has_unknown_source(text: &str) -> bool {
+    let mut others = text.split(OPENING).skip(1).filter(|rest| !begins_with_source(rest));
+    others.any(|rest| {
+        rest.starts_with(|letter: char| letter.is_ascii_alphabetic())
+            && rest.split_once('}').is_some_and(|(inside, _)| inside.contains([':', '/', '#']))
+    })
 }
 
 /// Returns `true` if a text contains a reference, which may be malformed.

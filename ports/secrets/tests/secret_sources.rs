@@ -66,10 +66,21 @@ fn references_are_found_and_malformed_ones_rejected() {
     let found: Vec<_> = found.iter().map(|(place, reference)| format!("{place:?} {reference}")).collect();
     assert_eq!(found, ["3..19 file:a", "20..42 vault:kv/b#c"]);
     let paths = ["/a}", "a/../b}", "a/.. }", "a//b}", "%2e%2e/a}", "a?b}", "a\\b}", "{{ x }}}", "a#}", "}", "a"];
-    let others = ["valt:a/b#c}", " vault:a/b#c}", "vault:a/b}", "vault:a#c}"].map(str::to_owned);
+    let others = [" vault:a/b#c}", "vault:a/b}", "vault:a#c}"].map(str::to_owned);
     for rest in paths.map(|path| format!("file:{path}")).into_iter().chain(others) {
         assert!(reference::find_all(&format!("${{secret:{rest}")).is_err(), "{rest}");
     }
+}
+
+#[test]
+fn notations_without_a_source_stay_text() {
+    for (rest, is_suspect) in
+        [("x", false), ("start}", false), ("file}", false), ("-/a}", false), ("valt:a/b#c}", true)]
+    {
+        let text = format!("${{secret:{rest}");
+        assert_eq!((reference::find_all(&text), reference::has_unknown_source(&text)), (Ok(Vec::new()), is_suspect));
+    }
+    assert!(!reference::has_unknown_source("${secret:vault:a/b#c}"));
 }
 
 #[test]

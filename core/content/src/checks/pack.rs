@@ -1,9 +1,10 @@
 //! Checks of pack manifests, configuration schemas and configurations.
 
 use api::definitions;
-use domain::Result;
+use domain::external_secrets::reference;
+use domain::{DomainError, Result};
 use model::resource::to_object;
-use model::schema::{SchemaError, validate, validate_parameters};
+use model::schema::{SchemaError, ViolationKind, validate, validate_parameters};
 use model::{Id, Object, Pack, Timestamp};
 use serde_json::{Value, json};
 
@@ -64,17 +65,62 @@ fn pack_ref(source: &Object, dir: &str) -> Result<String> {
     })
 }
 
+/// Reason why the values of a configuration are rejected.
+#[derive(Debug)]
+pub(crate) enum ConfigError {
+    DecryptsSecret { attribute: String },
+    InvalidReference { attribute: String, reason: String },
+    Schema(Box<SchemaError>),
+}
+
+impl ConfigError {
+    /// Returns the error for the author of the values. It may quote them.
+    fn with_value(&self, pack: &str, file: &str) -> DomainError {
+        match self {
+            Self::DecryptsSecret { .. } => self.without_value(pack, file),
+            Self::InvalidReference { reason, .. } => self.describe(pack, file, reason),
+            Self::Schema(error) => self.describe(pack, file, &error.message),
+        }
+    }
+
+    /// Returns the error for a log. It leaves out the rejected value, which may be a secret.
+    pub(crate) fn without_value(&self, pack: &str, file: &str) -> DomainError {
+        let reason: &str = match self {
+            Self::DecryptsSecret { .. } => {
+                "values specified as \"secret: True\" in config schema are automatically decrypted by default. Use of \
+                 \"decrypt_kv\" jinja filter is not allowed for such values."
+            }
+            Self::InvalidReference { .. } => "the value has an invalid secret reference",
+            Self::Schema(error) => match &error.kind {
+                ViolationKind::Missing => &error.message,
+                ViolationKind::Type(problem) | ViolationKind::Constraint(problem) => &format!("the value {problem}"),
+                ViolationKind::Other => "the value doesn't match the schema",
+            },
+        };
+        self.describe(pack, file, reason)
+    }
+
+    fn describe(&self, pack: &str, file: &str, reason: &str) -> DomainError {
+        let attribute = match self {
+            Self::DecryptsSecret { attribute } | Self::InvalidReference { attribute, .. } => attribute,
+            Self::Schema(error) => &error.path,
+        };
+        invalid(format!("Failed validating attribute \"{attribute}\" in config for pack \"{pack}\" ({file}): {reason}"))
+    }
+}
+
 /// Checks the values of `configs/<pack>.yaml` or of a request, and adds the schema's defaults.
 pub fn config_values(schema: &Object, values: &Object, pack: &str, file: &str) -> Result<Object> {
+    complete_config(schema, values).map_err(|error| error.with_value(pack, file))
+}
+
+/// Like [`config_values`], for callers that choose the form of the error.
+pub(crate) fn complete_config(schema: &Object, values: &Object) -> Result<Object, ConfigError> {
     let mut checked = schema.clone();
     for (name, attribute) in checked.iter_mut() {
         let text = values.get(name).and_then(Value::as_str).unwrap_or_default();
         if attribute.get("secret") == Some(&Value::Bool(true)) && text.contains("decrypt_kv") {
-            return Err(invalid(format!(
-                "Failed validating attribute \"{name}\" in config for pack \"{pack}\" ({file}): values specified as \
-                 \"secret: True\" in config schema are automatically decrypted by default. Use of \"decrypt_kv\" \
-                 jinja filter is not allowed for such values."
-            )));
+            return Err(ConfigError::DecryptsSecret { attribute: name.clone() });
         }
         // Templates are checked when they are rendered.
         if text.contains("{{")
@@ -87,13 +133,16 @@ pub fn config_values(schema: &Object, values: &Object, pack: &str, file: &str) -
     let mut effective = values.clone();
     domain::pack_config::fill_defaults(&mut effective, schema);
     for (name, value) in &effective {
-        accept_references(checked.get_mut(name).unwrap_or(&mut json!({})), value).map_err(|error| {
-            invalid(format!("Failed validating attribute \"{name}\" in config for pack \"{pack}\" ({file}): {error}"))
-        })?;
+        if model::has_text(value, &reference::has_unknown_source) {
+            tracing::warn!(
+                key = name,
+                "a pack's setting looks like a secret reference, but stays text: its source isn't vault or file"
+            );
+        }
+        accept_references(checked.get_mut(name).unwrap_or(&mut json!({})), value)
+            .map_err(|error| ConfigError::InvalidReference { attribute: name.clone(), reason: error.to_string() })?;
     }
-    validate_parameters(&checked, values, true).map_err(|SchemaError { path, message, .. }| {
-        invalid(format!("Failed validating attribute \"{path}\" in config for pack \"{pack}\" ({file}): {message}"))
-    })
+    validate_parameters(&checked, values, true).map_err(|error| ConfigError::Schema(Box::new(error)))
 }
 
 #[cfg(test)]
@@ -102,6 +151,22 @@ mod tests {
 
     fn object(text: &str) -> Object {
         serde_json::from_str(text).unwrap()
+    }
+
+    #[test]
+    fn errors_for_logs_leave_out_the_value() {
+        let schema = object(r#"{"token": {"type": "string", "required": true, "maxLength": 3}}"#);
+        for (values, expected) in [
+            ("{}", "'token' is a required property"),
+            (r#"{"token": 1234}"#, "the value is not of type 'string'"),
+            (r#"{"token": "this is not one of yours"}"#, "the value is too long"),
+        ] {
+            let error = complete_config(&schema, &object(values)).unwrap_err().without_value("p", "f").to_string();
+            assert_eq!(
+                error,
+                format!("Failed validating attribute \"token\" in config for pack \"p\" (f): {expected}")
+            );
+        }
     }
 
     #[test]

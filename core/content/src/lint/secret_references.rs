@@ -1,7 +1,7 @@
 //! Checks of references to external secrets.
 
 use domain::external_secrets::{has_reference, reference, references_in};
-use model::Object;
+use model::{Object, has_text};
 use serde_json::Value;
 
 use super::findings::{Findings, Place};
@@ -16,6 +16,9 @@ pub fn are_valid_defaults(schemas: &Object, place: &Place, findings: &mut Findin
         if let Err(error) = references_in([&schema["default"]]) {
             findings.error(Code::InvalidExpression, place.at(name).at("default").word(OPENING), error.to_string());
             are_valid = false;
+        } else if has_text(&schema["default"], &reference::has_unknown_source) {
+            let message = "This stays text. A secret reference begins with ${secret:vault: or ${secret:file:.";
+            findings.warning(Code::IgnoredValue, place.at(name).at("default").word(OPENING), message);
         }
     }
     are_valid
