@@ -118,9 +118,10 @@ async fn mounted_files_apply_at_the_start_and_when_they_change() -> Result<()> {
     // Files apply to a pack that is installed later.
     let ready = admin.health("ready").await?;
     assert!(ready.text.contains("shop.yaml is waiting: the pack isn't installed"), "{}", ready.text);
+    becomes(&admin, "/v1/configs/shop", "/values/region", json!("********")).await;
     register_shop(&node, &admin).await?;
+    assert_eq!(admin.get("/v1/configs/shop").await?["values"]["region"], "north");
     assert_eq!(admin.get("/v1/actions/shop.order").await?["enabled"], false);
-    becomes(&admin, "/v1/configs/shop", "/values/region", json!("north")).await;
 
     secrets.update(&[("admin", "second"), ("users", ANA)])?;
     roles.update(&[("assignments/ana.yaml", "{username: ana, roles: [observer]}")])?;
@@ -156,5 +157,10 @@ async fn mounted_files_apply_at_the_start_and_when_they_change() -> Result<()> {
     assert_eq!(admin.get("/v1/configs/shop").await?["values"]["region"], "west");
     assert_eq!(ana.at(&node.base).call(Method::GET, "/v1/actions", None).await?.status, 403);
     has_errors(&node, 0).await;
+
+    // The configuration of a removed pack is ready for its next installation.
+    let removal = admin.post("/v1/packs/uninstall", &json!({"packs": ["shop"]})).await?;
+    assert_eq!(admin.finished(removal["execution_id"].as_str().unwrap(), TEST_TIMEOUT).await["status"], "succeeded");
+    becomes(&admin, "/v1/configs/shop", "/values/region", json!("********")).await;
     Ok(())
 }

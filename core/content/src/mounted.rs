@@ -19,9 +19,13 @@ use crate::{Kind, checks, configure};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FileOutcome {
     Applied,
+    /// The configuration is stored for a pack that isn't installed, and has to be checked once it is.
+    AwaitingPack,
     /// The file has to be applied again, for this reason.
     Waiting(&'static str),
 }
+
+pub const NOT_INSTALLED: &str = "the pack isn't installed (use `st2 pack install` or `st2 pack register`)";
 
 /// A rollback would undo what is stored meanwhile.
 const DURING_APPLY: FileOutcome = FileOutcome::Waiting("`st2 apply` is running");
@@ -34,36 +38,33 @@ async fn read(pack: &str, file: &Path) -> Result<Object> {
     blocking(move || Ok(budget::compute_blocking(|| read_object(&file)))).await?.map_err(DomainError::Invalid)
 }
 
-/// Replaces a pack's configuration with the content of a file.
+pub async fn is_installed(services: &Services, pack: &str) -> Result<bool> {
+    Ok(services.store.count_all::<Pack>(&Query::eq("ref", pack)).await? > 0)
+}
+
+/// Replaces a pack's configuration with the content of a file. It is stored even before the pack is installed, so that
+/// the pack's first action or sensor has it, whichever node registers the pack.
 pub async fn apply_config(services: &Services, pack: &str, file: &Path) -> Result<FileOutcome> {
     let values = read(pack, file).await?;
-    // Without the pack's schema, the API couldn't mask the secrets.
-    if services.store.count_all::<Pack>(&Query::eq("ref", pack)).await? == 0 {
-        return Ok(FileOutcome::Waiting("the pack isn't installed (use `st2 pack install` or `st2 pack register`)"));
-    }
     if has_uncommitted_changes(services).await? {
         return Ok(DURING_APPLY);
     }
+    if !is_installed(services, pack).await? {
+        // Without the pack's schema, the API of older nodes would show the secrets.
+        if services.require_upgraded_nodes("Configurations without a pack").is_err() {
+            return Ok(FileOutcome::Waiting(NOT_INSTALLED));
+        }
+        configure(services, pack, values, None).await?;
+        return Ok(FileOutcome::AwaitingPack);
+    }
     let query = Query::eq("pack", pack);
     let schema = services.store.find_first::<ConfigSchema>(&query).await?.map(|schema| schema.doc.attributes);
-    let complete = checks::config_values(&schema.unwrap_or_default(), &values, pack, &format!("{pack}.yaml"));
-    let complete = complete.map_err(|error| DomainError::Invalid(without_value(&error.to_string())))?;
+    let complete = checks::complete_config(&schema.unwrap_or_default(), &values);
+    let complete = complete.map_err(|error| error.without_value(pack, &format!("{pack}.yaml")))?;
     // Registering a pack adds the schema's defaults to its stored values, which isn't a change.
     let has_defaults = services.store.find_first::<Config>(&query).await?.is_some_and(|old| old.values == complete);
     configure(services, pack, if has_defaults { complete } else { values }, None).await?;
     Ok(FileOutcome::Applied)
-}
-
-/// Removes the rejected value from a validation error, which is logged. It may be a secret.
-fn without_value(error: &str) -> String {
-    let Some((place, reason)) = error.split_once(".yaml): ") else { return error.to_owned() };
-    match reason.rsplit_once(" is not ") {
-        _ if reason.ends_with("is a required property") || reason.contains("\"decrypt_kv\"") => error.to_owned(),
-        Some((_, rule)) if rule.starts_with("of type ") || rule.starts_with("one of ") => {
-            format!("{place}.yaml): the value is not {rule}")
-        }
-        _ => format!("{place}.yaml): the value doesn't match the schema"),
-    }
 }
 
 /// Replaces the overrides of a pack, or the global ones, and enables or disables the resources that this affects.

@@ -66,6 +66,9 @@ pub async fn limited_config_context(services: &Services, pack: &str, user: &str,
     let mut config = Value::Object(render_config(at).await?);
     if let Some(schema) = services.catalog.config_schema(pack).await? {
         config = mask(&json!({"type": "object", "properties": schema.attributes}), &config);
+    } else if services.catalog.pack(pack).await?.is_none() {
+        // A mounted configuration is stored before its pack, and any of its values may be a secret.
+        return Ok(Object::new());
     }
     remove_masked(&mut config);
     Ok(if let Value::Object(config) = config { config } else { Object::new() })

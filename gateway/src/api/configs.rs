@@ -103,7 +103,13 @@ fn into_object(values: Value) -> Object {
 /// Masks the values that the pack's schema declares secret, unless an administrator asks for them.
 async fn show(ctx: &RequestContext, mut config: Config, secrets: SecretsQuery) -> Result<Config> {
     if !ctx.shows_secrets(secrets) && ctx.services().settings.mask_secrets {
-        let schema = ctx.services().catalog.config_schema(&config.pack).await?;
+        let is_installed = content::mounted::is_installed(ctx.services(), &config.pack).await?;
+        // The catalog may not have the schema of a new pack yet.
+        let schema = ctx.services().store.find_first::<ConfigSchema>(&Find::eq("pack", config.pack.as_str())).await?;
+        // A mounted configuration is stored before its pack, and any of its values may be a secret.
+        if schema.is_none() && !is_installed {
+            config.values.values_mut().for_each(|value| *value = model::schema::MASK.into());
+        }
         let schema = whole_schema(schema.map(|schema| schema.attributes.clone()).unwrap_or_default());
         config.values = into_object(model::schema::mask(&schema, &Value::Object(config.values)));
     }

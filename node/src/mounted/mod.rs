@@ -7,12 +7,12 @@
 mod listing;
 mod target;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use content::mounted::FileOutcome;
+use content::mounted::{FileOutcome, NOT_INSTALLED};
 use tokio::sync::watch;
 
 use self::listing::Listing;
@@ -26,12 +26,15 @@ pub const TOPIC: &str = "mounted files";
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a file that failed is tried again without a change: the store may be back, or its pack upgraded.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
+const REMOVAL_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_PATHS_IN_SUMMARY: usize = 10;
 
 /// Reason why a path isn't applied.
 #[derive(Debug, PartialEq, Eq)]
 enum Obstacle {
     Waiting(&'static str),
+    /// The configuration is stored, but can't be checked yet.
+    MissingPack,
     Error(String),
 }
 
@@ -44,6 +47,8 @@ struct Source {
     /// State that is applied, apart from the paths in `obstacles`.
     current: Option<Listing>,
     obstacles: BTreeMap<PathBuf, (Obstacle, Instant)>,
+    /// Time of the last check for configurations that were removed with their packs.
+    checked_at: Instant,
 }
 
 impl Source {
@@ -53,8 +58,7 @@ impl Source {
             return Ok(());
         }
         let paths = if self.current.as_ref() == Some(&listing) {
-            let due = self.obstacles.iter().filter(|(_, (_, retry_at))| *retry_at <= Instant::now());
-            due.map(|(path, _)| path.clone()).collect()
+            self.due_paths(target, &listing).await
         } else {
             let paths = target.paths(self.kind, &self.root, &listing).await?;
             self.obstacles.retain(|path, _| paths.contains(path));
@@ -68,6 +72,28 @@ impl Source {
         Ok(())
     }
 
+    /// Returns the paths to apply although nothing has changed. If the store fails, a later poll asks again.
+    async fn due_paths(&mut self, target: &Target, listing: &Listing) -> BTreeSet<PathBuf> {
+        let mut due = BTreeSet::new();
+        for (path, (obstacle, retry_at)) in &self.obstacles {
+            let is_due = match obstacle {
+                Obstacle::MissingPack => target.has_pack(path).await.unwrap_or(false),
+                Obstacle::Waiting(_) | Obstacle::Error(_) => *retry_at <= Instant::now(),
+            };
+            due.extend(is_due.then(|| path.clone()));
+        }
+        if self.kind == Kind::Configs && self.checked_at.elapsed() >= REMOVAL_CHECK_INTERVAL {
+            self.checked_at = Instant::now();
+            let files: Vec<PathBuf> = listing.yaml_files().cloned().collect();
+            for path in files {
+                if !target.has_config(&path).await.unwrap_or(true) {
+                    due.insert(path);
+                }
+            }
+        }
+        due
+    }
+
     /// Records an outcome, and logs it unless it repeats the last one.
     fn record(&mut self, path: &Path, outcome: Result<FileOutcome>) {
         let former = self.obstacles.remove(path).map(|(obstacle, _)| obstacle);
@@ -78,11 +104,15 @@ impl Source {
                 return;
             }
             Ok(FileOutcome::Waiting(reason)) => (Obstacle::Waiting(reason), Duration::ZERO),
+            Ok(FileOutcome::AwaitingPack) => (Obstacle::MissingPack, Duration::ZERO),
             Err(error) => (Obstacle::Error(format!("{error:#}")), RETRY_DELAY),
         };
         match &obstacle {
             _ if former.as_ref() == Some(&obstacle) => {}
             Obstacle::Waiting(reason) => tracing::warn!(path = %shown, reason, "a mounted file isn't applied yet"),
+            Obstacle::MissingPack => {
+                tracing::warn!(path = %shown, reason = NOT_INSTALLED, "a mounted file has no effect yet")
+            }
             Obstacle::Error(error) => {
                 tracing::error!(path = %shown, error, "can't apply a mounted file; keeping the previous settings");
             }
@@ -107,7 +137,14 @@ impl MountedFiles {
             (Kind::Overrides, config.content.overrides_dir.clone()),
         ];
         let sources = configured.into_iter().filter_map(|(kind, root)| {
-            Some(Source { kind, root: root?, polled: None, current: None, obstacles: BTreeMap::new() })
+            Some(Source {
+                kind,
+                root: root?,
+                polled: None,
+                current: None,
+                obstacles: BTreeMap::new(),
+                checked_at: Instant::now(),
+            })
         });
         let target = Target { services: node.services.clone(), access: node.access.clone(), data: data.clone() };
         let mut files = Self { target, sources: sources.collect(), summary: watch::Sender::default() };
@@ -144,6 +181,7 @@ impl MountedFiles {
         for (path, (obstacle, _)) in self.sources.iter().flat_map(|source| &source.obstacles) {
             match obstacle {
                 Obstacle::Error(_) => errors.push(format!("{} can't be applied", path.display())),
+                Obstacle::MissingPack => waiting.push(format!("{} is waiting: {NOT_INSTALLED}", path.display())),
                 Obstacle::Waiting(reason) => waiting.push(format!("{} is waiting: {reason}", path.display())),
             }
         }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use api::rbac::Applied;
-use content::mounted::{FileOutcome, apply_config, apply_overrides};
+use content::mounted::{FileOutcome, apply_config, apply_overrides, is_installed};
 use domain::Services;
 use gateway::Access;
-use model::{Id, RoleAssignment};
+use model::{Config, Id, RoleAssignment};
+use store::{Query, StoreExt};
 
 use super::listing::Listing;
 use crate::config::read_file;
@@ -65,6 +66,16 @@ impl Target {
         }
     }
 
+    /// Returns `true` if the pack of a configuration file is installed.
+    pub async fn has_pack(&self, file: &Path) -> Result<bool> {
+        Ok(is_installed(&self.services, yaml_stem(file)?).await?)
+    }
+
+    /// Returns `true` if the store has a configuration for the pack of a file. Removing the pack deletes it.
+    pub async fn has_config(&self, file: &Path) -> Result<bool> {
+        Ok(self.services.store.count_all::<Config>(&Query::eq("pack", yaml_stem(file)?)).await? > 0)
+    }
+
     async fn apply_password(&self, file: &Path) -> Result<FileOutcome> {
         let (data, file) = (self.data.clone(), file.to_owned());
         tokio::task::spawn_blocking(move || {
@@ -116,7 +127,7 @@ impl Target {
         match outcome {
             FileOutcome::Applied if exists => tokio::task::spawn_blocking(move || write_private(&mark, "")).await??,
             FileOutcome::Applied => tokio::fs::remove_file(&mark).await.with_context(|| mark.display().to_string())?,
-            FileOutcome::Waiting(_) => {}
+            FileOutcome::Waiting(_) | FileOutcome::AwaitingPack => {}
         }
         Ok(outcome)
     }

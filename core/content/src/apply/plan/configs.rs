@@ -76,7 +76,7 @@ pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, l
         // The reason may quote a stored secret.
         if config_values(&schema, &values, pack, "").is_err() {
             ledger.warnings.push(format!(
-                "pack {pack} has no configuration that fits its schema; set configs.{pack}, unless it is mounted"
+                "pack {pack} has no configuration that fits its schema; set configs.{pack}, or correct its mounted file"
             ));
         }
     }
