@@ -14,11 +14,12 @@ use api::packs::{
 };
 use api_client::IntoRequest;
 use clap::Arg;
+use model::Object;
 use serde_json::{Value, json};
 
 use crate::args::{argument, flag, option, resource_name};
 use crate::command::{Command, columns, width};
-use crate::context::Context;
+use crate::context::{Context, load_file};
 use crate::error::{Error, Result};
 use crate::output::layout;
 use crate::pack_progress::follow;
@@ -35,7 +36,10 @@ pub fn commands() -> Vec<Command> {
     ];
     let search_args = [columns(), width(), argument("query", "Text to search for")];
     let remove_args = [name("Names of packs").num_args(1..)];
-    let config_args = [argument("name", "Pack to configure").value_parser(resource_name)];
+    let config_args = [
+        option("--file", "Replace the configuration with this YAML or JSON file, without prompts"),
+        argument("name", "Pack to configure").value_parser(resource_name),
+    ];
     vec![
         Command::new("show", "Show a pack of the index", [name("Pack to look up")], show_index),
         Command::new("search", "Search the index for packs", search_args, search),
@@ -46,7 +50,7 @@ pub fn commands() -> Vec<Command> {
         diff::command(),
         export::command(),
         Command::new("remove", "Remove packs", display().into_iter().chain(remove_args), remove),
-        Command::new("config", "Configure a pack interactively", config_args, configure),
+        Command::new("config", "Configure a pack, interactively or from a file", config_args, configure),
         Command::new(
             "register",
             "Register the content of packs",
@@ -154,12 +158,29 @@ async fn name_skipped(context: &Context, mut input: PackRegistrationInput, first
     Ok(())
 }
 
-/// Prompts for the attributes of the pack's configuration schema, shows the answers and saves them.
 async fn configure(context: &Context) -> Result<()> {
     let name = context.argument("name")?;
     let unknown = || Error::failed(format!("Pack \"{name}\" doesn't exist or doesn't have a config schema defined."));
     let schema = context.client.find(GetConfigSchema { pack: name.to_owned() }).await;
     let schema = schema.and_then(|schema| schema.ok_or_else(unknown)).map_err(Error::into_operation)?;
+    let values = match context.matches.one("file") {
+        Some(path) => match load_file(path)? {
+            Value::Object(values) => values,
+            _ => {
+                return Err(Error::failed(format!(
+                    "{path} must contain a mapping. To clear the configuration, write {{}}."
+                )));
+            }
+        },
+        None => ask_for_config(&schema)?,
+    };
+    let saved = context.client.document(UpdateConfig { pack: name.to_owned() }.body(&values)).await;
+    context.show(&saved.map_err(Error::into_operation)?, &[], false);
+    Ok(())
+}
+
+/// Prompts for the attributes of a configuration schema, and has the answers confirmed.
+fn ask_for_config(schema: &Value) -> Result<Object> {
     let attributes = schema.get("attributes").and_then(Value::as_object).cloned().unwrap_or_default();
     let mut form = prompt::terminal();
     let values = form.ask(&attributes)?;
@@ -169,9 +190,7 @@ async fn configure(context: &Context) -> Result<()> {
     if !form.confirm("---\nDo you want me to save it?")? {
         return Err(Error::Operation("Interrupted".to_owned()));
     }
-    let saved = context.client.document(UpdateConfig { pack: name.to_owned() }.body(&values)).await;
-    context.show(&saved.map_err(Error::into_operation)?, &[], false);
-    Ok(())
+    Ok(values)
 }
 
 async fn remove(context: &Context) -> Result<()> {

@@ -158,8 +158,24 @@ async fn re_run(context: &Context) -> Result<()> {
     follow(context, started, true).await
 }
 
-/// Continues after the start: prints the output, waits for the completion, or only prints how to get the result.
+/// Continues after the start. A rejected request says that the action has started, so that nobody runs it again.
 async fn follow(context: &Context, started: Value, waits: bool) -> Result<()> {
+    let id = value::text(&started, "id").to_owned();
+    report(context, started, waits).await.map_err(|error| match error {
+        Error::Http { status: 403, .. } => Error::failed(format!(
+            "The action was started as execution {id}, but you don't have permission to view it.\n{}\nTo see results, \
+             ask for the permission action_view on the action or its pack. To start actions without waiting, use --async.",
+            error.fault()
+        )),
+        Error::Http { status, text } => {
+            Error::Http { status, text: format!("{text}\nThe action was started. To check it, run:\n st2 execution get {id}") }
+        }
+        other => other,
+    })
+}
+
+/// Prints the output, waits for the completion, or only prints how to get the result.
+async fn report(context: &Context, started: Value, waits: bool) -> Result<()> {
     let id = value::text(&started, "id").to_owned();
     crate::pools::warn_if_unserved(context, &started).await;
     let tailed = context.matches.has("tail");

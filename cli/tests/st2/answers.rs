@@ -66,6 +66,32 @@ fn a_refused_end_is_an_error() {
     assert!(printed.ends_with("exit Some(1)"), "{printed}");
 }
 
+#[test]
+fn run_without_permission_to_view_says_that_the_action_started() {
+    let server = Server::start(|request, _| match request.line.starts_with("POST") {
+        true => Reply::json(&json!({"id": ID, "status": "requested"})),
+        false => fault(403, "not yours"),
+    });
+    for words in [&["run", "core.noop"][..], &["run", "core.noop", "--tail"]] {
+        let printed = run(&server, words);
+        assert!(printed.contains(&format!("was started as execution {ID}")), "{printed}");
+        assert!(printed.contains("action_view") && printed.ends_with("exit Some(1)"), "{printed}");
+    }
+    assert!(run(&server, &["run", "--async", "core.noop"]).ends_with("exit Some(0)"));
+}
+
+#[test]
+fn pack_is_configured_from_a_file_with_a_mapping() {
+    let (server, dir) = (Server::start(|_, _| Reply::json(&json!({"pack": "shop"}))), tempfile::tempdir().unwrap());
+    let file = dir.path().join("shop.yaml");
+    for (content, ending, writes) in [("", "exit Some(1)", 0), ("region: north", "exit Some(0)", 1)] {
+        std::fs::write(&file, content).unwrap();
+        let printed = run(&server, &["pack", "config", "shop", "--file", file.to_str().unwrap()]);
+        assert!(printed.ends_with(ending), "{printed}");
+        assert_eq!(server.requests().iter().filter(|request| request.line == "PUT /v1/configs/shop").count(), writes);
+    }
+}
+
 /// Starts a datastore that lists two keys at a time and refuses to delete one of them.
 fn keys(names: &[&str], refuses: &'static str) -> Server {
     let names: Mutex<Vec<String>> = Mutex::new(names.iter().map(|name| (*name).to_owned()).collect());
