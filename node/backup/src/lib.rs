@@ -17,6 +17,7 @@ mod scratch;
 mod sealed;
 mod servers;
 mod swap;
+mod virtualenvs;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use crate::layout::{KEY, PREVIOUS, SAVING, SEALED, STAGING, STORE, WORKFLOWS};
 use crate::scratch::Scratch;
 use crate::sealed::Secrets;
 use crate::swap::Journal;
-use crate::{Installation, Progress, archive, blocking, keys, servers, swap};
+use crate::{Installation, Progress, archive, blocking, keys, servers, swap, virtualenvs};
 
 #[derive(Debug, Clone, Default)]
 pub struct RestoreOptions {
@@ -67,7 +67,7 @@ pub async fn stage(
     store.close().await;
     let losses = losses?;
     let (dir, own) = (dir.to_owned(), installation.clone());
-    blocking(move || swap::prepare(&dir, &own)).await?;
+    blocking(move || virtualenvs::relocate(&dir, &own.data_dir).and_then(|()| swap::prepare(&dir, &own))).await?;
     Ok(Staged { scratch, losses })
 }
 

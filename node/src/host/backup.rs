@@ -27,6 +27,9 @@ pub struct BackupArguments {
     /// Include the key. Anyone who gets the archive can then read its secrets.
     #[arg(long)]
     with_key: bool,
+    /// Don't list the configured paths that need a separate backup.
+    #[arg(long)]
+    no_hints: bool,
     #[command(flatten)]
     node: LocalNode,
 }
@@ -47,6 +50,9 @@ pub struct RestoreArguments {
     /// Only check that the archive is intact and that its secrets can be read.
     #[arg(long)]
     dry_run: bool,
+    /// Don't print the next steps for a cluster.
+    #[arg(long)]
+    no_hints: bool,
     #[command(flatten)]
     node: LocalNode,
 }
@@ -58,9 +64,15 @@ pub async fn backup(arguments: &BackupArguments) -> Result<()> {
     progress.finish();
     let created = created?;
     print(&format!("{}: {} bytes", arguments.file.display(), created.size))?;
-    let elsewhere = [&config.content.base_path, &config.auth.htpasswd_file].into_iter().flatten();
-    let elsewhere = elsewhere.chain(&config.content.packs_dirs).filter(|path| !path.starts_with(&config.node.data_dir));
-    for path in elsewhere.chain(&created.links) {
+    let content = config.content.base_path.iter().map(|path| ("content.base_path", path));
+    let content = content.chain(config.content.packs_dirs.iter().map(|path| ("content.packs_dirs", path)));
+    let users = config.auth.htpasswd_file.iter().map(|path| ("auth.htpasswd_file", path));
+    for (key, path) in content.chain(users) {
+        if !arguments.no_hints && !path.starts_with(&config.node.data_dir) {
+            warn(&format!("{key} is outside the data directory: back up {} separately", path.display()));
+        }
+    }
+    for path in &created.links {
         warn(&format!("{} points outside the data directory, so the archive doesn't have its content", path.display()));
     }
     for path in &created.keys {
@@ -128,6 +140,7 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
     }
     match installation.is_cluster {
         true if arguments.files_only => print(&format!("{dir} has the files of {file}."))?,
+        true if arguments.no_hints => print(&format!("The cluster has the data of {file}."))?,
         true => print(&format!(
             "The cluster has the data of {file}. Repeat this command with --files-only on each other node, then start them."
         ))?,
