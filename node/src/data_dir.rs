@@ -1,6 +1,6 @@
 //! Files in a node's data directory besides the store and the log: users, keys, packs.
 
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -67,10 +67,7 @@ impl DataDir {
         if statfs(&self.root).is_ok_and(|found| found.filesystem_type() == NFS_SUPER_MAGIC) {
             tracing::warn!(path = %database.display(), "the database is on NFS and may be damaged: use a local disk");
         }
-        let fail = || {
-            let (database, root) = (database.display(), self.root.display());
-            format!("can't make {database} private to its owner ({root} and its files must belong to the node's user)")
-        };
+        let fail = || format!("can't make {} private to its owner", database.display());
         std::fs::OpenOptions::new().create(true).append(true).mode(0o600).open(&database).with_context(fail)?;
         for suffix in ["", "-wal", "-shm"] {
             let path = self.root.join(format!("{name}{suffix}"));
@@ -247,6 +244,23 @@ impl DataDir {
     }
 }
 
+/// Adds the remedy to an error of the start, if access was denied and another user has written to the directory. Blocks.
+pub fn explain_denied_access(error: anyhow::Error, root: &Path, user: u32) -> anyhow::Error {
+    // Some adapters keep only the text of the system's error.
+    let text = format!("{error:#}");
+    let is_denied =
+        user != 0 && ["Permission denied", "Operation not permitted"].iter().any(|cause| text.contains(cause));
+    let entries =
+        std::fs::read_dir(root).into_iter().flatten().flatten().filter(|entry| entry.file_name() != "lost+found");
+    let mut owners = entries.filter_map(|entry| Some(entry.metadata().ok()?.uid()));
+    let Some(owner) = owners.find(|owner| is_denied && *owner != user) else { return error };
+    let root = root.display();
+    anyhow::anyhow!(
+        "{text}\nThe node runs as user {user}, but files in {root} belong to user {owner}. Run `chown -R {user} {root}` \
+         as root, or start the node as user {owner}."
+    )
+}
+
 /// Reads a file; `None` if there is none.
 pub fn read_if_present(path: &Path) -> Result<Option<String>> {
     match std::fs::read_to_string(path) {
@@ -305,6 +319,18 @@ mod tests {
         assert_eq!(data.admin(Some("other")).unwrap(), AdminPassword::Given);
         assert_eq!(data.admin(Some("other")).unwrap(), AdminPassword::Existing);
         assert_eq!(std::fs::read_to_string(data.htpasswd()).unwrap().lines().count(), 1);
+    }
+
+    #[test]
+    fn denied_access_to_files_of_another_user_names_the_remedy() {
+        let dir = tempfile::tempdir().unwrap();
+        let (root, own) = (DataDir::open(dir.path()).unwrap().root, geteuid().as_raw());
+        let advises = |code, user| {
+            let error = explain_denied_access(std::io::Error::from_raw_os_error(code).into(), &root, user);
+            error.to_string().contains(&format!("chown -R {user} "))
+        };
+        let (denied, full) = (nix::libc::EACCES, nix::libc::ENOSPC);
+        assert!(advises(denied, own + 1) && !advises(denied, own) && !advises(full, own + 1));
     }
 
     #[test]

@@ -118,9 +118,10 @@ fn run_node(mut config: Config, overrides: Overrides, extras: RunOptions) -> Res
     config.log.format = log_format.unwrap_or(config.log.format);
     logging::init(&config)?;
     let runtime = Builder::new_multi_thread().enable_all().global_queue_interval(GLOBAL_QUEUE_INTERVAL).build()?;
+    let root = config.node.data_dir.clone();
     let outcome = runtime.block_on(run::run(config, extras));
     runtime.shutdown_timeout(Duration::from_secs(2));
-    outcome
+    outcome.map_err(|error| data_dir::explain_denied_access(error, &root, nix::unistd::geteuid().as_raw()))
 }
 
 fn dev_config(dev: &DevArguments) -> Result<Config> {
