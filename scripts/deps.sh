@@ -69,7 +69,7 @@ if [ "$what" = cgroups ]; then
 fi
 if [ "$what" = kubernetes ]; then
     python3 -c 'import venv, ensurepip' 2>/dev/null || packages+=(python3-venv)
-    for program in containerd runc catatonit mmdebstrap openssl etcd:etcd-server strip:binutils pgrep:procps; do
+    for program in containerd runc catatonit mmdebstrap openssl prometheus etcd:etcd-server strip:binutils pgrep:procps; do
         command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
     done
     [ -x /usr/lib/cni/bridge ] || packages+=(containernetworking-plugins)
@@ -136,7 +136,7 @@ fi
 
 # Debian has no Vault either.
 vault=$HOME/.cache/squall/vault
-if [ "$what" = test ] && ! command -v vault >/dev/null && [ ! -x "$vault/bin/vault" ]; then
+if [[ $what =~ ^(kubernetes|test)$ ]] && ! command -v vault >/dev/null && [ ! -x "$vault/bin/vault" ]; then
     rm -rf "$vault"
     "${conda:?the tests need vault, or micromamba or conda to install it}" create -y -q -p "$vault" \
         --override-channels -c conda-forge 'vault=2.0.1'

@@ -12,7 +12,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=deploy/helm/tools.sh
 . "$here/../tools.sh"
 export LAB=${SQUALL_TEST_KUBERNETES_DIR:-/tmp/squall-kubernetes}
-export KUBECONFIG=$LAB/kubeconfig KUBECACHEDIR=$LAB/cache PATH=$PATH:/usr/sbin:$HOME/.cache/squall/mongod/bin
+export KUBECONFIG=$LAB/kubeconfig KUBECACHEDIR=$LAB/cache PATH=$PATH:/usr/sbin:$HOME/.cache/squall/mongod/bin:$HOME/.cache/squall/vault/bin
 
 fail() {
     echo "$1" >&2

@@ -188,9 +188,9 @@ metrics:
     enabled: true
     labels: {}
 
-# Runs `st2 apply` after each installation, upgrade and rollback.
+# The Job that runs `st2 apply`, and checks `packs.configs` and `rbac`, after each installation, upgrade and rollback.
 apply:
-  # The content of squall.yaml, as text or as YAML. Without it, nothing runs.
+  # The content of squall.yaml, as text or as YAML.
   # manifest: {packs: [{source: "https://git.example.org/ops/shop.git", version: v1.2.0}]}
   # Files beside the manifest, by path, for small packs.
   files: {}

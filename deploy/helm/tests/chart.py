@@ -1,6 +1,8 @@
 """Paths and commands that all tests of the chart use."""
 
+import os
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
 
 import yaml
@@ -8,7 +10,7 @@ import yaml
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 CHART = HERE.parent / "squall"
-CLUSTER, CONTENT, OPTIONS = (f"--values={HERE}/values/{name}.yaml" for name in ("cluster", "content", "options"))
+CLUSTER, CONTENT, OPTIONS, VAULT = (f"--values={HERE}/values/{name}.yaml" for name in ("cluster", "content", "options", "vault"))
 ISOLATED = f"--values={HERE.parent}/examples/isolated-actions.yaml"
 
 
@@ -21,6 +23,17 @@ def run(*command, **options):
     if done.returncode != 0:
         raise CommandError(f"{command[0]} {command[1]} failed:\n{done.stdout}{done.stderr}")
     return done.stdout
+
+
+@contextmanager
+def server(*command):
+    """Runs a program in the lab during the block."""
+    with open(f"{os.environ['LAB']}/logs/{command[0]}.log", "w") as log:
+        with subprocess.Popen(command, stdout=log, stderr=log) as process:
+            try:
+                yield
+            finally:
+                process.kill()
 
 
 def template(*arguments, release="squall"):

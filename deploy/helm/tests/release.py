@@ -78,6 +78,13 @@ class Release:
         assert response.status < 300, f"{method} {path}: {response.status} {text}"
         return json.loads(text)
 
+    def deliver(self, pod, token):
+        """Sends GitLab's webhook to one server, and returns the status."""
+        address = self.kubectl("get", f"pod/{pod}", "-ojsonpath={.status.podIP}")
+        with closing(HTTPConnection(address, 8080, timeout=60)) as server:
+            server.request("POST", "/api/v1/webhooks/push", "{}", {"Content-Type": "application/json", "X-Gitlab-Token": token})
+            return server.getresponse().status
+
     def get(self, path):
         return self.call("GET", "/api/v1/" + path)
 

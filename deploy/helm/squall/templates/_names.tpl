@@ -51,6 +51,10 @@ http{{ if .Values.ingress.tls }}s{{ end }}://{{ first .Values.ingress.hosts }}
 {{- .Values.serviceAccount.name | default (ternary (include "squall.fullname" .) "default" .Values.serviceAccount.create) -}}
 {{- end -}}
 
+{{- define "squall.hasAdmin" -}}
+{{- if eq ((((include "squall.server" . | fromJson).config).auth).backend | default "flat_file") "flat_file" }}true{{ end -}}
+{{- end -}}
+
 {{- define "squall.adminSecret" -}}
 {{- if .Values.adminPasswordSecret.name -}}
 {{- toJson .Values.adminPasswordSecret -}}

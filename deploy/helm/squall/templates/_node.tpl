@@ -9,8 +9,8 @@
 {{- if and (include "squall.isCluster" $root) (ne $node.antiAffinity "none") (not ($node.affinity).podAntiAffinity) -}}
   {{- include "squall.override" (list $node (include "squall.antiAffinity" $node | fromYaml)) -}}
 {{- end -}}
-{{- if include "squall.isRoot" . -}}
-  {{- $_ := set $node "extraInitContainers" (prepend (default list $node.extraInitContainers) (include "squall.protectVolumes" . | fromYaml)) -}}
+{{- if or (include "squall.isRoot" .) (not $node.pool) -}}
+  {{- $_ := set $node "extraInitContainers" (prepend (default list $node.extraInitContainers) (include "squall.prepareVolumes" . | fromYaml)) -}}
 {{- end -}}
 metadata: {{- include "squall.podMetadata" $context | nindent 2 }}
 spec:
@@ -59,11 +59,12 @@ spec:
 {name: {{ if (last .).pool }}data{{ else }}{{ include "squall.dataVolume" (first .) }}{{ end }}, mountPath: /var/lib/squall}
 {{- end -}}
 
-{{/* Every user may write to a new volume, so actions could replace the files of a node that runs as root. */}}
-{{- define "squall.protectVolumes" -}}
-name: protect-volumes
+{{/* The init container that gives the volumes to the node's user, who may differ from that of the last start. */}}
+{{- define "squall.prepareVolumes" -}}
+{{- $script := empty (include "squall.isRoot" .) | ternary "files/adopt-volume.sh" "files/protect-volumes.sh" -}}
+name: prepare-volumes
 {{ include "squall.container" . }}
-command: [sh, -c, "chmod 2775 /var/lib/squall && chmod 01777 /tmp && chmod 00700 /root && install -d -m 2750 -o stanley -g stanley /home/stanley"]
+command: [bash, -c, {{ (first .).Files.Get $script | toJson }}]
 volumeMounts:
   - {{ include "squall.dataMount" . }}
   {{- include "squall.volumeMounts" . | nindent 2 }}
@@ -102,13 +103,7 @@ affinity:
 - {name: squall-config, mountPath: /etc/squall/squall.toml, subPath: squall.toml, readOnly: true}
 - {name: squall-secrets, mountPath: /run/squall/secrets, readOnly: true}
 {{- if not (last .).pool }}
-- {name: squall-configs, mountPath: /run/squall/configs, readOnly: true}
-- {name: squall-overrides, mountPath: /run/squall/overrides, readOnly: true}
-{{- end }}
-{{- if and (first .).Values.rbac.enabled (not (last .).pool) }}
-{{- range list "roles" "assignments" "mappings" }}
-- {name: squall-{{ . }}, mountPath: /run/squall/rbac/{{ . }}, readOnly: true}
-{{- end }}
+{{ include "squall.contentMounts" (first .) }}
 {{- end }}
 {{ include "squall.volumeMounts" . }}
 {{- end -}}
@@ -128,20 +123,7 @@ affinity:
           items: [{key: {{ quote $secret.key }}, path: {{ $setting }}}]
       {{- end }}
 {{- if not (last .).pool }}
-- name: squall-configs
-  projected:
-    defaultMode: 288
-    sources:
-      - secret: {name: {{ $fullname }}-configs}
-      {{- range (first .).Values.packs.configSecretNames }}
-      - secret: {name: {{ quote . }}}
-      {{- end }}
-- {name: squall-overrides, configMap: {name: {{ $fullname }}-overrides}}
-{{- end }}
-{{- if and (first .).Values.rbac.enabled (not (last .).pool) }}
-{{- range list "roles" "assignments" "mappings" }}
-- {name: squall-{{ . }}, configMap: {name: {{ $fullname }}-{{ . }}}}
-{{- end }}
+{{ include "squall.contentVolumes" (first .) }}
 {{- end }}
 {{ include "squall.volumes" . }}
 {{- end -}}

@@ -1,7 +1,9 @@
-{{- if and .Values.apply.manifest (not .Values.restore.archive) }}
+{{- $hasConfigs := or .Values.packs.configs .Values.packs.configSecretNames }}
+{{- if and (or .Values.apply.manifest $hasConfigs .Values.rbac.enabled) (not .Values.restore.archive) }}
 {{- $pod := include "squall.workload" (list . "apply" .Values.apply) | fromJson }}
 {{- $context := list . $pod }}
 {{- $files := merge (dict "squall.yaml" .Values.apply.manifest) (default dict .Values.apply.files) }}
+{{- if $pod.manifest }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "squall.metadata" (list . $pod.name) | nindent 2 }}
@@ -9,6 +11,7 @@ data:
   {{- range $path, $content := $files }}
   {{ include "squall.fileKey" $path }}: {{ include "squall.fileContent" $content | toJson }}
   {{- end }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -21,6 +24,8 @@ metadata:
 spec:
   {{- /* A rollout may stop the node that carries out the run. */}}
   backoffLimit: 2
+  podFailurePolicy:
+    rules: [{action: FailJob, onExitCodes: {containerName: apply, operator: In, values: [3]}}]
   activeDeadlineSeconds: {{ int $pod.timeoutSeconds }}
   ttlSecondsAfterFinished: 86400
   template:
@@ -32,7 +37,7 @@ spec:
         - name: apply
           {{- include "squall.container" $context | nindent 10 }}
           command:
-            {{- list "bash" "-c" (.Files.Get "files/apply.sh") "apply" | toYaml | nindent 12 }}
+            {{- list "python3" "-uc" (.Files.Get "files/apply.py") | toYaml | nindent 12 }}
             {{- if $pod.prune }}
             - --prune
             {{- end }}
@@ -40,14 +45,18 @@ spec:
             - {name: ST2_BASE_URL, value: {{ include "squall.serviceUrl" . | quote }}}
             {{- if $pod.apiKeySecret.name }}
             - {name: ST2_API_KEY, valueFrom: {secretKeyRef: {{ toJson $pod.apiKeySecret }}}}
-            {{- else }}
+            {{- else if or $pod.manifest (and $hasConfigs (include "squall.hasAdmin" .)) }}
             - {name: ADMIN_PASSWORD, valueFrom: {secretKeyRef: {{ include "squall.adminSecret" . }}}}
             {{- end }}
             {{- include "squall.env" $context | nindent 12 }}
           volumeMounts:
+            {{- if $pod.manifest }}
             - {name: squall-apply, mountPath: /run/squall/apply, readOnly: true}
+            {{- end }}
+            {{- include "squall.contentMounts" . | nindent 12 }}
             {{- include "squall.volumeMounts" $context | nindent 12 }}
       volumes:
+        {{- if $pod.manifest }}
         - name: squall-apply
           configMap:
             name: {{ $pod.name }}
@@ -59,5 +68,7 @@ spec:
                 mode: 493 # 0755
                 {{- end }}
               {{- end }}
+        {{- end }}
+        {{- include "squall.contentVolumes" . | nindent 8 }}
         {{- include "squall.volumes" $context | nindent 8 }}
 {{- end }}

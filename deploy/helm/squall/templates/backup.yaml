@@ -3,6 +3,12 @@ command: [bash, -c, {{ .Files.Get "files/backup.sh" | toJson }}, backup{{ if .Va
 extraEnv:
   - {name: PREFIX, value: {{ include "squall.fullname" . | quote }}}
   - {name: KEEP, value: {{ int .Values.backup.keep | quote }}}
+  - name: KEY_PLACE
+    {{- with .Values.datastoreKeySecret.name }}
+    value: the Secret {{ . }}
+    {{- else }}
+    value: /var/lib/squall/datastore-key.json in the pod {{ include "squall.fullname" . }}-0
+    {{- end }}
 # Only pods on the same machine can share the server's volume.
 affinity:
   podAffinity:

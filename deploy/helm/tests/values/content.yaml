@@ -18,7 +18,7 @@ apply:
   files:
     shop/pack.yaml: {ref: shop, name: shop, description: A shop., version: 1.0.0, author: Ana, email: ana@example.org}
     shop/config.schema.yaml:
-      greeting: {type: string}
+      greeting: {type: string, required: true}
     shop/actions/greet.yaml: {name: greet, runner_type: python-script, entry_point: greet.py}
     shop/actions/greet.py: |
       from st2common.runners.base_action import Action
