@@ -32,11 +32,13 @@ pub struct ScheduleSettings {
     /// Number of executions kept in memory while they wait for a policy. The others are read from the store once half of
     /// these go on.
     pub max_waiting: usize,
+    /// Time that the requesting node has to use a grant before another node does.
+    pub grant_grace_period: Duration,
 }
 
 impl Default for ScheduleSettings {
     fn default() -> Self {
-        Self { prefetch: 256, max_delayed: 50_000, max_waiting: 50_000 }
+        Self { prefetch: 256, max_delayed: 50_000, max_waiting: 50_000, grant_grace_period: Duration::from_millis(500) }
     }
 }
 
@@ -106,13 +108,16 @@ pub struct GarbageSettings {
     /// Delay between collections of different kinds.
     #[serde(skip)]
     pub sleep_delay: Duration,
-    /// Interval between deletions of expired datastore keys, and between checks of inquiries and of purge requests.
+    /// Interval between deletions of expired datastore keys, and between checks of inquiries.
     #[serde(skip)]
     pub key_expiry_interval: Duration,
     /// Number of documents deleted by one commit.
     #[serde(skip)]
     pub batch: u64,
-    /// Maximum number of documents deleted per second.
+    /// Shortest delay after a commit that deletes. It grows with the time that the commit took.
+    #[serde(skip)]
+    pub batch_delay: Duration,
+    /// Maximum number of documents per second that are examined or changed one by one.
     #[serde(skip)]
     pub rate: u64,
 }
@@ -131,6 +136,7 @@ impl Default for GarbageSettings {
             sleep_delay: Duration::from_secs(2),
             key_expiry_interval: Duration::from_secs(30),
             batch: 500,
+            batch_delay: Duration::ZERO,
             rate: 5_000,
         }
     }

@@ -13,6 +13,7 @@ mod handovers;
 mod inquiries;
 #[path = "../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
+mod permit_costs;
 mod permits;
 mod postrun;
 mod recovery;

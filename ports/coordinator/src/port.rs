@@ -83,6 +83,12 @@ pub trait Coordinator: Send + Sync + Debug {
     /// Requests that hold the key's permits, by slot.
     async fn holders(&self, key: &str) -> Result<Vec<(String, Grant)>, CoordinatorError>;
 
+    /// Like [`holders`](Self::holders), but cheap enough to poll, and not linearizable. The answer reflects this node's
+    /// completed calls and the grants that it has received. It doesn't prove that the coordinator is available.
+    async fn recent_holders(&self, key: &str) -> Result<Vec<(String, Grant)>, CoordinatorError> {
+        self.holders(key).await
+    }
+
     /// Subscribes to the grants of all waiting requests from now on.
     fn grants(&self) -> GrantStream;
 

@@ -1,11 +1,14 @@
 //! The coordination port on the group, which needs no other server. Permits are changed by commands, and grants are
 //! published as this node applies the log.
 //!
-//! Every call except [`Coordinator::health_check`] is a command in the log, which makes calls linearizable on every node.
+//! Every call except [`Coordinator::recent_holders`] and [`Coordinator::health_check`] is a command in the log, which
+//! makes calls linearizable on every node.
 
 use async_trait::async_trait;
 use coordinator::port::{check_holders, check_name, check_request};
-use coordinator::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant, GrantStream, PermitHolder};
+use coordinator::{
+    AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant, GrantStream, KeyState, PermitHolder,
+};
 
 use super::{RaftGroup, unexpected};
 use crate::error::RaftError;
@@ -47,6 +50,12 @@ impl Coordinator for RaftGroup {
             }
             other => Err(unexpected(&other).into()),
         }
+    }
+
+    async fn recent_holders(&self, key: &str) -> Result<Vec<(String, Grant)>, CoordinatorError> {
+        check_name("key", key)?;
+        let core = self.inner.live_core()?;
+        Ok(core.reader.with(|applied| applied.state.keys.get(key).map(KeyState::holders).unwrap_or_default()))
     }
 
     fn grants(&self) -> GrantStream {

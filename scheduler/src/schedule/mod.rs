@@ -11,10 +11,14 @@
 //! Everything in memory is in the store, too, where recovery finds it.
 
 mod due_queue;
+mod key_checks;
 mod permit_request;
 mod permit_steps;
 mod permits;
+mod policy_changes;
+mod recent_grants;
 mod turns;
+mod waiter_cache;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -37,10 +41,14 @@ use crate::settings::ScheduleSettings;
 use crate::{Result, Role};
 use due_queue::DueQueue;
 use permit_request::Waiter;
+use recent_grants::RecentGrants;
 use turns::Turns;
+use waiter_cache::WaiterCache;
 
 const DUE_PAGE: usize = 200;
 const DELAYED_PAGE: usize = 500;
+/// Beyond this number of unchecked grants, further ones count as missed.
+const MAX_RECENT_GRANTS: usize = 100_000;
 
 type Stored = Arc<Versioned<Execution>>;
 
@@ -53,11 +61,12 @@ enum StepOutcome {
     Acquired(Id, Option<Waiter>),
     /// The execution waits for a policy, but is not in memory: there are too many waiters, or the store failed.
     LeftInStore,
-    /// Keys with waiters were compared with the store. There are no reports if the coordinator or the store failed.
+    /// Keys were compared with the store. There are no reports if the coordinator or the store failed.
     Checked {
         reports: Option<Vec<(String, ReconcileReport)>>,
         /// Before that, grants may have been missed.
         had_lost_grants: bool,
+        started_at: Instant,
     },
     Nothing,
 }
@@ -69,6 +78,8 @@ struct SchedulerState {
     delays: DueQueue,
     /// Executions that need permits.
     waiters: HashMap<Id, Waiter>,
+    cache: WaiterCache,
+    recent_grants: RecentGrants,
     turns: Turns,
     /// `true` if executions wait that are not in `waiters`, because there were too many or the store failed.
     has_missing_waiters: bool,
@@ -82,6 +93,8 @@ struct SchedulerState {
     tasks: JoinSet<StepOutcome>,
     /// Pages of the walk over the delayed executions.
     delayed: mpsc::Receiver<Vec<Versioned<Execution>>>,
+    /// Pages of this node's waiters, after a change of policies.
+    reviewed: mpsc::Receiver<Vec<Versioned<Execution>>>,
     grants: GrantStream,
     events: Subscription,
 }
@@ -99,6 +112,7 @@ pub fn run_scheduler(services: Arc<Services>, settings: ScheduleSettings, cancel
                 Some(event) = state.grants.next() => state.on_grant(event),
                 Some(outcome) = state.tasks.join_next() => state.on_step_outcome(outcome).await,
                 Some(page) = state.delayed.recv() => state.on_delayed_page(page).await,
+                Some(page) = state.reviewed.recv() => state.review_waiters(page).await,
                 () = sleep_until(state.delays.next(), &state.services) => state.on_due().await,
                 () = tokio::time::sleep_until(state.check_at), if state.needs_check() => state.check_waiters(),
                 delivery = jobs.next() => match delivery {
@@ -115,6 +129,8 @@ impl SchedulerState {
         let mut state = Self {
             delays: DueQueue::new(settings.max_delayed),
             waiters: HashMap::new(),
+            cache: WaiterCache::default(),
+            recent_grants: RecentGrants::new(settings.grant_grace_period, MAX_RECENT_GRANTS),
             turns: Turns::default(),
             has_missing_waiters: false,
             has_lost_grants: false,
@@ -123,6 +139,7 @@ impl SchedulerState {
             counted: HashSet::new(),
             tasks: JoinSet::new(),
             delayed: mpsc::channel(1).1,
+            reviewed: mpsc::channel(1).1,
             grants: services.coordinator.grants(),
             events: services.bus.subscribe(&[Topic::Content]),
             services,
@@ -237,7 +254,9 @@ impl SchedulerState {
             Ok(StepOutcome::Reschedule(execution)) => self.reschedule(execution).await,
             Ok(StepOutcome::Acquired(id, waiter)) => self.on_acquired(id, waiter),
             Ok(StepOutcome::LeftInStore) => self.has_missing_waiters = true,
-            Ok(StepOutcome::Checked { reports, had_lost_grants }) => self.on_checked(reports, had_lost_grants),
+            Ok(StepOutcome::Checked { reports, had_lost_grants, started_at }) => {
+                self.on_checked(reports, had_lost_grants, started_at);
+            }
             Ok(StepOutcome::Nothing) => {}
             Err(error) => {
                 tracing::error!(%error, "a step of the scheduler failed");
@@ -254,7 +273,7 @@ impl SchedulerState {
             |event: &Event| matches!(event, Event::Content { collection, .. } if collection == Policy::COLLECTION.name);
         match item {
             SubscriptionItem::Event(event) if !is_policy(&event) => {}
-            SubscriptionItem::Event(_) | SubscriptionItem::Lost(_) => self.start_over(),
+            SubscriptionItem::Event(_) | SubscriptionItem::Lost(_) => self.on_policy_change(),
         }
     }
 }

@@ -12,6 +12,8 @@ use coordinator::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError,
 use domain::permits::Limit;
 use model::{Execution, GrantedPermit, Id, Timestamp};
 
+use super::waiter_cache::CachedExecution;
+
 /// An execution that needs permits, and those that it was granted.
 ///
 /// The coordinator knows both, too: forgetting a request and making it again changes nothing.
@@ -101,10 +103,15 @@ impl PermitRequest {
 /// State of an execution that needs permits.
 #[derive(Debug)]
 pub(super) enum Waiter {
-    /// A step acquires its permits. `again`: something has changed meanwhile, so it is scheduled again afterwards.
-    Acquiring { again: bool },
+    /// A step acquires its permits.
+    Acquiring {
+        /// Policies have changed meanwhile, so it is scheduled again afterwards.
+        again: bool,
+        /// A grant, with its key, that has overtaken the outcome of the step.
+        early_grant: Option<(String, Grant)>,
+    },
     /// The coordinator has put it into a queue.
-    Queued(PermitRequest),
+    Queued(PermitRequest, Option<CachedExecution>),
     /// The coordinator or the store failed. It requests again once they answer.
     Failed(PermitRequest),
 }
@@ -113,7 +120,7 @@ impl Waiter {
     pub(super) const fn request(&self) -> Option<&PermitRequest> {
         match self {
             Self::Acquiring { .. } => None,
-            Self::Queued(request) | Self::Failed(request) => Some(request),
+            Self::Queued(request, _) | Self::Failed(request) => Some(request),
         }
     }
 }

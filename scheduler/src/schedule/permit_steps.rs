@@ -6,15 +6,19 @@ use std::time::Duration;
 
 use coordinator::CoordinatorError;
 use domain::executions::{enqueue_for_run, update};
-use domain::permits::{AdmitOutcome, Limit, PermitError, admit, mark_waiting, needs_permits, reconcile};
+use domain::permits::{
+    AdmitOutcome, Limit, PermitError, ReconcileReport, admit, mark_waiting, needs_permits, reconcile,
+};
 use domain::results::StoredResult;
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Status, Versioned};
 use serde_json::json;
 use store::StoreExt;
 
+use super::key_checks::{KeyCheck, check_keys};
 use super::permit_request::{Acquired, PermitRequest, Waiter};
 use super::turns::Turn;
+use super::waiter_cache::CachedExecution;
 use super::{StepOutcome, Stored};
 use crate::Result;
 
@@ -25,17 +29,23 @@ const MAX_ATTEMPTS: u32 = 3;
 /// writes to the execution once.
 pub(super) const WAITER_CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
-/// Acquires the missing permits of an execution. Then it goes on, or the store says that it waits. `known` saves a read.
+/// Acquires the missing permits of an execution. Then it goes on, or the store says that it waits.
 pub(super) async fn acquire_permits(
     services: Arc<Services>,
     mut request: PermitRequest,
-    known: Option<Stored>,
+    mut cached: Option<CachedExecution>,
     turn: Turn,
 ) -> StepOutcome {
     let id = request.execution;
+    let known = cached.as_ref().map(|cached| cached.execution.clone());
     let waiter = match try_acquire(&services, &mut request, known.as_deref(), turn).await {
-        Ok(true) => Some(Waiter::Queued(request)),
-        Ok(false) => None,
+        Ok(Some(waiting)) => {
+            if let Some(cached) = &mut cached {
+                cached.execution = waiting;
+            }
+            Some(Waiter::Queued(request, cached))
+        }
+        Ok(None) => None,
         Err(PermitError::Domain(DomainError::NotFound(_))) => {
             services.releases.release(id, request.keys());
             None
@@ -54,38 +64,42 @@ pub(super) async fn acquire_permits(
     StepOutcome::Acquired(id, waiter)
 }
 
-/// Returns `true` if the execution waits.
+/// Returns the execution if it waits.
 async fn try_acquire(
     services: &Services,
     request: &mut PermitRequest,
     known: Option<&Versioned<Execution>>,
     turn: Turn,
-) -> Result<bool, PermitError> {
+) -> Result<Option<Stored>, PermitError> {
     let coordinator = services.coordinator.as_ref();
     let mut acquired = turn.take(in_time(request.acquire(coordinator))).await?;
     for attempt in 1..=MAX_ATTEMPTS {
         match acquired {
             Acquired::Queued => return Ok(wait(services, request, known).await?),
             // The release of a holder may have been lost. No check finds that, because nobody waits for this key.
-            Acquired::Rejected(_) if attempt == 1 => {}
+            Acquired::Rejected(index) if attempt == 1 => {
+                let Limit { key, threshold, .. } = request.limits[index].clone();
+                check_keys(services, &[KeyCheck { key, threshold: Some(threshold), first_fresh_token: None }]).await?;
+            }
             Acquired::Rejected(index) => {
                 cancel(services, request.execution, &request.limits[index]).await?;
-                return Ok(false);
+                return Ok(None);
             }
             Acquired::All => match admit(services, request.execution, known, &request.granted).await? {
                 AdmitOutcome::Admitted(execution) => {
                     enqueue_for_run(services, execution).await;
-                    return Ok(false);
+                    return Ok(None);
                 }
                 AdmitOutcome::NotNeeded(execution) => {
                     release_unused(services, request, &execution);
-                    return Ok(false);
+                    return Ok(None);
                 }
-                AdmitOutcome::SlotTaken => {}
+                AdmitOutcome::SlotTaken => {
+                    for limit in &request.limits {
+                        in_time(reconcile(services, &limit.key, limit.threshold)).await?;
+                    }
+                }
             },
-        }
-        for limit in &request.limits {
-            in_time(reconcile(services, &limit.key, limit.threshold)).await?;
         }
         request.granted.clear();
         acquired = in_time(request.acquire(coordinator)).await?;
@@ -93,12 +107,16 @@ async fn try_acquire(
     Err(CoordinatorError::Unavailable("it contradicts the store".to_owned()).into())
 }
 
-/// Stores that the execution waits. Returns `false` if it doesn't need permits any more.
-async fn wait(services: &Services, request: &PermitRequest, known: Option<&Versioned<Execution>>) -> Result<bool> {
+/// Stores that the execution waits, and returns it; `None` if it doesn't need permits any more.
+async fn wait(
+    services: &Services,
+    request: &PermitRequest,
+    known: Option<&Versioned<Execution>>,
+) -> Result<Option<Stored>> {
     let check_at = services.now().saturating_add(WAITER_CHECK_INTERVAL);
     let stored = mark_waiting(services, request.execution, known, &request.keys(), check_at).await?;
     release_unused(services, request, &stored);
-    Ok(needs_permits(&stored))
+    Ok(needs_permits(&stored).then_some(stored))
 }
 
 /// Releases the permits of an execution that is completed, or runs without them.
@@ -139,33 +157,27 @@ pub(super) async fn leave_in_store(services: Arc<Services>, request: PermitReque
     StepOutcome::LeftInStore
 }
 
-/// Compares keys with the store, see [`reconcile`].
-pub(super) async fn reconcile_keys(
-    services: Arc<Services>,
-    keys: Vec<(String, u32)>,
-    had_lost_grants: bool,
-) -> StepOutcome {
-    let mut reports = Vec::with_capacity(keys.len());
-    for (key, limit) in keys {
-        match in_time(reconcile(&services, &key, limit)).await {
-            Ok(report) => reports.push((key, report)),
-            Err(error) => {
-                tracing::debug!(key, %error, "a policy's permits can't be compared; trying again");
-                return StepOutcome::Checked { reports: None, had_lost_grants };
-            }
-        }
+/// Compares keys with the store: `doubtful` ones by [`reconcile`], which also proves that the coordinator answers, and the
+/// others by [`check_keys`]. Returns `None` after an error.
+pub(super) async fn compare_keys(
+    services: &Services,
+    doubtful: Vec<(String, u32)>,
+    routine: Vec<KeyCheck>,
+) -> Option<Vec<(String, ReconcileReport)>> {
+    let log = |error: &PermitError| tracing::debug!(%error, "a policy's permits can't be compared; trying again");
+    let mut reports = check_keys(services, &routine).await.inspect_err(log).ok()?;
+    for (key, limit) in doubtful {
+        let report = in_time(reconcile(services, &key, limit)).await.inspect_err(log).ok()?;
+        reports.push((key, report));
     }
-    StepOutcome::Checked { reports: Some(reports), had_lost_grants }
+    Some(reports)
 }
 
-/// Reads an execution after a delay. If it still needs permits, it is scheduled again; if it is completed or gone, these
-/// keys are released.
-pub(super) async fn reread(services: Arc<Services>, id: Id, keys: Vec<String>, delay: Duration) -> StepOutcome {
-    tokio::time::sleep(delay).await;
+/// Reads an execution. If it still needs permits, it is scheduled again.
+pub(super) async fn reread(services: Arc<Services>, id: Id) -> StepOutcome {
     match services.store.read::<Execution>(id).await {
         Ok(Some(execution)) if needs_permits(&execution) => return StepOutcome::Reschedule(Arc::new(execution)),
-        Ok(Some(execution)) if !execution.status.is_completed() => {}
-        Ok(_) => services.releases.release(id, keys),
+        Ok(_) => {}
         Err(error) => {
             tracing::warn!(execution = %id, %error, "can't read an execution that may have its permits");
             if error.is_retryable() {
@@ -176,7 +188,7 @@ pub(super) async fn reread(services: Arc<Services>, id: Id, keys: Vec<String>, d
     StepOutcome::Nothing
 }
 
-async fn in_time<T, E: From<CoordinatorError>>(call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+pub(super) async fn in_time<T, E: From<CoordinatorError>>(call: impl Future<Output = Result<T, E>>) -> Result<T, E> {
     let late = |_| Err(CoordinatorError::Unavailable("no answer in time".to_owned()).into());
     tokio::time::timeout(COORDINATOR_TIMEOUT, call).await.unwrap_or_else(late)
 }

@@ -3,19 +3,22 @@
 //! Normally the coordinator publishes the grant of a waiting execution, which then goes on. A check finds what was lost:
 //! a release, a grant, or the coordinator's state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use coordinator::GrantEvent;
+use coordinator::{Grant, GrantEvent};
 use domain::permits::{Limit, ReconcileReport, assign_free_slots, limits_for};
-use model::{Execution, Id, Policy, Resource, Status, jittered};
+use model::{Execution, Id, Resource, Status, jittered};
 use rand::seq::IteratorRandom;
 use store::{Condition, Query, StoreExt};
 use tokio::time::Instant;
 
+use super::key_checks::KeyCheck;
 use super::permit_request::{PermitRequest, Waiter};
-use super::permit_steps::{WAITER_CHECK_INTERVAL, acquire_permits, leave_in_store, reconcile_keys, reread};
-use super::{SchedulerState, Stored};
+use super::permit_steps::{WAITER_CHECK_INTERVAL, acquire_permits, compare_keys, leave_in_store, reread};
+use super::recent_grants::RecentGrant;
+use super::waiter_cache::CachedExecution;
+use super::{SchedulerState, StepOutcome, Stored};
 use crate::Result;
 
 /// Interval between checks of the waiters.
@@ -27,8 +30,8 @@ const MAX_RESENT_REQUESTS: usize = 100;
 /// Waiters are forgotten after this time. Recovery queues executions that still wait more often, so these were
 /// canceled. If one wasn't, its grant is handled like that of another node's execution.
 const MAX_WAITER_AGE: Duration = WAITER_CHECK_INTERVAL.saturating_mul(2);
-/// Time that the requesting node has to use a grant before another node does.
-const GRANT_GRACE_PERIOD: Duration = Duration::from_millis(700);
+/// Time from the end of a grant's grace period to its check, which the grants that become due meanwhile share.
+const GRANT_CHECK_DELAY: Duration = Duration::from_millis(200);
 
 impl SchedulerState {
     /// Acquires the permits of an execution that policies limit, or that waited for policies which are gone.
@@ -38,7 +41,7 @@ impl SchedulerState {
         match self.waiters.get(&execution.id) {
             Some(Waiter::Acquiring { .. }) => return,
             // Recovery queues a waiter again once it is overdue. Requesting again then moves its `check_at`.
-            Some(Waiter::Queued(known)) if known.limits == request.limits && !is_overdue => return,
+            Some(Waiter::Queued(known, _)) if known.limits == request.limits && !is_overdue => return,
             None if self.waiters.len() >= self.settings.max_waiting => {
                 self.tasks.spawn(leave_in_store(self.services.clone(), request, execution));
                 return;
@@ -48,26 +51,28 @@ impl SchedulerState {
         let keys = request.keys();
         let dropped = execution.waits_for.iter().filter(|key| !keys.contains(key)).cloned().collect();
         self.services.releases.release(execution.id, dropped);
-        // If many come at once, only the first are kept in memory. The others are read again.
-        let known = (self.tasks.len() < self.settings.prefetch).then_some(execution);
-        self.acquire(request, known);
+        let cached = self.cache.keep(execution);
+        self.acquire(request, cached);
     }
 
-    fn acquire(&mut self, request: PermitRequest, known: Option<Stored>) {
+    fn acquire(&mut self, request: PermitRequest, cached: Option<CachedExecution>) {
         // An execution that has all its permits makes no call.
         let key = request.next_limit().map_or_else(String::new, |limit| limit.key.clone());
-        self.waiters.insert(request.execution, Waiter::Acquiring { again: false });
-        self.tasks.spawn(acquire_permits(self.services.clone(), request, known, self.turns.next(key)));
+        self.waiters.insert(request.execution, Waiter::Acquiring { again: false, early_grant: None });
+        self.tasks.spawn(acquire_permits(self.services.clone(), request, cached, self.turns.next(key)));
     }
 
     /// Handles the outcome of [`acquire_permits`].
     pub(super) fn on_acquired(&mut self, id: Id, waiter: Option<Waiter>) {
         let was = self.waiters.remove(&id);
         let Some(waiter) = waiter else { return };
-        if matches!(was, Some(Waiter::Acquiring { again: true })) {
-            self.tasks.spawn(reread(self.services.clone(), id, Vec::new(), Duration::ZERO));
-        } else {
-            self.waiters.insert(id, waiter);
+        if matches!(was, Some(Waiter::Acquiring { again: true, .. })) {
+            self.tasks.spawn(reread(self.services.clone(), id));
+            return;
+        }
+        self.waiters.insert(id, waiter);
+        if let Some(Waiter::Acquiring { early_grant: Some((key, grant)), .. }) = was {
+            self.use_grant(id, &key, grant);
         }
     }
 
@@ -78,38 +83,27 @@ impl SchedulerState {
             return;
         };
         let Ok(id) = request.parse::<Id>() else { return };
+        self.use_grant(id, &key, grant);
+        self.check_later(RecentGrant { execution: id, key, token: Some(grant.token) });
+    }
+
+    /// Lets an execution go on if it waits for this grant on this node.
+    fn use_grant(&mut self, id: Id, key: &str, grant: Grant) {
         match self.waiters.get_mut(&id) {
-            Some(Waiter::Queued(request)) => {
-                if request.add_grant(&key, grant) {
-                    let request = request.clone();
-                    self.acquire(request, None);
+            Some(Waiter::Queued(request, cached)) => {
+                if request.add_grant(key, grant) {
+                    let (request, cached) = (request.clone(), cached.take());
+                    self.acquire(request, cached);
                 }
             }
-            // The grant may have overtaken the answer to the request.
-            Some(Waiter::Acquiring { again }) => *again = true,
-            Some(Waiter::Failed(_)) => {}
-            None => self.check_foreign_grant(id, key),
+            Some(Waiter::Acquiring { early_grant, .. }) => *early_grant = Some((key.to_owned(), grant)),
+            Some(Waiter::Failed(_)) | None => {}
         }
     }
 
     /// Checks later whether the scheduler of an execution has used its grant. If not, this one does.
-    fn check_foreign_grant(&mut self, id: Id, key: String) {
-        if self.tasks.len() < self.settings.max_waiting {
-            self.tasks.spawn(reread(self.services.clone(), id, vec![key], jittered(GRANT_GRACE_PERIOD)));
-        }
-    }
-
-    /// Schedules all delayed executions again, because policies may have changed. Those that still wait for the same
-    /// permits keep their places.
-    pub(super) fn start_over(&mut self) {
-        self.services.catalog.forget::<Policy>();
-        self.counted.clear();
-        for waiter in self.waiters.values_mut() {
-            if let Waiter::Acquiring { again } = waiter {
-                *again = true;
-            }
-        }
-        self.read_delayed();
+    fn check_later(&mut self, grant: RecentGrant) {
+        self.has_lost_grants |= !self.recent_grants.push(grant, Instant::now());
     }
 
     /// Counts executions that have been running since before their policies were created. Done once for each action,
@@ -138,7 +132,11 @@ impl SchedulerState {
             }
         }
         if !keys.is_empty() {
-            self.tasks.spawn(reconcile_keys(self.services.clone(), keys.into_iter().collect(), false));
+            let services = self.services.clone();
+            self.tasks.spawn(async move {
+                compare_keys(&services, keys.into_iter().collect(), Vec::new()).await;
+                StepOutcome::Nothing
+            });
         }
         self.counted.insert(action.to_owned());
         Ok(())
@@ -147,11 +145,11 @@ impl SchedulerState {
     // --- checks ------------------------------------------------------------------------------------------------
 
     pub(super) fn needs_check(&self) -> bool {
-        let has_work = self.has_lost_grants || self.has_missing_waiters;
+        let has_work = self.has_lost_grants || self.has_missing_waiters || self.recent_grants.next_due().is_some();
         !self.is_checking && (has_work || !self.waiters.is_empty() || !self.turns.is_empty())
     }
 
-    /// Compares keys for which executions wait with the store; after a loss of grants all of them.
+    /// Compares keys with the store.
     pub(super) fn check_waiters(&mut self) {
         self.is_checking = true;
         self.turns.prune();
@@ -160,22 +158,60 @@ impl SchedulerState {
             self.has_missing_waiters = false;
             self.read_delayed();
         }
-        let limits = self.waiters.values().filter_map(|waiter| waiter.request()?.next_limit());
-        let keys: BTreeMap<&str, u32> = limits.map(|limit| (limit.key.as_str(), limit.threshold)).collect();
+        let (services, started_at) = (self.services.clone(), Instant::now());
+        let (doubtful, routine) = self.keys_to_check(started_at);
         let had_lost_grants = std::mem::take(&mut self.has_lost_grants);
-        let count = if had_lost_grants { keys.len() } else { KEYS_PER_CHECK };
-        let keys =
-            keys.into_iter().map(|(key, limit)| (key.to_owned(), limit)).choose_multiple(&mut rand::rng(), count);
-        self.tasks.spawn(reconcile_keys(self.services.clone(), keys, had_lost_grants));
+        self.tasks.spawn(async move {
+            let reports = compare_keys(&services, doubtful, routine).await;
+            StepOutcome::Checked { reports, had_lost_grants, started_at }
+        });
     }
 
-    pub(super) fn on_checked(&mut self, reports: Option<Vec<(String, ReconcileReport)>>, had_lost_grants: bool) {
+    /// Selects the keys whose grants are due, and some of those for which executions wait; after a loss of grants all
+    /// of them. Returns the arguments of [`compare_keys`].
+    fn keys_to_check(&self, now: Instant) -> (Vec<(String, u32)>, Vec<KeyCheck>) {
+        let limits = self.waiters.values().filter_map(|waiter| waiter.request()?.next_limit());
+        let awaited: BTreeMap<&str, u32> = limits.map(|limit| (limit.key.as_str(), limit.threshold)).collect();
+        let count = if self.has_lost_grants { awaited.len() } else { KEYS_PER_CHECK };
+        let has_doubts =
+            self.has_lost_grants || self.waiters.values().any(|waiter| matches!(waiter, Waiter::Failed(_)));
+        let mut routine: BTreeMap<&str, Option<u32>> =
+            self.recent_grants.due_keys(now).map(|key| (key, None)).collect();
+        let mut doubtful = Vec::new();
+        for (key, threshold) in awaited.into_iter().choose_multiple(&mut rand::rng(), count) {
+            if has_doubts {
+                routine.remove(key);
+                doubtful.push((key.to_owned(), threshold));
+            } else {
+                routine.insert(key, Some(threshold));
+            }
+        }
+        let fresh = self.recent_grants.first_fresh_tokens(now);
+        let routine = routine.into_iter().map(|(key, threshold)| KeyCheck {
+            key: key.to_owned(),
+            threshold,
+            first_fresh_token: fresh.get(key).copied(),
+        });
+        (doubtful, routine.collect())
+    }
+
+    pub(super) fn on_checked(
+        &mut self,
+        reports: Option<Vec<(String, ReconcileReport)>>,
+        had_lost_grants: bool,
+        started_at: Instant,
+    ) {
         self.is_checking = false;
         self.check_at = Instant::now() + jittered(CHECK_INTERVAL);
         let Some(reports) = reports else {
             self.has_lost_grants |= had_lost_grants;
             return;
         };
+        let due = self.recent_grants.take_due(started_at);
+        self.take_over_unused_grants(&reports, &due);
+        if let Some(due_at) = self.recent_grants.next_due() {
+            self.check_at = self.check_at.min(due_at + jittered(GRANT_CHECK_DELAY));
+        }
         if had_lost_grants {
             self.waiters.retain(|_, waiter| waiter.request().is_none());
             return self.start_over();
@@ -186,14 +222,27 @@ impl SchedulerState {
                 continue;
             }
             self.request_again(MAX_RESENT_REQUESTS, |waiter| match waiter {
-                Waiter::Queued(request) if request.next_limit().is_some_and(|limit| limit.key == key) => {
-                    report.may_lack_waiters || report.granted.contains(&request.execution)
+                Waiter::Queued(request, _) if request.next_limit().is_some_and(|limit| limit.key == key) => {
+                    let may_be_lost = report.may_lack_waiters && request.made_at <= started_at.into_std();
+                    may_be_lost || report.granted.contains(&request.execution)
                 }
                 _ => false,
             });
-            for id in report.granted {
-                if !self.waiters.contains_key(&id) {
-                    self.check_foreign_grant(id, key.clone());
+        }
+    }
+
+    /// Schedules the executions of other nodes that haven't used their grants within the grace period.
+    fn take_over_unused_grants(&mut self, reports: &[(String, ReconcileReport)], due: &HashSet<Id>) {
+        let fresh = self.recent_grants.executions();
+        for (key, report) in reports {
+            for &id in &report.granted {
+                if self.waiters.contains_key(&id) || fresh.contains(&id) {
+                    continue;
+                }
+                if due.contains(&id) && self.tasks.len() < self.settings.max_waiting {
+                    self.tasks.spawn(reread(self.services.clone(), id));
+                } else {
+                    self.check_later(RecentGrant { execution: id, key: key.clone(), token: None });
                 }
             }
         }

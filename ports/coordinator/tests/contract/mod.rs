@@ -109,6 +109,19 @@ pub async fn permits_are_limited(setup: Setup) {
     assert!(current_holders(a, "unknown").await.is_empty());
 }
 
+/// A node's recent holders reflect its own calls, and the grants that it has received.
+pub async fn recent_holders_follow_calls_and_grants(setup: Setup) {
+    let (a, b) = (&setup.nodes[0], &setup.nodes[1]);
+    let mut grants = b.grants();
+    assert!(a.recent_holders("k").await.unwrap().is_empty());
+    let first = granted(a, acquire_request("k", 1, "1")).await;
+    assert_eq!(a.recent_holders("k").await.unwrap(), [("1".to_owned(), first)]);
+    assert_eq!(acquire(a, acquire_request("k", 1, "2")).await, AcquireOutcome::Queued);
+    release(a, "k", "1").await;
+    let (_, request, second) = next_grant(&mut grants).await;
+    assert_eq!(b.recent_holders("k").await.unwrap(), [(request, second)]);
+}
+
 /// Repeating a request takes no second permit, whichever node it is sent to.
 pub async fn acquire_is_idempotent(setup: Setup) {
     let (a, b) = (&setup.nodes[0], &setup.nodes[1]);
@@ -509,6 +522,7 @@ macro_rules! coordinator_contract {
             latest_limit_applies, restore_replaces_holders, tokens_always_grow, any_name_is_accepted,
             grants_arrive_from_subscription_on, concurrent_requests_respect_the_limit,
             many_waiters_are_served_in_order, random_calls_match_key_state, nothing_is_reported_lost,
+            recent_holders_follow_calls_and_grants,
         ]);
     };
     (@each $setup:expr, [$($name:ident),* $(,)?]) => {
