@@ -10,6 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, RaftError as OpenraftError};
+use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::{Config, Raft, RaftMetrics, ReadPolicy, ServerState, SnapshotPolicy};
 use parking_lot::Mutex;
 use rand::Rng;
@@ -20,6 +21,7 @@ use tokio::sync::watch;
 use super::blocking;
 use super::deadlines::{Leadership, RenewalOutcome, SessionDeadlines};
 use super::leader_contact::LeaderContactLog;
+use super::round_limiter::RoundLimiter;
 use crate::error::RaftError;
 use crate::identity::{Identity, log_path};
 use crate::network::client::Network;
@@ -48,6 +50,7 @@ pub struct Core {
     /// Connections to the other members; `None` in a group of one.
     pub peers: Option<Arc<PeerPool>>,
     pub node: NodeId,
+    rounds: RoundLimiter,
     log: LogStore,
     changed: watch::Sender<()>,
 }
@@ -141,7 +144,8 @@ impl Core {
         let started =
             if is_log_empty { started.checked_sub(vote_refusal_time * 2).unwrap_or(started) } else { started };
         let contact_log = LeaderContactLog::new(started, vote_refusal_time);
-        let core = Self { raft, reader, deadlines: Mutex::default(), contact_log, peers, log, node, changed };
+        let rounds = RoundLimiter::new(options, started);
+        let core = Self { raft, reader, deadlines: Mutex::default(), contact_log, rounds, peers, log, node, changed };
         if let Err(error) = core.initialize_or_elect(options).await {
             core.close().await;
             return Err(error);
@@ -422,7 +426,25 @@ impl Core {
 
     /// Returns after a quorum has replied to a round that began after the call.
     async fn confirm_leadership(&self, within: Duration) -> Result<(), RaftError> {
-        let confirm = self.raft.ensure_linearizable(ReadPolicy::ReadIndex);
+        // Attempts during an election must not use up the rounds of its winner.
+        if self.leader() != Some(self.node) {
+            return Err(NOT_LEADER);
+        }
+        let own_round = async {
+            while let Err(delay) = self.rounds.try_start(Instant::now()) {
+                tokio::time::sleep(delay).await;
+            }
+            self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await
+        };
+        // Like `ReadIndex`, this accepts no reply to an earlier round, but it sends no heartbeats itself.
+        let any_round = self.raft.ensure_linearizable(LinearizerOption::new(Some(Duration::ZERO), false));
+        let confirm = async {
+            tokio::select! {
+                biased;
+                confirmed = any_round => confirmed,
+                confirmed = own_round => confirmed,
+            }
+        };
         match tokio::time::timeout(within, confirm).await {
             Ok(Ok(_)) => {}
             Ok(Err(OpenraftError::Fatal(error))) => return Err(fatal(&error)),

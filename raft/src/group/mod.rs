@@ -5,7 +5,7 @@
 //!   storage failure. [`own_session`]: its knowledge of the session.
 //! * [`leases`]: the duties and sensors that may be used, and until when; the task that publishes them.
 //! * [`deadlines`]: the leader's record of when sessions are suspended and end, and the reason why leases don't
-//!   overlap.
+//!   overlap. [`round_limiter`]: how renewals share heartbeats.
 //! * [`session_expiry`]: the leader's task that ends sessions. [`leader_contact`]: how much of its waiting time a new
 //!   leader can skip.
 //! * [`client_calls`]: calls for sensors and agreed values. [`permits`]: the coordination port.
@@ -22,6 +22,7 @@ mod leases;
 pub(crate) mod membership;
 mod own_session;
 mod permits;
+mod round_limiter;
 mod runtime;
 mod session;
 mod session_expiry;

@@ -67,7 +67,7 @@ pub struct Disk {
 /// State of a leader.
 #[derive(Debug, Default)]
 pub struct Lead {
-    /// Number of entries that each other node has.
+    /// Number of entries that each other voter has.
     pub matched: BTreeMap<usize, usize>,
     /// Latest round that each voter has replied to.
     pub rounds: BTreeMap<usize, u64>,

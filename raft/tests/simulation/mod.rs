@@ -2,10 +2,12 @@
 //! unreliable network, pauses, kills, restarts, planned stops and upgrades, with thousands of seeds.
 //!
 //! The simulation runs the real code that makes decisions: the replicated state, the leader's session deadlines, the
-//! holder's lease view, the log of leader contacts, and the commands that the session tasks propose. openraft, the
-//! transport and the tasks are modelled. At each step, [`oracle`] checks that no two nodes hold a duty or sensor at the
-//! same instant, that epochs grow, and that all nodes have the same log. At the end, replicas must be equal, every duty
-//! and sensor must have a holder, and sensors must be spread evenly.
+//! holder's lease view, the log of leader contacts, the limit on heartbeat rounds, and the commands that the session
+//! tasks propose. openraft, the transport and the tasks are modelled.
+//!
+//! At each step, [`oracle`] checks that no two nodes hold a duty or sensor at the same instant, that epochs grow, and
+//! that all nodes have the same log. At the end, replicas must be equal, every duty and sensor must have a holder, and
+//! sensors must be spread evenly.
 //!
 //! `SQUALL_SIM_SEEDS=5000` sets the number of seeds; `SQUALL_SIM_SEED=17` runs one seed and prints the events.
 
@@ -243,7 +245,7 @@ impl FaultScenario {
         }
     }
 
-    fn run(mut self) {
+    fn run(&mut self) {
         self.world.run_until_held(6 * SECOND);
         let end = self.world.now + 6 * SECOND;
         while self.world.now < end {
@@ -255,7 +257,7 @@ impl FaultScenario {
         self.recover();
     }
 
-    fn recover(mut self) {
+    fn recover(&mut self) {
         let world = &mut self.world;
         world.net.heal();
         for node in 0..world.nodes.len() {
@@ -290,6 +292,37 @@ impl FaultScenario {
 #[test]
 fn leases_never_overlap_under_random_faults() {
     each_seed(1_000, |seed| FaultScenario::new(seed).run());
+}
+
+#[test]
+fn group_of_200_has_linear_traffic_and_survives_faults() {
+    const NODES: usize = 200;
+    /// In a second: 20 rounds for renewals, at most 10 periodic ones and 7 renewals, each with its reply.
+    const MAX_IDLE_MESSAGES_PER_NODE: u64 = 74;
+    let eligible = |world: &World| {
+        let state = &world.nodes[world.leader().unwrap()].memory.state;
+        state.sessions.values().filter(|session| session.is_eligible()).count()
+    };
+    each_seed(2, |seed| {
+        let mut world = World::new(seed, 5, NODES - 5);
+        (0..NODES).for_each(|node| world.start(node));
+        world.run_until_held(6 * SECOND);
+        world.run(world.now + 2 * SECOND);
+        let before = world.messages;
+        world.run(world.now + SECOND);
+        let per_node = (world.messages - before) / NODES as u64;
+        println!("seed {seed}: {per_node} messages per idle node and second");
+        assert!(per_node <= MAX_IDLE_MESSAGES_PER_NODE, "{per_node} messages");
+        assert_eq!(eligible(&world), NODES);
+
+        let leader = world.leader().unwrap();
+        world.kill(leader);
+        println!("seed {seed}: all held again {} ms after the leader's death", world.run_until_held(5 * SECOND) / MS);
+        world.start(leader);
+        let mut scenario = FaultScenario { world, restarts: Vec::new() };
+        scenario.run();
+        assert_eq!(eligible(&scenario.world), NODES);
+    });
 }
 
 fn percentile(sorted: &[Time], percent: usize) -> Time {

@@ -2,6 +2,7 @@
 //! [`SessionDeadlines`], the holder's [`LeaseView`] and [`LeaderContactLog`].
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use super::consensus::{Consensus, Disk, ELECTION_MAX};
@@ -10,6 +11,7 @@ use crate::group::deadlines::{Leadership, SessionDeadlines};
 use crate::group::leader_contact::LeaderContactLog;
 use crate::group::leases::{LeaseView, RelinquishedLeases};
 use crate::group::own_session::OwnSession;
+use crate::group::round_limiter::RoundLimiter;
 use crate::options::Options;
 use crate::state::{COMMAND_VERSION, State};
 
@@ -61,7 +63,7 @@ pub struct Call {
 /// State that a process loses when it is killed.
 pub struct Memory {
     pub consensus: Consensus,
-    pub state: State,
+    pub state: Rc<State>,
     pub applied: usize,
     /// Term in which this node leads, once it has applied an entry of that term.
     pub leading: Option<u64>,
@@ -69,6 +71,7 @@ pub struct Memory {
     pub term: (u64, u64),
     pub deadlines: SessionDeadlines,
     pub contact_log: LeaderContactLog,
+    pub rounds: RoundLimiter,
     // State of the session task:
     pub own: OwnSession,
     pub call: Option<Call>,
@@ -88,12 +91,13 @@ impl Memory {
     pub fn new(options: &Options, now: Instant, rng: &mut Rng) -> Self {
         Self {
             consensus: Consensus::new(now, rng),
-            state: State::default(),
+            state: Rc::default(),
             applied: 0,
             leading: None,
             term: (0, 0),
             deadlines: SessionDeadlines::default(),
             contact_log: LeaderContactLog::new(now, ELECTION_MAX),
+            rounds: RoundLimiter::new(options, now),
             own: OwnSession::new(options),
             call: None,
             view: LeaseView::default(),
@@ -152,7 +156,7 @@ impl Node {
         self.paused = 0;
         self.memory = Memory::new(&self.options, self.clock.now(now), rng);
         if let Some((upto, term, bytes)) = &self.snapshot {
-            self.memory.state = State::from_snapshot(bytes).unwrap();
+            self.memory.state = Rc::new(State::from_snapshot(bytes).unwrap());
             self.memory.applied = *upto;
             self.memory.consensus.commit = *upto;
             self.memory.term.0 = *term;

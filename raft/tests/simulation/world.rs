@@ -10,7 +10,11 @@ use super::node::Node;
 use super::oracle::Oracle;
 use crate::group::deadlines::RenewalOutcome;
 use crate::group::session_expiry;
-use crate::state::{Command, NodeId, Response};
+use crate::state::{Command, NodeId, Response, State};
+
+/// Number of nodes that apply the log themselves, which include all voters. To keep large groups quick, each further
+/// node takes the state that the first node had after the same entry.
+const MAX_REPLICAS: usize = 7;
 
 pub enum Event {
     Arrives {
@@ -20,6 +24,11 @@ pub enum Event {
         message: Message,
     },
     Tick {
+        node: usize,
+        incarnation: u32,
+    },
+    /// The leader may start another round for renewals.
+    RoundAllowed {
         node: usize,
         incarnation: u32,
     },
@@ -39,9 +48,13 @@ pub struct World {
     pub nodes: Vec<Node>,
     /// Log of each term's leader.
     logs: BTreeMap<u64, Vec<Entry>>,
+    /// State after each committed entry, in groups of more than [`MAX_REPLICAS`].
+    states: Vec<Rc<State>>,
     pub oracle: Oracle,
     pub queue: Queue<Event>,
     pub calls: u64,
+    /// Number of messages that nodes have sent to each other.
+    pub messages: u64,
     /// Print the events.
     pub trace: bool,
 }
@@ -59,11 +72,12 @@ impl World {
             .collect::<Vec<_>>();
         let net = Net::new(nodes.len());
         let (oracle, queue) = (Oracle::default(), Queue::new());
-        Self { now: 0, rng, net, nodes, logs: BTreeMap::from([(0, Vec::new())]), oracle, queue, calls: 0, trace: false }
+        let logs = BTreeMap::from([(0, Vec::new())]);
+        Self { now: 0, rng, net, nodes, logs, states: Vec::new(), oracle, queue, calls: 0, messages: 0, trace: false }
     }
 
     pub fn voters(&self) -> usize {
-        self.nodes.iter().filter(|node| node.voter).count()
+        self.nodes.iter().take_while(|node| node.voter).count()
     }
 
     pub fn local(&self, node: usize) -> Instant {
@@ -109,7 +123,9 @@ impl World {
     fn handle_event(&mut self, event: Event) {
         let (node, incarnation) = match &event {
             Event::Arrives { to, incarnation, .. } => (*to, *incarnation),
-            Event::Tick { node, incarnation } | Event::Stopped { node, incarnation, .. } => (*node, *incarnation),
+            Event::Tick { node, incarnation }
+            | Event::RoundAllowed { node, incarnation }
+            | Event::Stopped { node, incarnation, .. } => (*node, *incarnation),
         };
         if !self.nodes[node].up || self.nodes[node].incarnation != incarnation {
             return;
@@ -125,6 +141,7 @@ impl World {
                 self.tick(node);
                 self.tick_later(node);
             }
+            Event::RoundAllowed { node, .. } => self.start_round(node),
             Event::Stopped { node, sensor, epoch, .. } => self.stopped(node, sensor, epoch),
         }
     }
@@ -136,6 +153,7 @@ impl World {
             self.queue.push(self.now + 50, Event::Arrives { from, to, incarnation, message });
             return;
         }
+        self.messages += 1;
         if !self.nodes[to].up {
             return;
         }
@@ -403,13 +421,11 @@ impl World {
         let is_voter = self.nodes[from].voter;
         let node = &mut self.nodes[me];
         let consensus = &mut node.memory.consensus;
-        if consensus.role != Role::Leader || node.disk.term != term {
+        if !is_voter || consensus.role != Role::Leader || node.disk.term != term {
             return;
         }
-        if is_voter {
-            let answered = consensus.lead.rounds.entry(from).or_default();
-            *answered = round.max(*answered);
-        }
+        let answered = consensus.lead.rounds.entry(from).or_default();
+        *answered = round.max(*answered);
         let matched = consensus.lead.matched.entry(from).or_default();
         *matched = len.max(*matched);
         self.commit(me);
@@ -419,15 +435,7 @@ impl World {
     fn commit(&mut self, me: usize) {
         let voters = self.voters();
         let node = &self.nodes[me];
-        let mut matched: Vec<usize> = node
-            .memory
-            .consensus
-            .lead
-            .matched
-            .iter()
-            .filter(|(to, _)| self.nodes[**to].voter)
-            .map(|(_, at)| *at)
-            .collect();
+        let mut matched: Vec<usize> = node.memory.consensus.lead.matched.values().copied().collect();
         matched.resize(voters - 1, 0);
         matched.push(node.disk.log.len);
         matched.sort_unstable_by(|one, two| two.cmp(one));
@@ -442,6 +450,7 @@ impl World {
 
     fn apply(&mut self, me: usize) {
         let mut answers = Vec::new();
+        let shares_states = self.nodes.len() > MAX_REPLICAS;
         let node = &mut self.nodes[me];
         let log = &self.logs[&node.disk.log.term];
         let memory = &mut node.memory;
@@ -457,15 +466,20 @@ impl World {
                 memory.term = (entry.term, memory.state.last_session_epoch);
             }
             let mut response = Response::Done;
-            if let Some(command) = &entry.command {
+            if me >= MAX_REPLICAS {
+                memory.state = self.states[index].clone();
+            } else if let Some(command) = &entry.command {
                 assert!(command.version() <= node.version, "an old release is to read {command}");
-                response = memory.state.apply_in(entry.term, command).0;
+                response = Rc::make_mut(&mut memory.state).apply_in(entry.term, command).0;
+            }
+            if shares_states && before.is_some() {
+                self.states.push(memory.state.clone());
             }
             if self.trace {
                 let what = entry.command.as_ref().map_or_else(|| "-".to_owned(), |command| command.to_string());
                 println!("{:>9} node {me} applies {index} of term {}: {what}", self.now, entry.term);
             }
-            self.oracle.applied(index, entry, before.as_ref(), &memory.state);
+            self.oracle.applied(index, entry, before.as_deref(), &memory.state);
             memory.applied += 1;
             let leads = memory.consensus.role == Role::Leader;
             if leads && entry.term == node.disk.term {
@@ -475,7 +489,7 @@ impl World {
                 answers.push((from, Message::Proposed { call, answer: Some(response) }));
             }
         }
-        if self.rng.one_in(60) {
+        if me < MAX_REPLICAS && self.rng.one_in(60) {
             node.snapshot = Some((memory.applied, memory.term.0, memory.state.to_snapshot().unwrap()));
         }
         for (to, message) in answers {
@@ -492,10 +506,25 @@ impl World {
             self.send(me, from, Message::Renewed { call, answer: Answer::NotLeader });
             return;
         }
-        self.broadcast(me);
         let lead = &mut self.nodes[me].memory.consensus.lead;
-        lead.reads.push((lead.round, from, call, epoch));
-        self.confirm(me);
+        lead.reads.push((lead.round + 1, from, call, epoch));
+        self.start_round(me);
+    }
+
+    /// Starts a round if a renewal waits for one, now or when the limit allows it.
+    fn start_round(&mut self, me: usize) {
+        let (now, node) = (self.local(me), &self.nodes[me]);
+        let lead = &node.memory.consensus.lead;
+        if lead.reads.last().is_none_or(|(round, ..)| *round <= lead.round) {
+            return;
+        }
+        match node.memory.rounds.try_start(now) {
+            Ok(()) => self.broadcast(me),
+            Err(delay) => {
+                let at = node.clock.truth(now + delay).max(self.now + 1);
+                self.queue.push(at, Event::RoundAllowed { node: me, incarnation: node.incarnation });
+            }
+        }
     }
 
     fn confirm(&mut self, me: usize) {
