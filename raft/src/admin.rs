@@ -3,21 +3,23 @@
 //! `squall cluster status|remove|transfer` use them with the certificate of the node on whose machine they run.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use tokio::runtime::Handle;
 
 use crate::error::RaftError;
 use crate::group::{Status, blocking};
 use crate::network::Client;
-use crate::network::peers::PeerPool;
+use crate::network::peers::{CallError, PeerPool};
 use crate::network::tls::Tls;
 use crate::network::wire::{AdminReply, AdminRequest};
 use crate::options::TlsFiles;
 
 /// Timeout of one call. Changes of the membership wait for a quorum.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
-const MAX_REDIRECTS: usize = 5;
+/// Time for which a call is repeated while no leader answers, and the delay between the attempts.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(15);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Returns the status of the group as seen by the node at `address` (`host:port`).
 ///
@@ -45,24 +47,34 @@ pub async fn certificate_expiry(tls: &TlsFiles) -> Result<Option<SystemTime>, Ra
     Ok(blocking(move || Tls::load(files, false)).await?.expires_at())
 }
 
-/// Calls a node, and the leader if it refers to that. Returns the status if that was requested.
+/// Calls a node, and the leader if it refers to that. Repeats both during an election. Returns the status if that was
+/// requested.
 async fn call_node(address: &str, tls: &TlsFiles, call: AdminRequest) -> Result<Option<Box<Status>>, RaftError> {
     let files = tls.clone();
     let tls = Arc::new(blocking(move || Tls::load(files, false)).await?);
     let peers = PeerPool::new(0, tls.name(), String::new(), tls, Handle::current());
-    let mut address = address.to_owned();
-    for redirect in 1.. {
-        let method = async |mut client: Client, request| client.admin(request).await;
-        let reply = peers.call_address(&address, 0, &call, CALL_TIMEOUT, method).await;
-        match reply.map_err(|error| RaftError::NotAdmitted(format!("{address}: {error}")))? {
+    let method = async |mut client: Client, request| client.admin(request).await;
+    let rejected = |address: &str, error: CallError| RaftError::NotAdmitted(format!("{address}: {error}"));
+    let deadline = Instant::now() + LEADER_TIMEOUT;
+    loop {
+        let first = peers.call_address(address, 0, &call, CALL_TIMEOUT, method).await;
+        let mut reply = first.map_err(|error| rejected(address, error))?;
+        let mut reason = "none is elected".to_owned();
+        if let AdminReply::NotLeader(Some(leader)) = &reply {
+            let answer = peers.call_address(&leader.address, 0, &call, CALL_TIMEOUT, method).await;
+            match answer {
+                Ok(answer) => reply = answer,
+                Err(error @ CallError::Refused(_)) => return Err(rejected(&leader.address, error)),
+                // Members refer to a dead leader until they have elected another one.
+                Err(error) => reason = format!("'{}' at {}: {error}", leader.name, leader.address),
+            }
+        }
+        match reply {
             AdminReply::Done => return Ok(None),
             AdminReply::Status(status) => return Ok(Some(status)),
             AdminReply::Refused(reason) => return Err(RaftError::NotAdmitted(reason)),
-            AdminReply::NotLeader(Some(leader)) if redirect < MAX_REDIRECTS => address = leader.address,
-            AdminReply::NotLeader(leader) => {
-                return Err(RaftError::NotLeader { leader: leader.map(|leader| leader.name) });
-            }
+            AdminReply::NotLeader(_) if Instant::now() < deadline => tokio::time::sleep(RETRY_DELAY).await,
+            AdminReply::NotLeader(_) => return Err(RaftError::NoLeader { seconds: LEADER_TIMEOUT.as_secs(), reason }),
         }
     }
-    Err(RaftError::NotLeader { leader: None })
 }

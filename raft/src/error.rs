@@ -23,6 +23,9 @@ pub enum RaftError {
     /// The call must go to the leader, which is another node or not known.
     #[error("not the leader{}", leader.as_ref().map(|name| format!(", the leader is {name}")).unwrap_or_default())]
     NotLeader { leader: Option<String> },
+    /// An operator's call has waited in vain for a leader that answers.
+    #[error("no leader answered within {seconds} s ({reason}); check that a majority of the voters is running")]
+    NoLeader { seconds: u64, reason: String },
     /// There was no reply in time. The command may have been applied; every command can be repeated safely.
     #[error("no answer from the raft group within {0} ms")]
     Timeout(u64),
@@ -52,6 +55,7 @@ impl RaftError {
         match self {
             Self::Storage(_)
             | Self::NotLeader { .. }
+            | Self::NoLeader { .. }
             | Self::Timeout(_)
             | Self::NoSession
             | Self::NotAgreed { .. }

@@ -47,6 +47,25 @@ async fn three_nodes_elect_replicate_and_forward() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn removal_of_a_dead_leader_waits_for_the_election() {
+    let cluster = Cluster::new(3);
+    let groups = cluster.start_all().await;
+    let dead = leader(&groups).await;
+    let (asked, name) = ((dead + 1) % 3, Cluster::name(dead));
+    // The leader can't hand over, and the others can't elect one.
+    for group in &groups {
+        (0..3).for_each(|node| group.block_peer(&Cluster::name(node), true));
+    }
+    groups[dead].shutdown().await;
+    for group in &groups {
+        (0..3).for_each(|node| group.block_peer(&Cluster::name(node), false));
+    }
+    admin::remove(&cluster.address(asked).to_string(), &cluster.tls(asked), &name).await.unwrap();
+    status(&groups[asked], "it is removed", |status| status.members.iter().all(|member| member.name != name)).await;
+    stop_all(&groups).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopped_node_returns_and_leadership_is_transferred() {
     let cluster = Cluster::new(3);
     let mut groups = cluster.start_all().await;
