@@ -16,7 +16,7 @@ use crate::config::{Config, LogFormat};
 const QUIET: [&str; 2] = ["sspi=warn", "picky_krb=warn"];
 
 /// Warnings and errors of libraries that tell an operator nothing: their target, and the texts that identify them.
-const NOISE: [(&str, &[&str]); 6] = [
+const NOISE: &[(&str, &[&str])] = &[
     // A new group's first entry is written in term 0, and its first leader, elected in term 1, ignores that the write has
     // ended.
     ("openraft::core::raft_core", &["msg sent by vote: <T0-", "(LocalIO Notification)"]),
@@ -25,6 +25,11 @@ const NOISE: [(&str, &[&str]); 6] = [
     ("openraft::core::heartbeat::worker", &["failed to send a heartbeat"]),
     ("openraft::replication", &["recv RPCError"]),
     ("openraft::engine::handler::replication_handler", &["update progress error"]),
+    // Calls that are under way when the consensus stops. If it has failed, other lines have the cause.
+    ("openraft::raft::raft_inner", &["error: raft stopped"]),
+    ("openraft::raft::raft_inner", &["failed to receive from RaftCore"]),
+    ("openraft::raft::stream_append", &["RaftCore stopped: raft stopped"]),
+    ("openraft::core::heartbeat::worker", &["to RaftCore; when:"]),
     // The answer by which the bus recognises a broker that is recent enough.
     ("lapin::channel", &["invalid arg 'x-dead-letter-strategy' for queue 'amq.gen-"]),
 ];
@@ -66,6 +71,12 @@ fn is_noise(target: &str, fields: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn stop_of_the_consensus_is_left_out_but_its_failure_is_not() {
+        assert!(is_noise("openraft::raft::raft_inner", "recv_msg: error: raft stopped"));
+        assert!(!is_noise("openraft::raft::raft_inner", "recv_msg: error: panicked"));
+    }
 
     #[test]
     fn only_the_warning_about_the_first_term_is_left_out() {
