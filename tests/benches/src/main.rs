@@ -32,7 +32,8 @@ struct Arguments {
     data_root: Option<PathBuf>,
     /// Measurements to run: limits, latency, throughput, rules, storms, criteria, chat, timers, idle, cli, workflows,
     /// python, sensors, api, history. Everything of a single box if none is named.
-    /// After the word `cluster`: latency, backlog, workflows, failover, ticks, sensors, with three nodes (needs root).
+    /// After the word `cluster`: latency, backlog, workflows, failover, ticks, sensors, with three nodes; scale, with 3,
+    /// 9 and 24 (all need root).
     /// After the word `fill`: the data directory of a stopped node, and a number. It gets so many copies of its
     /// executions.
     measurements: Vec<String>,

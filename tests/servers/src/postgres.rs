@@ -81,12 +81,7 @@ impl Postgres {
         let mut command = self.program("postgres")?;
         let listen = if self.bind == "127.0.0.1" { "127.0.0.1".to_owned() } else { format!("127.0.0.1,{}", self.bind) };
         command.arg("-D").arg(self.data()).arg("-p").arg(self.port.to_string());
-        command.arg("-h").arg(listen).arg("-k").arg("").args([
-            "-c",
-            "shared_buffers=32MB",
-            "-c",
-            "max_connections=100",
-        ]);
+        command.arg("-h").arg(listen).arg("-k").arg("").args(["-c", "shared_buffers=32MB"]);
         let mut ready = self.program("pg_isready")?;
         ready.args(["-q", "-h", "127.0.0.1", "-p"]).arg(self.port.to_string());
         self.process.start(&mut command, START, || Ok(ready.status()?.success()))
@@ -94,13 +89,18 @@ impl Postgres {
 
     /// Runs SQL in the database `squall`.
     pub fn execute(&self, sql: &str) -> Result<()> {
+        self.query(sql).map(drop)
+    }
+
+    /// Like [`execute`](Self::execute), but returns the rows: one on each line, with `|` between the columns.
+    pub fn query(&self, sql: &str) -> Result<String> {
         let mut psql = self.program("psql")?;
-        psql.args(["-X", "-h", "127.0.0.1", "-U", "squall", "-c", sql, "-p"]).arg(self.port.to_string());
+        psql.args(["-XAt", "-h", "127.0.0.1", "-U", "squall", "-c", sql, "-p"]).arg(self.port.to_string());
         let done = psql.output()?;
         if !done.status.success() {
             bail!("psql: {}", String::from_utf8_lossy(&done.stderr));
         }
-        Ok(())
+        Ok(String::from_utf8_lossy(&done.stdout).into_owned())
     }
 
     /// Shuts down in "fast" mode: ends sessions and writes everything.

@@ -1,9 +1,10 @@
-//! Measurements of a cluster of three nodes with real servers, in network namespaces of this machine (needs root).
+//! Measurements of clusters with real servers, in network namespaces of this machine (needs root).
 
 mod executions;
 mod failover;
 mod packs;
 mod rolling;
+mod scale;
 mod sensors;
 mod ticks;
 
@@ -15,8 +16,8 @@ use e2e::Api;
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 
 /// Measurements that `cluster` runs by default.
-pub const ALL: [&str; 9] =
-    ["latency", "backlog", "fairness", "workflows", "packs", "failover", "ticks", "sensors", "rolling"];
+pub const ALL: [&str; 11] =
+    ["latency", "backlog", "fairness", "workflows", "packs", "failover", "ticks", "sensors", "rolling", "purge", "scale"];
 
 /// Reads a number from the environment, for shorter or longer runs.
 fn number(name: &str, default: usize) -> usize {
@@ -35,11 +36,19 @@ pub async fn run(bin_dir: &Path, names: &[String]) -> Result<()> {
                 crate::measure::fairness::run(&admins(&lab).await, &packs).await?;
             }
             "workflows" => executions::workflows(bin_dir).await?,
+            "purge" => {
+                let packs = tempfile::tempdir()?;
+                crate::packs::write_flows(packs.path())?;
+                let config = format!("packs_dirs = [\"{}\"]", packs.path().display());
+                let lab = lab(bin_dir, 1, &[("content", &config)]).await?;
+                crate::measure::purge::run(&admins(&lab).await).await?;
+            }
             "packs" => packs::run(&mut lab(bin_dir, 1, &[]).await?).await?,
             "failover" => failover::run(&mut lab(bin_dir, 1, &[]).await?).await?,
             "ticks" => ticks::run(&mut lab(bin_dir, 1, &[]).await?).await?,
             "sensors" => sensors::run(&mut lab(bin_dir, 1, &[]).await?).await?,
             "rolling" => rolling::run(&mut lab(bin_dir, 1, &[("node", "stop_delay = \"1s\"")]).await?).await?,
+            "scale" => scale::run(bin_dir).await?,
             other => bail!("unknown measurement {other}: known are {}", ALL.join(", ")),
         }
     }
