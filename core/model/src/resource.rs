@@ -101,6 +101,9 @@ pub struct Index {
     pub only_values: bool,
     /// The values of `fields` never change in a document, so updates needn't write them.
     pub constant: bool,
+    /// Many documents lack the first field, and no frequent query looks for those. MongoDB leaves them out of the index,
+    /// as SQLite does for any index without `with_absent`.
+    pub sparse: bool,
 }
 
 impl Index {
@@ -115,6 +118,12 @@ impl Index {
     #[must_use]
     pub const fn constant(self) -> Self {
         Self { constant: true, ..self }
+    }
+
+    /// Declares that documents that lack the first field needn't be in the index.
+    #[must_use]
+    pub const fn sparse(self) -> Self {
+        Self { sparse: true, ..self }
     }
 }
 
@@ -194,7 +203,15 @@ impl<T> std::ops::Deref for Versioned<T> {
 
 /// Declares an index that is not unique.
 pub const fn index(fields: &'static [&'static str]) -> Index {
-    Index { fields, covered: &[], unique: false, with_absent: false, only_values: false, constant: false }
+    Index {
+        fields,
+        covered: &[],
+        unique: false,
+        with_absent: false,
+        only_values: false,
+        constant: false,
+        sparse: false,
+    }
 }
 
 /// Like [`index`], but also finds documents that lack the first field.

@@ -206,10 +206,10 @@ resource!(TriggerInstance: "trigger_instances", |instance| {
 }, [
     index(&["occurrence_time"]).constant(),
     index(&["trigger", "occurrence_time"]).constant(),
-    index(&["check_at"]),
-    index(&["trace"]).constant(),
-    index(&["trace_start"]).constant(),
-    index(&["trace_tag"]).constant(),
+    index(&["check_at"]).sparse(),
+    index(&["trace"]).constant().sparse(),
+    index(&["trace_start"]).constant().sparse(),
+    index(&["trace_tag"]).constant().sparse(),
 ]);
 
 #[cfg(test)]

@@ -28,8 +28,8 @@ const UPLOADS_PER_PAGE: i64 = 5_000;
 const MAX_READ_ATTEMPTS: u32 = 5;
 const INITIAL_BACKOFF: Duration = Duration::from_millis(20);
 
-const HEADERS: &str = "squall_blobs";
-const CHUNKS: &str = "squall_blob_chunks";
+pub(crate) const HEADERS: &str = "squall_blobs";
+pub(crate) const CHUNKS: &str = "squall_blob_chunks";
 
 /// Inserts a document. It can be repeated because the document's id is fixed.
 async fn insert(inner: &Inner, collection: &str, fields: Fields) -> Result<()> {

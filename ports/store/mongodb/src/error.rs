@@ -25,11 +25,11 @@ impl OpenError {
 
 pub(crate) const DUPLICATE_KEY: i32 = 11_000;
 pub(crate) const WRITE_CONFLICT: i32 = 112;
-/// Server codes for a change of primary, a shutdown, exceeded time limits, snapshots that are gone, and sessions that
-/// another node has ended.
+/// Server codes for a change of primary, a shutdown, exceeded time limits, snapshots that are gone, sessions that
+/// another node has ended, indexes that it has dropped, and documents that have moved to another shard.
 const TRANSIENT_CODES: &[i32] = &[
-    6, 7, 43, 50, 64, 89, 91, 112, 133, 134, 136, 189, 202, 211, 239, 244, 246, 251, 262, 290, 317, 358, 9001, 10107,
-    11600, 11601, 11602, 13388, 13435, 13436,
+    6, 7, 43, 50, 64, 89, 91, 112, 133, 134, 136, 150, 175, 187, 189, 202, 211, 239, 244, 246, 249, 250, 251, 262, 272,
+    290, 317, 358, 9001, 10107, 11600, 11601, 11602, 13388, 13435, 13436,
 ];
 /// Server codes for a full disk (OutOfDiskSpace) and an exceeded quota.
 const DISK_FULL_CODES: &[i32] = &[14031, 12501];

@@ -7,6 +7,7 @@
 //!   (`commit`). All writes are journaled and confirmed by a majority; reads return only what a majority has.
 //! * After a change of primary, a lost connection or a write conflict, operations are retried until the deadline. The
 //!   marker shows whether an earlier attempt took effect; where it can't, the result is `Unavailable`.
+//! * The server is a replica set, or a sharded cluster (`sharding`).
 //!
 //! Collections are named `<prefix>.<collection>`, so several clusters can share a database.
 
@@ -17,6 +18,7 @@ mod error;
 mod options;
 mod queries;
 mod schema;
+mod sharding;
 mod store;
 
 pub use error::OpenError;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use model::{Collection, Secret};
+use model::{AuditEntry, Collection, Execution, OutputChunk, Resource, RuleEnforcement, Secret, TriggerInstance};
 use mongodb::options::{
     Acknowledgment, ClientOptions, Credential, ReadConcern, SelectionCriteria, Tls, TlsOptions, WriteConcern,
 };
@@ -38,6 +38,9 @@ pub struct MongoOptions {
     /// Longest time that a call may take, including retries, before it fails as `Unavailable`.
     pub deadline: Duration,
     pub collections: Vec<&'static Collection>,
+    /// The collections that grow with the work. A sharded cluster spreads them over its shards, and then can't enforce
+    /// their unique keys: those must follow from the id, as the liveaction of an execution does.
+    pub history: Vec<&'static Collection>,
 }
 
 impl MongoOptions {
@@ -53,6 +56,13 @@ impl MongoOptions {
             prefix: "squall".to_owned(),
             deadline: Duration::from_secs(20),
             collections: model::COLLECTIONS.to_vec(),
+            history: vec![
+                Execution::COLLECTION,
+                OutputChunk::COLLECTION,
+                TriggerInstance::COLLECTION,
+                RuleEnforcement::COLLECTION,
+                AuditEntry::COLLECTION,
+            ],
         }
     }
 

@@ -12,6 +12,7 @@ use store::keys::{check_query, kind_of};
 use store::{Histogram, Order, Query, Result, StepCount};
 
 use crate::documents::{column, filter, sort_fields, stored_id};
+use crate::sharding::{self, Topology};
 use crate::store::{Inner, retry_read};
 
 type Stored = mongodb::Collection<Fields>;
@@ -27,6 +28,14 @@ fn snapshots(inner: &Inner, collection: &Collection) -> Result<Stored> {
     Ok(inner.database.collection_with_options(stored.name(), options))
 }
 
+async fn snapshot_session(inner: &Inner, stored: &Stored) -> Result<ClientSession, Error> {
+    let mut session = inner.client.start_session().snapshot(true).await?;
+    if inner.topology == Topology::Sharded {
+        sharding::catch_up(&mut session, stored).await?;
+    }
+    Ok(session)
+}
+
 /// Returns the documents that a query finds, or only these fields of them.
 pub(crate) async fn rows(
     inner: &Inner,
@@ -37,7 +46,7 @@ pub(crate) async fn rows(
     let stored = snapshots(inner, collection)?;
     let plan = Plan { only, max_bytes: query.max_bytes.unwrap_or(usize::MAX), ..Plan::new(collection, query)? };
     retry_read!(inner, {
-        let mut session = inner.client.start_session().snapshot(true).await?;
+        let mut session = snapshot_session(inner, &stored).await?;
         plan.run(&stored, &mut session).await?
     })
 }
@@ -249,7 +258,7 @@ pub(crate) async fn count(inner: &Inner, collection: &Collection, query: &Query,
     }
     let filter = filter(query);
     retry_read!(inner, {
-        let mut session = inner.client.start_session().snapshot(true).await?;
+        let mut session = snapshot_session(inner, &stored).await?;
         let mut count = stored.count_documents(filter.clone());
         if filter.is_empty() {
             // Counts the entries of the index instead of reading the documents.
@@ -287,7 +296,7 @@ pub(crate) async fn distinct(
         doc! {"$limit": i64::try_from(limit).unwrap_or(i64::MAX)},
     ];
     let found: Vec<Fields> = retry_read!(inner, {
-        let mut session = inner.client.start_session().snapshot(true).await?;
+        let mut session = snapshot_session(inner, &stored).await?;
         let mut cursor = stored.aggregate(pipeline.clone()).session(&mut session).await?;
         cursor.stream(&mut session).try_collect().await?
     })?;
@@ -314,7 +323,7 @@ pub(crate) async fn histogram(
         doc! {"$sort": {"_id": 1}},
     ];
     let found: Vec<Fields> = retry_read!(inner, {
-        let mut session = inner.client.start_session().snapshot(true).await?;
+        let mut session = snapshot_session(inner, &stored).await?;
         let mut cursor = stored.aggregate(pipeline.clone()).session(&mut session).await?;
         cursor.stream(&mut session).try_collect().await?
     })?;

@@ -11,13 +11,20 @@ use mongodb::options::{CommitQuorum, IndexOptions};
 use mongodb::{Database, IndexModel};
 use tokio::time::timeout;
 
+use crate::blobs::{CHUNKS, HEADERS};
 use crate::commit::FENCES;
 use crate::error::{OpenError, code, is_unsupported_version, unavailable};
+use crate::sharding::{self, Topology};
+use crate::store::Inner;
 
+/// Name of the index that every collection has for its ids.
+pub(crate) const ID_INDEX: &str = "_id_";
 /// Version of the stored format; a newer one is rejected.
 const SCHEMA_VERSION: i64 = 1;
 /// Oldest wire version with snapshot reads: MongoDB 5.0.
 const MIN_WIRE_VERSION: i32 = 13;
+/// Oldest wire version of a sharded cluster: MongoDB 7.0.
+const MIN_SHARDED_WIRE_VERSION: i32 = 21;
 /// Number of collections that are prepared at a time.
 const CONCURRENT_COLLECTIONS: usize = 16;
 /// Time after which the log says that an index is being built.
@@ -29,12 +36,18 @@ const NAMESPACE_EXISTS: i32 = 48;
 /// Server code IndexNotFound.
 const INDEX_NOT_FOUND: i32 = 27;
 
+/// Returns the name of an index. Earlier releases don't start if one of their names has another definition.
 pub(crate) fn index_name(index: &Index) -> String {
-    format!("{}_{}", if index.unique { "u" } else { "i" }, [index.fields, index.covered].concat().join("_"))
+    let kind = match index {
+        Index { unique: true, .. } => "u",
+        Index { sparse: true, .. } => "p",
+        _ => "i",
+    };
+    format!("{kind}_{}", [index.fields, index.covered].concat().join("_"))
 }
 
-/// Builds an index. Unique indexes cover only documents that have all their fields; others end with the id, which sorts
-/// equal keys.
+/// Builds an index. Unique indexes cover only documents that have all their fields, and sparse ones those that have the
+/// first. Indexes that aren't unique end with the id, which sorts equal keys.
 fn index_model(index: &Index) -> IndexModel {
     let mut keys = Fields::new();
     let mut present = Fields::new();
@@ -48,6 +61,7 @@ fn index_model(index: &Index) -> IndexModel {
         options.unique = Some(true);
         options.partial_filter_expression = Some(present);
     } else {
+        options.partial_filter_expression = index.sparse.then(|| present.into_iter().take(1).collect());
         keys.insert("_id", 1);
         keys.extend(index.covered.iter().map(|field| (format!("k_{field}"), Bson::Int32(1))));
     }
@@ -55,7 +69,7 @@ fn index_model(index: &Index) -> IndexModel {
 }
 
 /// Checks that this release can use the server and the database.
-pub(crate) async fn check(database: &Database, prefix: &str) -> Result<(), OpenError> {
+pub(crate) async fn check(database: &Database, prefix: &str) -> Result<Topology, OpenError> {
     let too_old = |found: String| {
         OpenError::Unusable(format!("the server is too old, MongoDB 5.0 or later is required: {found}"))
     };
@@ -69,36 +83,53 @@ pub(crate) async fn check(database: &Database, prefix: &str) -> Result<(), OpenE
         let build = database.run_command(doc! {"buildInfo": 1}).await.map_err(|error| unavailable(&error))?;
         return Err(too_old(format!("this is {}", build.get_str("version").unwrap_or("an older one"))));
     }
-    // A standalone server has neither transactions nor majority writes.
-    if !hello.contains_key("setName") {
-        return Err(OpenError::Unusable("the server isn't a member of a replica set".to_owned()));
-    }
-    check_format(database, prefix).await
+    let topology = if hello.get_str("msg").is_ok_and(|kind| kind == "isdbgrid") {
+        if hello.get_i32("maxWireVersion").is_ok_and(|version| version < MIN_SHARDED_WIRE_VERSION) {
+            return Err(OpenError::Unusable("a sharded cluster requires MongoDB 7.0 or later".to_owned()));
+        }
+        Topology::Sharded
+    } else if hello.contains_key("setName") {
+        Topology::ReplicaSet
+    } else {
+        // A standalone server has neither transactions nor majority writes.
+        return Err(OpenError::Unusable("the server isn't a member of a replica set, nor a mongos".to_owned()));
+    };
+    check_format(database, prefix).await?;
+    Ok(topology)
 }
 
 /// Creates missing collections and indexes. Several nodes may do so at the same time.
-pub(crate) async fn prepare(
-    database: &Database,
-    prefix: &str,
-    collections: &[&'static Collection],
-) -> Result<(), OpenError> {
-    ensure_collection(database, &format!("{prefix}.{FENCES}")).await?;
+pub(crate) async fn prepare(inner: &Inner, collections: &[&'static Collection]) -> Result<(), OpenError> {
+    ensure_collection(&inner.database, &inner.full(FENCES)).await?;
     // Each step waits for a majority, also if it changes nothing. One after the other, they take long on a busy server.
     let declared = stream::iter(collections.iter().copied().map(Ok));
-    declared.try_for_each_concurrent(CONCURRENT_COLLECTIONS, |one| prepare_collection(database, prefix, one)).await?;
-    let by = |keys| vec![IndexModel::builder().keys(keys).build()];
-    build_indexes(database, &format!("{prefix}.squall_blob_chunks"), by(doc! {"upload": 1, "seq": 1})).await?;
-    // Used to find interrupted uploads.
-    build_indexes(database, &format!("{prefix}.squall_blobs"), by(doc! {"upload": 1})).await
+    declared.try_for_each_concurrent(CONCURRENT_COLLECTIONS, |one| prepare_collection(inner, one)).await?;
+    prepare_blobs(inner, CHUNKS, doc! {"upload": 1, "seq": 1}, "upload").await?;
+    // The index finds interrupted uploads.
+    prepare_blobs(inner, HEADERS, doc! {"upload": 1}, "_id").await
 }
 
-async fn prepare_collection(database: &Database, prefix: &str, collection: &Collection) -> Result<(), OpenError> {
-    let full = format!("{prefix}.{}", collection.name);
+async fn prepare_collection(inner: &Inner, collection: &Collection) -> Result<(), OpenError> {
+    let (database, full, is_sharded) = (&inner.database, inner.full(collection.name), inner.is_sharded(collection));
     ensure_collection(database, &full).await?;
-    if !collection.indexes.is_empty() {
-        build_indexes(database, &full, collection.indexes.iter().map(index_model).collect()).await?;
+    let indexes: Vec<_> =
+        collection.indexes.iter().map(|index| Index { unique: index.unique && !is_sharded, ..*index }).collect();
+    if !indexes.is_empty() {
+        build_indexes(database, &full, indexes.iter().map(index_model).collect()).await?;
     }
-    drop_undeclared(database, &full, collection.indexes).await
+    drop_undeclared(database, &full, &indexes, is_sharded).await?;
+    if is_sharded { shard(database, &full, "_id").await } else { Ok(()) }
+}
+
+async fn prepare_blobs(inner: &Inner, name: &str, index: Fields, shard_key: &str) -> Result<(), OpenError> {
+    let (database, full) = (&inner.database, inner.full(name));
+    build_indexes(database, &full, vec![IndexModel::builder().keys(index).build()]).await?;
+    if inner.topology == Topology::Sharded { shard(database, &full, shard_key).await } else { Ok(()) }
+}
+
+async fn shard(database: &Database, full: &str, field: &str) -> Result<(), OpenError> {
+    build_indexes(database, full, vec![sharding::key_index(field)]).await?;
+    sharding::shard(database, full, field).await
 }
 
 /// Builds the indexes that don't exist. A member of the replica set that is down doesn't hold it up.
@@ -132,12 +163,21 @@ async fn ensure_collection(database: &Database, full: &str) -> Result<(), OpenEr
 }
 
 /// Drops indexes that this version doesn't declare: they would only cost time. Nodes of an earlier version make theirs
-/// again when they start. Unique ones stay as long as such nodes may need them.
-async fn drop_undeclared(database: &Database, full: &str, declared: &[Index]) -> Result<(), OpenError> {
+/// again when they start. Unique ones stay as long as such nodes may need them, which they can't on a sharded cluster.
+async fn drop_undeclared(
+    database: &Database,
+    full: &str,
+    declared: &[Index],
+    is_sharded: bool,
+) -> Result<(), OpenError> {
     let stored = database.collection::<Fields>(full);
     let names = stored.list_index_names().await.map_err(|error| unavailable(&error))?;
     let declared: Vec<String> = declared.iter().map(index_name).collect();
-    for name in names.into_iter().filter(|name| name.starts_with("i_") && !declared.contains(name)) {
+    for name in names {
+        let is_ours = name.starts_with("i_") || name.starts_with("p_") || (is_sharded && name.starts_with("u_"));
+        if !is_ours || declared.contains(&name) {
+            continue;
+        }
         match stored.drop_index(name).await {
             Ok(()) => {}
             // Another node was faster.

@@ -8,15 +8,17 @@ use async_trait::async_trait;
 use futures::TryStreamExt;
 use model::{Backoff, Collection, Id, Key};
 use mongodb::bson::{Document as Fields, doc};
+use mongodb::options::ReadConcern;
 use mongodb::{Client, Database};
 use store::{Batch, Document, Fence, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::commit::{Committer, FENCES, LastCheck};
+use crate::commit::{Committer, FENCES, LastCheck, idle_transactions};
 use crate::documents::{document, object_id, revision_of, stored_id};
 use crate::error::{OpenError, OperationError, classify, unavailable};
 use crate::options::{MongoOptions, invalid_uri, majority};
+use crate::sharding::{self, Topology};
 use crate::{blobs, queries, schema};
 
 /// Timeout for creating collections and indexes. An index of a large collection takes minutes, and a build that is
@@ -35,10 +37,12 @@ pub(crate) struct Inner {
     pub(crate) prefix: String,
     pub(crate) deadline: Duration,
     pub(crate) last_check: LastCheck,
+    pub(crate) topology: Topology,
+    history: Vec<&'static Collection>,
     known: HashMap<&'static str, &'static Collection>,
 }
 
-/// Store on a MongoDB replica set; see the [crate].
+/// Store on a MongoDB replica set or sharded cluster; see the [crate].
 pub struct MongoStore {
     pub(crate) inner: std::sync::Arc<Inner>,
     committer: Committer,
@@ -122,6 +126,14 @@ impl Inner {
         Ok(self.database.collection(&self.full(collection.name)))
     }
 
+    pub(crate) fn is_history(&self, collection: &Collection) -> bool {
+        self.history.iter().any(|history| history.name == collection.name)
+    }
+
+    pub(crate) fn is_sharded(&self, collection: &Collection) -> bool {
+        self.topology == Topology::Sharded && self.is_history(collection)
+    }
+
     pub(crate) fn full(&self, name: &str) -> String {
         format!("{}.{name}", self.prefix)
     }
@@ -140,12 +152,18 @@ impl MongoStore {
         let client = Client::with_options(options.client().await?).map_err(|error| invalid_uri(error.to_string()))?;
         let database = client.database(&options.database);
         let late = |_| StoreError::Unavailable("no answer in time".to_owned());
-        timeout(options.deadline * 3, schema::check(&database, &options.prefix)).await.map_err(late)??;
-        let prepared = schema::prepare(&database, &options.prefix, &options.collections);
-        timeout(PREPARE_TIMEOUT, prepared).await.map_err(late)??;
-        let known = options.collections.iter().map(|collection| (collection.name, *collection)).collect();
-        let (prefix, deadline) = (options.prefix, options.deadline);
-        let inner = Inner { client, database, prefix, deadline, last_check: LastCheck::default(), known };
+        let checked = schema::check(&database, &options.prefix);
+        let topology = timeout(options.deadline * 3, checked).await.map_err(late)??;
+        let MongoOptions { prefix, deadline, collections, history, .. } = options;
+        let known = collections.iter().map(|collection| (collection.name, *collection)).collect();
+        let inner =
+            Inner { client, database, prefix, deadline, last_check: LastCheck::default(), topology, history, known };
+        if topology == Topology::Sharded {
+            // Without this right, the transaction of a lost node would block others for a minute.
+            let listed = timeout(deadline, idle_transactions(&inner, Duration::MAX)).await.map_err(late)?;
+            listed.map_err(|error| sharding::needs_role("clusterMonitor", &error))?;
+        }
+        timeout(PREPARE_TIMEOUT, schema::prepare(&inner, &collections)).await.map_err(late)??;
         let inner = std::sync::Arc::new(inner);
         let cleanup_inner = inner.clone();
         let cleanup = tokio::spawn(async move {
@@ -172,7 +190,13 @@ impl Store for MongoStore {
 
     async fn get(&self, collection: &'static Collection, id: Id) -> Result<Option<Document>> {
         let stored = self.inner.collection(collection)?;
-        let found = retry_read!(self.inner, stored.find_one(doc! {"_id": object_id(id)}).await?)?;
+        let concern = match self.inner.topology {
+            Topology::ReplicaSet => ReadConcern::majority(),
+            // A majority read doesn't wait for a transaction that another shard has committed already.
+            Topology::Sharded => ReadConcern::linearizable(),
+        };
+        let find = || stored.find_one(doc! {"_id": object_id(id)}).read_concern(concern.clone());
+        let found = retry_read!(self.inner, find().await?)?;
         found.as_ref().map(document).transpose()
     }
 
@@ -256,14 +280,20 @@ impl Store for MongoStore {
         }
     }
 
-    /// Makes a write that a majority must confirm.
+    /// Makes a write that a majority must confirm, on each shard.
     async fn health_check(&self) -> Result<()> {
         let health = self.inner.internal_collection("squall_health");
         let touch = health
             .update_one(doc! {"_id": "health"}, doc! {"$inc": {"n": 1_i64}})
             .upsert(true)
             .write_concern(majority(HEALTH_CHECK_TIMEOUT));
-        match timeout(HEALTH_CHECK_TIMEOUT, async { touch.await }).await {
+        let shards = async {
+            match self.inner.history.first().filter(|history| self.inner.is_sharded(history)) {
+                Some(history) => sharding::check_shards(&self.inner.internal_collection(history.name)).await,
+                None => Ok(()),
+            }
+        };
+        match timeout(HEALTH_CHECK_TIMEOUT, futures::future::try_join(touch.into_future(), shards)).await {
             Ok(Err(error)) if !matches!(classify(&error), OperationError::Duplicate(_)) => Err(unavailable(&error)),
             // If another node created the document at the same time, writes work too.
             Ok(_) => Ok(()),

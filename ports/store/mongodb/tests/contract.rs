@@ -10,8 +10,11 @@ use model::Collection;
 use parking_lot::Mutex;
 use servers::shared;
 use store::Store;
-use store::contract::{COLLECTIONS, Factory};
+use store::contract::{COLLECTIONS, DOCS, Factory, NOTES};
 use store_mongodb::{MongoOptions, MongoStore};
+
+/// Stores of the tests that depend on unique keys, which a sharded collection can't have.
+const WITH_UNIQUE_KEYS: &str = "ignore unique sparse freed atomic within reopen one slots neighbours grouped-keys random random-at-once random-queries";
 
 /// Stores in a database of this test's own, which is dropped at the end.
 struct Mongo {
@@ -30,6 +33,10 @@ impl Mongo {
         options.database.clone_from(&self.database);
         options.prefix = name.to_owned();
         options.collections = collections.to_vec();
+        if collections == COLLECTIONS {
+            let has_unique_keys = WITH_UNIQUE_KEYS.split(' ').any(|listed| listed == name);
+            options.history = if has_unique_keys { vec![NOTES] } else { vec![DOCS, NOTES] };
+        }
         options.deadline = Duration::from_secs(30);
         let store = Arc::new(common::open_when_available(options).await);
         self.open.lock().insert(name.to_owned(), Arc::clone(&store));

@@ -304,6 +304,29 @@ async fn queries_read_snapshots() {
     database.drop().await.unwrap();
 }
 
+/// The test's runtime has one thread, so all batches wait before the first one is sent.
+#[tokio::test]
+async fn waiting_batches_share_one_commit() {
+    let Some(uri) = shared::address(shared::MONGODB) else { return };
+    let mut options = MongoOptions::new(&uri);
+    options.database = format!("squall_test_{:016x}", rand::random::<u64>());
+    options.collections = COLLECTIONS.to_vec();
+    let store = open_when_available(options.clone()).await;
+    let database = mongodb::Client::with_uri_str(&uri).await.unwrap().database(&options.database);
+    let stored = database.collection::<mongodb::bson::Document>(&format!("squall.{}", DOCS.name));
+    let mut commits = Vec::new();
+    // Other tests abort transactions on the shared server, after which each batch is committed alone.
+    while !commits.contains(&1) {
+        assert!(commits.len() < 10, "{commits:?}");
+        let pairs = (0..10).map(|n| store.commit(batch([n, n + 10].map(|n| insert(id(n), "1", vec![])))));
+        futures::future::try_join_all(pairs).await.unwrap();
+        commits.push(stored.distinct("w", doc! {}).await.unwrap().len());
+        stored.delete_many(doc! {}).await.unwrap();
+    }
+    store.close().await;
+    database.drop().await.unwrap();
+}
+
 #[tokio::test]
 async fn blob_without_a_chunk_is_corrupt() {
     let Some(uri) = shared::address(shared::MONGODB) else { return };

@@ -189,6 +189,25 @@ pub async fn grouped_writes_have_their_own_outcomes(factory: &impl Factory) {
     }
 }
 
+pub async fn grouped_batches_keep_their_order(factory: &impl Factory) {
+    let store = factory.open("grouped-keys").await;
+    let named = |n: u64, name: u64| insert(id(n), "x", vec![("name", text(&name.to_string()))]);
+    store.commit(batch((0..10).map(|n| named(n, n)))).await.unwrap();
+    // All are sent at once, so that they share transactions if the adapter groups commits.
+    let too_early = (0..10).map(|n| store.commit(batch([named(n + 10, n), delete(id(n), None)])));
+    for outcome in join_all(too_early).await {
+        assert!(matches!(outcome, Err(StoreError::Duplicate { .. })), "{outcome:?}");
+    }
+    let freed = (0..10).map(|n| store.commit(batch([delete(id(n), None), named(n + 10, n)])));
+    for outcome in join_all(freed).await {
+        assert_eq!(outcome, Ok(vec![WriteOutcome::Deleted, WriteOutcome::Inserted]));
+    }
+    let unrelated = (10..20).map(|n| store.commit(batch([update(id(n), 1, "y", vec![]), named(n + 10, n)])));
+    for outcome in join_all(unrelated).await {
+        assert_eq!(outcome, Ok(vec![WriteOutcome::Updated { rev: 2 }, WriteOutcome::Inserted]));
+    }
+}
+
 pub async fn many_readers(factory: &impl Factory) {
     let store = factory.open("readers").await;
     super::queries::fill(&*store).await;

@@ -1,9 +1,10 @@
 //! Group commit: batches that wait share a transaction; if it is rejected, each is committed alone.
 //!
-//! Batches under one fence all write the fence's document, so they have to wait for each other. Single writes without a
-//! fence wait a moment by choice: each operation costs every member of the replica set more than its document does.
+//! Batches under one fence all write the fence's document, so they have to wait for each other. Small batches without a
+//! fence wait a moment by choice: each request costs every member of the replica set more than its documents do.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -11,16 +12,17 @@ use parking_lot::Mutex;
 use store::{Batch, Result, StoreError, WriteOutcome};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
+use tokio_util::task::TaskTracker;
 
 use super::stale_transactions::with_stale_transactions_aborted;
-use super::{single, transaction};
+use super::{merged, single, transaction};
 use crate::store::Inner;
 
 /// Limits of one transaction, unless a single batch is larger.
 const MAX_GROUP_BATCHES: usize = 256;
 const MAX_GROUP_WRITES: usize = 2_000;
 const MAX_GROUP_BYTES: usize = 8 << 20;
-/// Longest time that a single write waits for the one before it, which may be blocked.
+/// Longest time that a group without a fence waits for the one before it, which may be blocked.
 const MAX_WAIT: Duration = Duration::from_millis(50);
 
 pub(super) type Outcome = Result<Vec<WriteOutcome>>;
@@ -32,43 +34,58 @@ struct QueuedBatch {
     reply: oneshot::Sender<Outcome>,
 }
 
-/// Batches that wait under the fences of one name, or single writes without a fence.
+/// Batches that wait under the fences of one name, or without a fence.
 #[derive(Debug, Default)]
-pub(super) struct BatchQueue {
-    waiting: Mutex<VecDeque<QueuedBatch>>,
-    /// Held during a transaction.
-    turn: tokio::sync::Mutex<()>,
+pub(super) struct BatchQueue(Mutex<QueueState>);
+
+#[derive(Debug, Default)]
+struct QueueState {
+    waiting: VecDeque<QueuedBatch>,
+    /// A task takes groups from the queue until it is empty.
+    is_served: bool,
 }
 
 impl BatchQueue {
-    /// Adds a batch, whose documents have this size. One of the methods that commit must be called once for each.
-    pub(super) fn push(&self, batch: Batch, bytes: usize) -> oneshot::Receiver<Outcome> {
+    /// Adds a batch, whose documents have this size. One of the `tasks` commits it.
+    pub(super) fn push(
+        self: Arc<Self>,
+        inner: Arc<Inner>,
+        tasks: &TaskTracker,
+        batch: Batch,
+        bytes: usize,
+    ) -> oneshot::Receiver<Outcome> {
         let (reply, outcome) = oneshot::channel();
-        self.waiting.lock().push_back(QueuedBatch { batch, bytes, reply });
+        let was_served = {
+            let mut state = self.0.lock();
+            state.waiting.push_back(QueuedBatch { batch, bytes, reply });
+            std::mem::replace(&mut state.is_served, true)
+        };
+        if !was_served {
+            tasks.spawn(self.serve(inner, tasks.clone()));
+        }
         outcome
     }
 
-    /// Commits the first waiting batches under a fence, unless earlier calls have committed all.
-    pub(super) async fn commit_fenced(&self, inner: &Inner) {
-        let _turn = self.turn.lock().await;
-        let group = self.next_group();
-        if !group.is_empty() {
-            with_stale_transactions_aborted(inner, commit_fenced(inner, group)).await;
+    async fn serve(self: Arc<Self>, inner: Arc<Inner>, tasks: TaskTracker) {
+        while let Some(group) = self.next_group() {
+            let inner = inner.clone();
+            // If a commit's task fails, its callers learn that from their channels.
+            if group[0].batch.fence.is_some() {
+                let commit = async move { with_stale_transactions_aborted(&inner, commit_fenced(&inner, group)).await };
+                let _ = tasks.spawn(commit).await;
+            } else {
+                let commit =
+                    async move { with_stale_transactions_aborted(&inner, commit_unfenced(&inner, group)).await };
+                let _ = timeout(MAX_WAIT, tasks.spawn(commit)).await;
+            }
         }
     }
 
-    /// Commits the first waiting single writes, unless earlier calls have committed all.
-    pub(super) async fn commit_singles(&self, inner: &Inner) {
-        let _turn = timeout(MAX_WAIT, self.turn.lock()).await;
-        let group = self.next_group();
-        if !group.is_empty() {
-            with_stale_transactions_aborted(inner, commit_singles(inner, group)).await;
-        }
-    }
-
-    /// Takes batches under one fence from the queue, without those whose callers have stopped waiting.
-    fn next_group(&self) -> Vec<QueuedBatch> {
-        let mut waiting = self.waiting.lock();
+    /// Takes batches under one fence from the queue, without those whose callers have stopped waiting. After `None`, the
+    /// caller no longer serves the queue.
+    fn next_group(&self) -> Option<Vec<QueuedBatch>> {
+        let mut state = self.0.lock();
+        let waiting = &mut state.waiting;
         waiting.retain(|queued| !queued.reply.is_closed());
         let mut group: Vec<QueuedBatch> = Vec::new();
         let (mut writes, mut bytes) = (0, 0);
@@ -81,29 +98,19 @@ impl BatchQueue {
             }
             group.extend(waiting.pop_front());
         }
-        group
+        state.is_served = !group.is_empty();
+        state.is_served.then_some(group)
     }
 }
 
 async fn commit_fenced(inner: &Inner, group: Vec<QueuedBatch>) {
     if group.len() > 1 {
         let batches: Vec<&Batch> = group.iter().map(|queued| &queued.batch).collect();
-        match transaction::commit_all(inner, &batches).await {
-            Ok(all) => {
-                for (queued, outcomes) in group.into_iter().zip(all) {
-                    // The caller may have stopped waiting; the commit stands.
-                    let _ = queued.reply.send(Ok(outcomes));
-                }
-                return;
-            }
-            // It is unknown whether the transaction took effect. If it did, another attempt would report the batches'
-            // own documents as duplicates.
-            Err(error @ (StoreError::Unavailable(_) | StoreError::Full(_))) => {
-                for queued in group {
-                    let _ = queued.reply.send(Err(error.clone()));
-                }
-                return;
-            }
+        let shared = transaction::commit_all(inner, &batches).await;
+        match shared {
+            // After these errors it is unknown whether the transaction took effect. If it did, another attempt would
+            // report the batches' own documents as duplicates.
+            Ok(_) | Err(StoreError::Unavailable(_) | StoreError::Full(_)) => return reply_to_all(group, shared),
             Err(_) => {}
         }
     }
@@ -113,20 +120,35 @@ async fn commit_fenced(inner: &Inner, group: Vec<QueuedBatch>) {
     }
 }
 
-async fn commit_singles(inner: &Inner, mut group: Vec<QueuedBatch>) {
-    // The writes are independent, so those that can share a command may be put side by side.
-    group.sort_by_key(|queued| queued.batch.writes.first().map(transaction::kind));
-    let writes = group.iter_mut().flat_map(|queued| queued.batch.writes.drain(..)).collect();
-    let all = Batch { writes, ..Batch::new() };
-    let shared = if group.len() > 1 { transaction::try_commit(inner, &all).await } else { Ok(None) };
-    let replies = group.into_iter().zip(&all.writes).enumerate().map(async |(at, (queued, write))| {
-        let outcome = match &shared {
-            Ok(Some(outcomes)) => Ok(outcomes[at]),
-            Ok(None) => single::commit(inner, write).await,
-            Err(error) => Err(error.clone()),
-        };
-        // The caller may have stopped waiting; the commit stands.
-        let _ = queued.reply.send(outcome.map(|outcome| vec![outcome]));
+async fn commit_unfenced(inner: &Inner, group: Vec<QueuedBatch>) {
+    let mut written = HashSet::new();
+    let (mut independent, mut alone): (Vec<_>, Vec<_>) = group.into_iter().partition(|queued| {
+        queued.batch.writes.iter().all(|write| written.insert((write.collection().name, write.id())))
     });
-    join_all(replies.collect::<Vec<_>>()).await;
+    let batches: Vec<&Batch> = independent.iter().map(|queued| &queued.batch).collect();
+    let shared = if batches.len() > 1 { merged::commit(inner, &batches).await } else { Ok(None) };
+    match shared.transpose() {
+        Some(shared) => reply_to_all(independent, shared),
+        None => alone.append(&mut independent),
+    }
+    let commits = alone.into_iter().map(async |queued| {
+        let _ = queued.reply.send(commit_alone(inner, &queued.batch).await);
+    });
+    join_all(commits.collect::<Vec<_>>()).await;
+}
+
+/// Commits a batch without a fence.
+pub(super) async fn commit_alone(inner: &Inner, batch: &Batch) -> Outcome {
+    match batch.writes.as_slice() {
+        [write] => Ok(vec![single::commit(inner, write).await?]),
+        _ => transaction::commit(inner, batch).await,
+    }
+}
+
+fn reply_to_all(group: Vec<QueuedBatch>, mut shared: Result<Vec<Vec<WriteOutcome>>>) {
+    for (at, queued) in group.into_iter().enumerate() {
+        let outcome = shared.as_mut().map(|all| std::mem::take(&mut all[at])).map_err(|error| error.clone());
+        // The caller may have stopped waiting; the commit stands.
+        let _ = queued.reply.send(outcome);
+    }
 }

@@ -1,6 +1,8 @@
 //! Commits: a single write is one operation, several writes are a transaction, and those that wait share one.
 
+mod commands;
 mod group_commit;
+mod merged;
 mod single;
 mod stale_transactions;
 mod transaction;
@@ -18,12 +20,16 @@ use tokio_util::task::TaskTracker;
 
 use crate::documents::{column, value};
 use crate::queries::find_key_owner;
-use crate::schema::index_name;
+use crate::schema::{ID_INDEX, index_name};
 use crate::store::Inner;
-use group_commit::{BatchQueue, Outcome};
-pub(crate) use stale_transactions::LastCheck;
+use group_commit::{BatchQueue, Outcome, commit_alone};
 use stale_transactions::with_stale_transactions_aborted;
+pub(crate) use stale_transactions::{LastCheck, idle_transactions};
 pub(crate) use transaction::FENCES;
+
+/// Limits of a batch without a fence that shares a transaction. A larger one would gain little, and delay the others.
+const MAX_SHARING_WRITES: usize = 64;
+const MAX_SHARING_BYTES: usize = 1 << 20;
 
 /// Entry point of all batches.
 ///
@@ -34,13 +40,13 @@ pub(crate) struct Committer {
     inner: Arc<Inner>,
     /// Queues by name of a fence.
     fenced: Mutex<HashMap<String, Arc<BatchQueue>>>,
-    singles: Arc<BatchQueue>,
+    unfenced: Arc<BatchQueue>,
     running: TaskTracker,
 }
 
 impl Committer {
     pub(crate) fn new(inner: Arc<Inner>) -> Self {
-        Self { inner, fenced: Mutex::default(), singles: Arc::default(), running: TaskTracker::new() }
+        Self { inner, fenced: Mutex::default(), unfenced: Arc::default(), running: TaskTracker::new() }
     }
 
     pub(crate) async fn commit(&self, batch: Batch) -> Outcome {
@@ -52,18 +58,13 @@ impl Committer {
         let queue = match (&batch.fence, batch.writes.len()) {
             (Some(fence), _) => self.fenced.lock().entry(fence.name.clone()).or_default().clone(),
             (None, 0) => return Ok(Vec::new()),
-            (None, 1) => self.singles.clone(),
+            (None, ..=MAX_SHARING_WRITES) if bytes <= MAX_SHARING_BYTES => self.unfenced.clone(),
             (None, _) => {
-                let commit =
-                    async move { with_stale_transactions_aborted(&inner, transaction::commit(&inner, &batch)).await };
+                let commit = async move { with_stale_transactions_aborted(&inner, commit_alone(&inner, &batch)).await };
                 return self.running.spawn(commit).await.unwrap_or_else(|error| Err(cut_short(&error)));
             }
         };
-        let is_fenced = batch.fence.is_some();
-        let outcome = queue.push(batch, bytes);
-        self.running.spawn(async move {
-            if is_fenced { queue.commit_fenced(&inner).await } else { queue.commit_singles(&inner).await }
-        });
+        let outcome = queue.push(inner, &self.running, batch, bytes);
         // Each transaction has its own deadline, but earlier ones may take up the caller's.
         match timeout(self.inner.deadline, outcome).await {
             Ok(answer) => answer.unwrap_or_else(|error| Err(cut_short(&error))),
@@ -99,7 +100,7 @@ async fn duplicate(inner: &Inner, write: &Write, index: &str) -> StoreError {
         fields: fields.to_owned(),
         existing,
     };
-    if index == "_id_" || index.is_empty() {
+    if index == ID_INDEX || index.is_empty() {
         return duplicate("id", Some(write.id()));
     }
     let declared = collection.indexes.iter().find(|declared| index_name(declared) == index);

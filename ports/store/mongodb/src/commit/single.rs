@@ -4,7 +4,7 @@ use mongodb::Collection;
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{Document as Fields, doc};
 use mongodb::error::Error;
-use mongodb::options::ReadConcern;
+use mongodb::options::{Hint, ReadConcern};
 use store::batch::Write;
 use store::{Result, StoreError, WriteOutcome};
 use tokio::time::timeout_at;
@@ -12,6 +12,7 @@ use tokio::time::timeout_at;
 use super::{duplicate, stale, success};
 use crate::documents::{CommitMarker, Operation, object_id, revision};
 use crate::error::{OperationError, classify};
+use crate::schema::ID_INDEX;
 use crate::store::{Inner, RetryLoop, retry_read};
 
 enum AttemptOutcome {
@@ -63,7 +64,9 @@ async fn attempt(stored: &Collection<Fields>, write: &Write, marker: CommitMarke
             }
             true
         }
-        Operation::Replace { filter, document } => stored.replace_one(filter, &document).await?.matched_count == 1,
+        Operation::Replace { filter, document } => {
+            stored.replace_one(filter, &document).hint(Hint::Name(ID_INDEX.to_owned())).await?.matched_count == 1
+        }
         Operation::Delete(filter) => stored.delete_one(filter).await?.deleted_count == 1,
     };
     Ok(if changed { AttemptOutcome::Done(success(write)) } else { AttemptOutcome::NoMatch })
@@ -86,7 +89,7 @@ async fn resolve_outcome(
     match (write, outcome) {
         (Write::Insert { .. }, AttemptOutcome::Duplicate(index)) if outcome_unknown => match find_written().await? {
             Some(fields) if is_ours(&fields) => Ok(Some(WriteOutcome::Inserted)),
-            None if index == "_id_" => Ok(None),
+            None if index == ID_INDEX => Ok(None),
             _ => resolve_duplicate(inner, write, &index).await.map(Some),
         },
         (Write::Insert { .. }, AttemptOutcome::Done(WriteOutcome::AlreadyExists)) if outcome_unknown => {
@@ -131,7 +134,7 @@ async fn matches_now(inner: &Inner, stored: &Collection<Fields>, write: &Write) 
 async fn resolve_duplicate(inner: &Inner, write: &Write, index: &str) -> Result<WriteOutcome> {
     match write {
         // Another upsert of the same id was first, and its document exists.
-        Write::Insert { or_ignore: true, .. } if index == "_id_" => Ok(WriteOutcome::AlreadyExists),
+        Write::Insert { or_ignore: true, .. } if index == ID_INDEX => Ok(WriteOutcome::AlreadyExists),
         _ => Err(duplicate(inner, write, index).await),
     }
 }

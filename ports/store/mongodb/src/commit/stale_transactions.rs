@@ -17,6 +17,7 @@ use mongodb::options::ReadConcern;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::options::APP_NAME;
+use crate::sharding::Topology;
 use crate::store::Inner;
 
 /// Time that a commit is blocked before the first check, and interval between checks.
@@ -69,17 +70,23 @@ pub(super) async fn abort_former_holder(inner: &Inner) {
 }
 
 /// Returns the transactions that are between two statements, and have been for more than `paused` in all. An entry is
-/// the same until the transaction's next statement. Only those of the same user are seen, which needs no privileges.
-async fn idle_transactions(inner: &Inner, paused: Duration) -> Result<Vec<Fields>> {
+/// the same until the transaction's next statement. On a replica set, only those of the same user are seen, which needs
+/// no privileges.
+pub(crate) async fn idle_transactions(inner: &Inner, paused: Duration) -> Result<Vec<Fields>> {
     let paused = i64::try_from(paused.as_micros()).unwrap_or(i64::MAX);
     let pipeline = [
-        doc! {"$currentOp": {"idleSessions": true}},
-        doc! {"$match": {
-            "type": "idleSession",
-            "appName": APP_NAME,
-            "transaction.timeInactiveMicros": {"$gt": paused},
+        doc! {"$currentOp": {"idleSessions": true, "allUsers": inner.topology == Topology::Sharded}},
+        doc! {"$match": {"appName": APP_NAME, "transaction.timeInactiveMicros": {"$exists": true}}},
+        // A transaction waits on one shard while it works on another, and shards finish a prepared one by themselves.
+        doc! {"$group": {
+            "_id": {"session": "$lsid.id", "number": "$transaction.parameters.txnNumber"},
+            "is_idle": {"$min": {"$eq": ["$type", "idleSession"]}},
+            "prepared": {"$max": "$transaction.timePreparedMicros"},
+            "paused": {"$min": "$transaction.timeInactiveMicros"},
+            "active": {"$sum": "$transaction.timeActiveMicros"},
         }},
-        doc! {"$project": {"lsid.id": 1, "transaction.parameters.txnNumber": 1, "transaction.timeActiveMicros": 1}},
+        doc! {"$match": {"is_idle": true, "prepared": Bson::Null, "paused": {"$gt": paused}}},
+        doc! {"$project": {"lsid": {"id": "$_id.session"}, "active": 1}},
     ];
     inner.client.database("admin").aggregate(pipeline).read_concern(ReadConcern::local()).await?.try_collect().await
 }

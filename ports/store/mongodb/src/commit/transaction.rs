@@ -5,31 +5,36 @@
 
 use std::time::Duration;
 
-use model::{Key, Safeguard};
+use model::Safeguard;
 use mongodb::ClientSession;
+use mongodb::bson::doc;
 use mongodb::bson::oid::ObjectId;
-use mongodb::bson::{Document as Fields, doc};
 use mongodb::error::{Error, TRANSIENT_TRANSACTION_ERROR};
 use mongodb::options::{ReadConcern, ReadPreference, SelectionCriteria};
 use store::batch::{Fence, Write};
 use store::{Batch, Result, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout_at};
 
+use super::commands::{self, Statement, first_error};
 use super::stale_transactions::abort_former_holder;
-use super::{duplicate, stale, success};
-use crate::documents::{CommitMarker, Operation};
+use super::{duplicate, stale};
+use crate::documents::CommitMarker;
 use crate::error::{DUPLICATE_KEY, OperationError, WRITE_CONFLICT, classify, code, index_in, unavailable};
 use crate::options::majority;
+use crate::schema::ID_INDEX;
+use crate::sharding::Topology;
 use crate::store::{Inner, RetryLoop, retry_read};
 
 pub(crate) const FENCES: &str = "squall_fences";
-/// Maximum size of the writes in one command. The driver sends a command as one document, and MongoDB accepts documents
-/// of 16 MiB with 16 KiB of framing.
-const MAX_COMMAND_BYTES: usize = 15 << 20;
-const MAX_COMMAND_WRITES: usize = 1_000;
-/// Upper bounds of what a write, and each of its keys, takes besides its texts: field names, id, revision and marker.
-const WRITE_FRAMING_BYTES: usize = 256;
-const KEY_FRAMING_BYTES: usize = 16;
+
+/// Outcome of a single attempt at a transaction.
+pub(super) enum TryOutcome {
+    Committed(Vec<WriteOutcome>),
+    /// Nothing took effect, because a unique index rejected the statement at this place.
+    Duplicate(usize),
+    /// Nothing took effect, for another reason.
+    Aborted,
+}
 
 enum TransactionError {
     Driver(Error),
@@ -38,10 +43,9 @@ enum TransactionError {
     Unknown(StoreError),
     /// A command changed fewer documents than it has writes; it is unknown which write was rejected.
     Group,
-    /// The unique index of this name rejected a write.
+    /// The unique index of this name rejected the statement at this place.
     Duplicate {
-        batch: usize,
-        write: usize,
+        at: usize,
         index: String,
     },
     Fence,
@@ -68,16 +72,17 @@ pub(super) async fn commit(inner: &Inner, batch: &Batch) -> Result<Vec<WriteOutc
 /// rejected, none takes effect.
 pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<Vec<WriteOutcome>>> {
     let fence = batches.first().and_then(|batch| batch.fence.as_ref());
+    let statements: Vec<_> = batches.iter().flat_map(|batch| &batch.writes).map(Statement::new).collect();
     let marker = ObjectId::new();
     let mut attempts = RetryLoop::new(inner.deadline);
     let mut one_by_one = false;
     loop {
         let mut open_session = None;
         let result =
-            timeout_at(attempts.end, attempt(inner, fence, batches, marker, one_by_one, &mut open_session)).await;
+            timeout_at(attempts.end, attempt(inner, fence, &statements, marker, one_by_one, &mut open_session)).await;
         let error = match result {
             Err(_) => return Err(attempts.timeout_error()),
-            Ok(Ok(applied)) => return Ok(applied),
+            Ok(Ok(applied)) => return Ok(split(batches, applied.into_iter())),
             Ok(Err(error)) => error,
         };
         abort(open_session).await;
@@ -85,9 +90,9 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
             TransactionError::Store(error) | TransactionError::Unknown(error) => return Err(error),
             TransactionError::Group => one_by_one = true,
             TransactionError::Fence => return Err(stale_fence(inner, fence).await?),
-            TransactionError::Duplicate { batch, write, index } => match &batches[batch].writes[write] {
+            TransactionError::Duplicate { at, index } => match statements[at].write {
                 // Another client created the document after the transaction had read: try again.
-                Write::Insert { or_ignore: true, .. } if index == "_id_" => {
+                Write::Insert { or_ignore: true, .. } if index == ID_INDEX => {
                     attempts.wait_before_retry("a document was inserted concurrently".to_owned()).await?;
                 }
                 write => return Err(duplicate(inner, write, &index).await),
@@ -102,18 +107,23 @@ pub(super) async fn commit_all(inner: &Inner, batches: &[&Batch]) -> Result<Vec<
     }
 }
 
-/// Makes one attempt at a batch without a fence. Returns `None` if nothing took effect, for whatever reason.
-pub(super) async fn try_commit(inner: &Inner, batch: &Batch) -> Result<Option<Vec<WriteOutcome>>> {
-    let (attempts, batches, mut open_session) = (RetryLoop::new(inner.deadline), [batch], None);
-    let attempt = attempt(inner, None, &batches, ObjectId::new(), false, &mut open_session);
-    match timeout_at(attempts.end, attempt).await.map_err(|_| attempts.timeout_error())? {
-        Ok(mut outcomes) => Ok(outcomes.pop()),
-        Err(TransactionError::Unknown(error)) => Err(error),
-        Err(_) => {
-            abort(open_session).await;
-            Ok(None)
-        }
-    }
+/// Divides the outcomes of all writes among their batches.
+pub(super) fn split(batches: &[&Batch], mut outcomes: impl Iterator<Item = WriteOutcome>) -> Vec<Vec<WriteOutcome>> {
+    batches.iter().map(|batch| outcomes.by_ref().take(batch.writes.len()).collect()).collect()
+}
+
+/// Makes one attempt at a transaction without a fence.
+pub(super) async fn try_commit(inner: &Inner, statements: &[Statement<'_>]) -> Result<TryOutcome> {
+    let (attempts, mut open_session) = (RetryLoop::new(inner.deadline), None);
+    let attempt = attempt(inner, None, statements, ObjectId::new(), false, &mut open_session);
+    let rejection = match timeout_at(attempts.end, attempt).await.map_err(|_| attempts.timeout_error())? {
+        Ok(outcomes) => return Ok(TryOutcome::Committed(outcomes)),
+        Err(TransactionError::Unknown(error)) => return Err(error),
+        Err(TransactionError::Duplicate { at, .. }) => TryOutcome::Duplicate(at),
+        Err(_) => TryOutcome::Aborted,
+    };
+    abort(open_session).await;
+    Ok(rejection)
 }
 
 /// Releases the locks of a failed transaction now; the server would do so only after a minute.
@@ -126,25 +136,27 @@ async fn abort(open_session: Option<ClientSession>) {
 async fn attempt(
     inner: &Inner,
     fence: Option<&Fence>,
-    batches: &[&Batch],
+    statements: &[Statement<'_>],
     marker: CommitMarker,
     one_by_one: bool,
     open_session: &mut Option<ClientSession>,
-) -> Result<Vec<Vec<WriteOutcome>>, TransactionError> {
+) -> Result<Vec<WriteOutcome>, TransactionError> {
+    let read_concern = match inner.topology {
+        Topology::ReplicaSet => ReadConcern::snapshot(),
+        // Each shard uses its latest state. A common snapshot could lack writes that went through another `mongos`.
+        Topology::Sharded => ReadConcern::majority(),
+    };
     let session = open_session.insert(inner.client.start_session().await?);
     session
         .start_transaction()
-        .read_concern(ReadConcern::snapshot())
+        .read_concern(read_concern)
         .write_concern(majority(inner.deadline))
         .selection_criteria(SelectionCriteria::ReadPreference(ReadPreference::Primary))
         .await?;
     if let Some(fence) = fence.filter(|_| Safeguard::Fence.is_on()) {
         advance_fence(inner, session, fence).await?;
     }
-    let mut outcomes = Vec::with_capacity(batches.len());
-    for (number, batch) in batches.iter().enumerate() {
-        outcomes.push(apply(inner, session, number, &batch.writes, marker, one_by_one).await?);
-    }
+    let outcomes = apply(inner, session, statements, marker, one_by_one).await?;
     commit_session(session, Instant::now() + inner.deadline).await?;
     Ok(outcomes)
 }
@@ -202,105 +214,30 @@ async fn stale_fence(inner: &Inner, fence: Option<&Fence>) -> Result<StoreError>
     Ok(StoreError::StaleFence { name: fence.name.clone(), given: fence.epoch, current })
 }
 
-/// Returns the collection and kind of a write. Writes can share a command if both are equal.
-pub(super) const fn kind(write: &Write) -> (&'static str, &'static str) {
-    match write {
-        Write::Insert { collection, or_ignore: false, .. } => (collection.name, "insert"),
-        Write::Insert { collection, or_ignore: true, .. } => (collection.name, "upsert"),
-        Write::Update { collection, .. } => (collection.name, "update"),
-        Write::Delete { collection, .. } => (collection.name, "delete"),
-    }
-}
-
-/// Upper bound of a write's size in a command.
-fn size(write: &Write) -> usize {
-    let (Write::Insert { body, keys, .. } | Write::Update { body, keys, .. }) = write else {
-        return WRITE_FRAMING_BYTES;
-    };
-    let keys = keys.iter().map(|(field, key)| {
-        let value = if let Key::Text(text) = key { text.len() } else { 0 };
-        field.len() + value + KEY_FRAMING_BYTES
-    });
-    WRITE_FRAMING_BYTES + body.len() + keys.sum::<usize>()
-}
-
-/// Number of writes at the start of the list that fit in one command.
-fn group(writes: &[Write], one_by_one: bool) -> usize {
-    let mut bytes = 0;
-    let limit = if one_by_one { 1 } else { MAX_COMMAND_WRITES };
-    let alike = writes.iter().take(limit).take_while(|write| {
-        bytes += size(write);
-        kind(write) == kind(&writes[0]) && bytes <= MAX_COMMAND_BYTES
-    });
-    alike.count().max(1)
-}
-
 async fn apply(
     inner: &Inner,
     session: &mut ClientSession,
-    batch: usize,
-    writes: &[Write],
+    statements: &[Statement<'_>],
     marker: CommitMarker,
     one_by_one: bool,
 ) -> Result<Vec<WriteOutcome>, TransactionError> {
-    let mut applied = Vec::with_capacity(writes.len());
-    while applied.len() < writes.len() {
-        let rest = &writes[applied.len()..];
-        let chunk = &rest[..group(rest, one_by_one)];
-        let reply = inner.database.run_command(command(inner, chunk, marker)).session(&mut *session).await?;
+    let mut applied = Vec::with_capacity(statements.len());
+    while applied.len() < statements.len() {
+        let rest = &statements[applied.len()..];
+        let alike = &rest[..if one_by_one { 1 } else { commands::count_alike(rest) }];
+        let reply = inner.database.run_command(commands::command(inner, alike, marker)).session(&mut *session).await?;
         if let Some((at, code, text)) = first_error(&reply) {
-            if code != DUPLICATE_KEY {
+            if code != DUPLICATE_KEY || at >= alike.len() {
                 return Err(StoreError::Unavailable(text).into());
             }
             let index = index_in(&text).unwrap_or_default().to_owned();
-            return Err(TransactionError::Duplicate { batch, write: applied.len() + at, index });
+            return Err(TransactionError::Duplicate { at: applied.len() + at, index });
         }
-        applied.extend(outcome(chunk, &reply)?);
+        match (commands::outcomes(alike, &reply), alike) {
+            (Some(outcomes), _) => applied.extend(outcomes),
+            (None, [statement]) => return Err(stale(statement.write).into()),
+            (None, _) => return Err(TransactionError::Group),
+        }
     }
     Ok(applied)
-}
-
-fn command(inner: &Inner, writes: &[Write], marker: CommitMarker) -> Fields {
-    let item = |write| match Operation::new(write, marker) {
-        Operation::Insert(document) => document,
-        Operation::InsertOrIgnore { filter, fields } => {
-            doc! {"q": filter, "u": {"$setOnInsert": fields}, "upsert": true}
-        }
-        Operation::Replace { filter, document } => doc! {"q": filter, "u": document},
-        Operation::Delete(filter) => doc! {"q": filter, "limit": 1},
-    };
-    let items: Vec<Fields> = writes.iter().map(item).collect();
-    let full = inner.full(writes[0].collection().name);
-    match writes[0] {
-        Write::Insert { or_ignore: false, .. } => doc! {"insert": full, "documents": items, "ordered": true},
-        Write::Insert { .. } | Write::Update { .. } => doc! {"update": full, "updates": items, "ordered": true},
-        Write::Delete { .. } => doc! {"delete": full, "deletes": items, "ordered": true},
-    }
-}
-
-/// Returns index, code and text of a reply's first write error.
-fn first_error(reply: &Fields) -> Option<(usize, i32, String)> {
-    let error = reply.get_array("writeErrors").ok()?.first()?.as_document()?;
-    let at = error.get_i32("index").ok().and_then(|at| usize::try_from(at).ok()).unwrap_or(0);
-    Some((at, error.get_i32("code").unwrap_or(0), error.get_str("errmsg").unwrap_or_default().to_owned()))
-}
-
-fn outcome(writes: &[Write], reply: &Fields) -> Result<Vec<WriteOutcome>, TransactionError> {
-    let changed = reply.get_i32("n").ok().and_then(|n| usize::try_from(n).ok()).unwrap_or(0);
-    match writes {
-        [Write::Insert { or_ignore: true, .. }, ..] => {
-            let mut outcomes = vec![WriteOutcome::AlreadyExists; writes.len()];
-            for made in reply.get_array("upserted").into_iter().flatten() {
-                let at = made.as_document().and_then(|made| made.get_i32("index").ok());
-                if let Some(place) = at.and_then(|at| usize::try_from(at).ok()).and_then(|at| outcomes.get_mut(at)) {
-                    *place = WriteOutcome::Inserted;
-                }
-            }
-            Ok(outcomes)
-        }
-        _ if changed == writes.len() => Ok(writes.iter().map(success).collect()),
-        [Write::Delete { rev: None, .. }] => Ok(vec![WriteOutcome::NotFound]),
-        [write] => Err(TransactionError::Store(stale(write))),
-        _ => Err(TransactionError::Group),
-    }
 }
