@@ -24,7 +24,7 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run cluster cluster-down check test test-versions test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
+.PHONY: help deps build dist run cluster cluster-down check test test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
 help: ## Show this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -63,6 +63,10 @@ test: ## Run everything that must pass: format, lints, unit and end-to-end tests
 test-versions: ## Run the tests of each server with its oldest and newest version (SERVERS="redis postgres")
 	@scripts/deps.sh test
 	@scripts/test-versions.sh $(SERVERS)
+
+test-shards: ## Run the tests of the store and a round of faults on a MongoDB with two shards (as root)
+	@scripts/deps.sh test
+	@SEED=$(SEED) scripts/test-shards.sh
 
 test-cgroups: ## Test the resource limits of actions in a virtual machine with control groups of version 2
 	@scripts/deps.sh cgroups

@@ -61,6 +61,12 @@ pub struct RunArguments {
     /// Number of RabbitMQ's brokers in namespaces. With one, its fault leaves the nodes without any.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u8).range(1..))]
     pub brokers: u8,
+    /// Number of MongoDB's shards in namespaces, each a replica set. By default it isn't sharded.
+    #[arg(long, default_value_t = 0, conflicts_with = "former_bin_dir")]
+    pub shards: u8,
+    /// Number of actions that each node in namespaces runs at a time. Adds the workload `floods`, which keeps a backlog.
+    #[arg(long, value_parser = value_parser!(u16).range(1..))]
+    pub slots: Option<u16>,
     /// Seed of the first round; the next one has the next seed. New by default.
     #[arg(long)]
     pub seed: Option<u64>,

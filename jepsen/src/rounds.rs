@@ -27,12 +27,13 @@ use crate::show;
 const DISK_SIZE: &str = "200m";
 
 /// Returns all workloads, except for two in an upgrade: oversized input kills nodes of earlier releases, and these have no
-/// flow control.
+/// flow control. Floods need few slots.
 fn default_workloads(arguments: &RunArguments) -> Vec<WorkloadKind> {
     let is_safe = |kind: &WorkloadKind| {
         !matches!(kind, WorkloadKind::Oversized | WorkloadKind::Storms) || arguments.former_bin_dir.is_none()
     };
-    WorkloadKind::value_variants().iter().copied().filter(is_safe).collect()
+    let is_useful = |kind: &WorkloadKind| *kind != WorkloadKind::Floods || arguments.slots.is_some();
+    WorkloadKind::value_variants().iter().copied().filter(is_safe).filter(is_useful).collect()
 }
 
 /// Returns the faults of a round. An upgrade has by default only those that former releases withstand.
@@ -146,6 +147,12 @@ fn command(arguments: &RunArguments, seed: u64, minutes: u64, coordinators: &[Ba
             command += &format!(" --{option} {chosen}");
         }
     }
+    if arguments.shards > 0 {
+        command += &format!(" --shards {}", arguments.shards);
+    }
+    if let Some(slots) = arguments.slots {
+        command += &format!(" --slots {slots}");
+    }
     if arguments.healthy {
         command += " --healthy";
     }
@@ -164,9 +171,10 @@ async fn installation(arguments: &RunArguments, coordinator: Backend) -> Result<
         return Ok(Box::new(Hosts::attach().await?));
     }
     let bin_dir = bin_dir(arguments)?;
-    let cluster = TestClusterOptions {
+    let mut cluster = TestClusterOptions {
         nodes: arguments.nodes.into(),
         mongo_members: 3,
+        mongo_shards: arguments.shards.into(),
         brokers: arguments.brokers.into(),
         backend: coordinator,
         // Longer than the load balancer needs to notice that a node is about to stop.
@@ -176,6 +184,7 @@ async fn installation(arguments: &RunArguments, coordinator: Backend) -> Result<
         has_own_clocks: arguments.nemeses.is_empty() || arguments.nemeses.contains(&Nemesis::Clock),
         ..TestClusterOptions::default()
     };
+    cluster.config.extend(arguments.slots.map(|slots| ("runners", format!("max_concurrent = {slots}"))));
     let started = Namespaces::start(cluster, Some(bin_dir)).await?;
     Ok(Box::new(started.context("a cluster can't be started here, for the reason above")?))
 }

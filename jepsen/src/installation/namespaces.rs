@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use servers::{Mongo, Process, Rabbit};
+use servers::{Mongo, MongoShards, Process, Rabbit, ReplicaSet};
 use tokio::task::block_in_place;
 
 use super::stray::StrayNode;
@@ -22,6 +22,8 @@ pub struct Namespaces {
     /// Directory of the release to which the nodes are upgraded.
     next_bin_dir: Option<PathBuf>,
     stray: StrayNode,
+    /// Number of faults of MongoDB that have ended. They hit each shard and a router in turn.
+    mongo_faults: usize,
 }
 
 impl Namespaces {
@@ -34,25 +36,34 @@ impl Namespaces {
         options.config.push(("content", format!("packs_dirs = [\"{}\"]", packs.display())));
         // Every tick counts, also those due while all nodes are down. A slow machine may need a minute to start them.
         options.config.push(("timers", "catch_up_window = \"10m\"".to_owned()));
-        let Some(cluster) = TestCluster::start(options).await? else { return Ok(None) };
+        let Some(mut cluster) = TestCluster::start(options).await? else { return Ok(None) };
         let Some(balancer) = Balancer::start(&cluster).await? else { return Ok(None) };
-        block_in_place(|| cluster.mongo.use_default_elections())?;
-        Ok(Some(Self { balancer, cluster, shared, next_bin_dir, stray: StrayNode::default() }))
+        block_in_place(|| cluster.mongo_sets().iter().try_for_each(ReplicaSet::use_default_elections))?;
+        Ok(Some(Self { balancer, cluster, shared, next_bin_dir, stray: StrayNode::default(), mongo_faults: 0 }))
+    }
+
+    fn mongo_process(&mut self) -> Result<&mut Process> {
+        let set = match &mut self.cluster.shards {
+            None => &mut self.cluster.mongo,
+            Some(MongoShards { shards, routers }) => {
+                let turn = self.mongo_faults % (shards.len() + 1);
+                let Some(shard) = shards.get_mut(turn) else { return Ok(&mut routers[0].process) };
+                shard
+            }
+        };
+        let primary = set.wait_for_primary()?;
+        Ok(&mut set.members[primary].process)
     }
 
     /// Returns the process of a server. MongoDB's is that of the primary, RabbitMQ's that of the broker that leads the
     /// queue of the runners.
     fn process(&mut self, server: Server) -> Result<&mut Process> {
-        let cluster = &mut self.cluster;
         Ok(match server {
-            Server::Mongodb => {
-                let primary = cluster.mongo.wait_for_primary()?;
-                &mut cluster.mongo.members[primary].process
-            }
-            Server::Rabbitmq => &mut cluster.rabbit.leader("jobs.run")?.process,
-            Server::Postgresql => &mut cluster.postgres.process,
-            Server::Redis => &mut cluster.redis.as_mut().context("there is no Redis")?.process,
-            Server::Zookeeper => &mut cluster.zookeeper.as_mut().context("there is no ZooKeeper")?.process,
+            Server::Mongodb => self.mongo_process()?,
+            Server::Rabbitmq => &mut self.cluster.rabbit.leader("jobs.run")?.process,
+            Server::Postgresql => &mut self.cluster.postgres.process,
+            Server::Redis => &mut self.cluster.redis.as_mut().context("there is no Redis")?.process,
+            Server::Zookeeper => &mut self.cluster.zookeeper.as_mut().context("there is no ZooKeeper")?.process,
         })
     }
 }
@@ -156,7 +167,10 @@ impl Installation for Namespaces {
             ServerFault::Stop if server == Server::Postgresql => self.cluster.postgres.stop_fast(),
             ServerFault::Stop => self.process(server)?.stop(),
             ServerFault::Pause => self.process(server)?.pause(),
-            ServerFault::StepDown => self.cluster.mongo.step_down(),
+            ServerFault::StepDown => {
+                let sets = self.cluster.mongo_sets();
+                sets[self.mongo_faults % sets.len()].step_down()
+            }
         })
     }
 
@@ -164,7 +178,11 @@ impl Installation for Namespaces {
         let cluster = &mut self.cluster;
         // This starts a killed server and continues a paused one.
         block_in_place(|| match server {
-            Server::Mongodb => cluster.mongo.members.iter_mut().try_for_each(Mongo::start),
+            Server::Mongodb => {
+                self.mongo_faults += 1;
+                let sharded = cluster.shards.iter_mut().flat_map(MongoShards::servers);
+                cluster.mongo.members.iter_mut().chain(sharded).try_for_each(Mongo::start)
+            }
             Server::Rabbitmq => cluster.rabbit.brokers.iter_mut().try_for_each(Rabbit::start),
             Server::Postgresql => cluster.postgres.start(),
             Server::Redis => cluster.redis.as_mut().context("there is no Redis")?.start(),

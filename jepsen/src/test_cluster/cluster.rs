@@ -11,7 +11,7 @@ use e2e::{Api, binary, eventually};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
-use servers::{Postgres, RabbitCluster, Redis, ReplicaSet, ZooKeeper};
+use servers::{MongoShards, Postgres, RabbitCluster, Redis, ReplicaSet, ZooKeeper};
 
 use super::clock::{build_clock, set_clock};
 use super::network::Network;
@@ -37,6 +37,8 @@ pub enum Backend {
 pub struct TestClusterOptions {
     pub nodes: usize,
     pub mongo_members: usize,
+    /// Number of MongoDB's shards, each with `mongo_members`; 0 for a plain replica set.
+    pub mongo_shards: usize,
     pub brokers: usize,
     pub backend: Backend,
     /// Additional lines for every node's configuration, by section: `("runners", "max_concurrent = 4")`.
@@ -70,6 +72,7 @@ impl Default for TestClusterOptions {
         Self {
             nodes: 3,
             mongo_members: 1,
+            mongo_shards: 0,
             brokers: 1,
             backend: Backend::default(),
             config: Vec::new(),
@@ -127,7 +130,9 @@ impl Member {
 pub struct TestCluster {
     // Dropped in this order: nodes end before the servers and the network.
     pub nodes: Vec<Member>,
+    /// With `shards`, their config server.
     pub mongo: ReplicaSet,
+    pub shards: Option<MongoShards>,
     pub rabbit: RabbitCluster,
     pub postgres: Postgres,
     pub redis: Option<Redis>,
@@ -159,8 +164,10 @@ impl TestCluster {
         let dir = servers::private_dir("lab")?;
         let network = Network::new(options.nodes)?;
         let address = network.servers();
-        let (mongo, rabbit, postgres, redis, zookeeper) = std::thread::scope(|scope| -> Result<_> {
-            let mongo = scope.spawn(|| ReplicaSet::start(&dir.join("mongodb"), options.mongo_members, &address));
+        let ((mongo, shards), rabbit, postgres, redis, zookeeper) = std::thread::scope(|scope| -> Result<_> {
+            let mongo = scope.spawn(|| {
+                MongoShards::start(&dir.join("mongodb"), options.mongo_shards, options.mongo_members, &address)
+            });
             let rabbit = scope.spawn(|| RabbitCluster::start(&dir.join("rabbitmq"), options.brokers, &address));
             let postgres = scope.spawn(|| Postgres::start_new(&dir.join("postgres"), &address));
             let redis = (options.backend == Backend::Redis)
@@ -178,7 +185,8 @@ impl TestCluster {
                 zookeeper,
             ))
         })?;
-        let mut lab = Self { nodes: Vec::new(), mongo, rabbit, postgres, redis, zookeeper, network, dir, options };
+        let mut lab =
+            Self { nodes: Vec::new(), mongo, shards, rabbit, postgres, redis, zookeeper, network, dir, options };
         squall(&lab.options.program(), &["cluster", "init-ca", "--name", "lab", "--dir"], &lab.dir.join("ca"))?;
         if lab.options.has_own_clocks {
             build_clock(&lab.dir)?;
@@ -187,6 +195,18 @@ impl TestCluster {
             lab.add_member(index)?;
         }
         Ok(lab)
+    }
+
+    fn mongo_uri(&self) -> String {
+        self.shards.as_ref().map_or_else(|| self.mongo.uri(), MongoShards::uri)
+    }
+
+    /// Returns the replica sets that hold the documents.
+    pub fn mongo_sets(&mut self) -> &mut [ReplicaSet] {
+        match &mut self.shards {
+            Some(sharded) => &mut sharded.shards,
+            None => std::slice::from_mut(&mut self.mongo),
+        }
     }
 
     fn add_member(&mut self, index: usize) -> Result<()> {
@@ -260,7 +280,7 @@ impl TestCluster {
                     self.dir.display(),
                 ),
             ),
-            ("store", format!("url = \"{}\"\n", self.mongo.uri())),
+            ("store", format!("url = \"{}\"\n", self.mongo_uri())),
             ("bus", format!("urls = {:?}\n", self.rabbit.urls())),
             ("workflow", format!("url = \"{}\"\n", self.postgres.url())),
             ("coordinator", coordinator),

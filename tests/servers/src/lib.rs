@@ -3,7 +3,7 @@
 //! * [`Mongo`], [`Rabbit`], [`Postgres`], [`Redis`], [`ZooKeeper`]: one process each, with its data directory. It can
 //!   be stopped, killed, paused and restarted at the same address. Dropping it kills the process and removes its data.
 //! * [`Slapd`]: an LDAP server for logins. [`PgBouncer`]: a pooler in front of PostgreSQL. [`Vault`]: a source of secrets.
-//! * [`ReplicaSet`], [`RabbitCluster`]: several servers that form a cluster.
+//! * [`ReplicaSet`], [`MongoShards`], [`RabbitCluster`]: several servers that form a cluster.
 //! * [`shared`]: the servers that a whole test run shares. Environment variables contain their addresses (`make test`
 //!   sets them), and every test uses a database, virtual host or prefix of its own.
 //! * The binary `servers` keeps such servers running: `servers up --dir D --env-file F`, `servers down --dir D`.
@@ -15,6 +15,7 @@
 
 pub mod binaries;
 mod mongo;
+mod mongo_shards;
 pub mod pgbouncer;
 mod ports;
 mod postgres;
@@ -27,6 +28,7 @@ mod vault;
 mod zookeeper;
 
 pub use mongo::{Mongo, ReplicaSet};
+pub use mongo_shards::MongoShards;
 pub use pgbouncer::PgBouncer;
 pub use ports::{free_port, free_ports};
 pub use postgres::Postgres;

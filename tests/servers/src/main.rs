@@ -26,6 +26,9 @@ enum Command {
         /// Members of MongoDB's replica set
         #[arg(long, default_value_t = 1)]
         mongo_members: usize,
+        /// Shards of MongoDB, each a replica set, behind two routers
+        #[arg(long, default_value_t = 0)]
+        mongo_shards: usize,
         /// Servers to start: mongodb, rabbitmq, postgres, redis, zookeeper; all by default
         which: Vec<String>,
     },
@@ -38,9 +41,9 @@ enum Command {
 
 fn main() -> Result<()> {
     match Arguments::parse().command {
-        Command::Up { dir, env_file, mongo_members, which } => {
+        Command::Up { dir, env_file, mongo_members, mongo_shards, which } => {
             let mut text = String::new();
-            for (variable, address) in servers::shared::up(&dir, &which, mongo_members)? {
+            for (variable, address) in servers::shared::up(&dir, &which, mongo_members, mongo_shards)? {
                 writeln!(text, "export {variable}='{address}'")?;
             }
             print!("{text}");

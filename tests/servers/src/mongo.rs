@@ -14,41 +14,72 @@ use crate::binaries::{self, Server};
 use crate::ports::free_port;
 use crate::process::{Process, listens, private_dir, wait_for};
 
-const START: Duration = Duration::from_secs(60);
+pub(crate) const START: Duration = Duration::from_secs(60);
 const SET: &str = "squall";
 
-/// One `mongod`.
+/// The part that a process plays.
+#[derive(Debug, Clone)]
+pub(crate) enum Role {
+    /// Member of a replica set that stands alone.
+    Member,
+    ConfigServer,
+    Shard(usize),
+    /// `mongos`, with the [seed list](ReplicaSet::seed_list) of the config servers.
+    Router(String),
+}
+
+impl Role {
+    fn set_name(&self) -> String {
+        if let Self::Shard(number) = self { format!("shard{number}") } else { SET.to_owned() }
+    }
+
+    const fn program(&self) -> &'static str {
+        if matches!(self, Self::Router(_)) { "mongos" } else { "mongod" }
+    }
+}
+
+/// One `mongod` or `mongos`.
 #[derive(Debug)]
 pub struct Mongo {
     pub process: Process,
     pub port: u16,
     host: String,
+    role: Role,
 }
 
 impl Mongo {
     /// Starts a server that isn't a member of a replica set yet.
     pub fn private() -> Result<Self> {
-        let mut mongo = Self::new(&private_dir("mongodb")?, "127.0.0.1");
+        let mut mongo = Self::new(&private_dir("mongodb")?, "127.0.0.1", Role::Member);
         mongo.start()?;
         Ok(mongo)
     }
 
-    fn new(dir: &Path, host: &str) -> Self {
-        Self { process: Process::new("mongod", dir), port: free_port(), host: host.to_owned() }
+    pub(crate) fn new(dir: &Path, host: &str, role: Role) -> Self {
+        Self { process: Process::new(role.program(), dir), port: free_port(), host: host.to_owned(), role }
     }
 
     /// Starts the server, again with its data and port if it ran before.
     pub fn start(&mut self) -> Result<()> {
-        let installed = binaries::cache().join("mongod/bin/mongod");
-        let program = Server::MongoDb.find("SQUALL_TEST_BIN_MONGOD", "mongod", &[installed])?;
+        let name = self.role.program();
+        let installed = binaries::cache().join("mongod/bin").join(name);
+        let program = Server::MongoDb.find(&format!("SQUALL_TEST_BIN_{}", name.to_uppercase()), name, &[installed])?;
         let data = self.process.dir().join("data");
         fs::create_dir_all(&data)?;
         let mut command = Command::new(program);
-        command.args(["--replSet", SET, "--port", &self.port.to_string(), "--bind_ip"]);
+        command.args(["--nounixsocket", "--port", &self.port.to_string(), "--bind_ip"]);
         command.arg(if self.host == "127.0.0.1" { "127.0.0.1".to_owned() } else { format!("127.0.0.1,{}", self.host) });
-        // Small, because several run side by side. Diagnostic data would use noticeable processor time.
-        command.args(["--wiredTigerCacheSizeGB", "0.5", "--oplogSize", "128", "--nounixsocket"]);
-        command.args(["--setParameter", "diagnosticDataCollectionEnabled=false", "--dbpath"]).arg(&data);
+        // Diagnostic data would use noticeable processor time.
+        command.args(["--setParameter", "diagnosticDataCollectionEnabled=false"]);
+        if let Role::Router(config_servers) = &self.role {
+            command.args(["--configdb", config_servers]);
+        } else {
+            // Small, because several run side by side.
+            command.args(["--wiredTigerCacheSizeGB", "0.5", "--oplogSize", "128"]);
+            command.args(["--replSet", &self.role.set_name(), "--dbpath"]).arg(&data);
+            command.args(matches!(self.role, Role::ConfigServer).then_some("--configsvr"));
+            command.args(matches!(self.role, Role::Shard(_)).then_some("--shardsvr"));
+        }
         let port = self.port;
         self.process.start(&mut command, START, || Ok(listens(port)))
     }
@@ -87,6 +118,7 @@ impl Mongo {
 #[derive(Debug)]
 pub struct ReplicaSet {
     pub members: Vec<Mongo>,
+    name: String,
 }
 
 impl ReplicaSet {
@@ -97,11 +129,15 @@ impl ReplicaSet {
 
     /// Starts a replica set; clients reach its members at the address `host`.
     pub fn start(dir: &Path, size: usize, host: &str) -> Result<Self> {
-        let mut members = Vec::new();
+        Self::start_as(&Role::Member, dir, size, host)
+    }
+
+    pub(crate) fn start_as(role: &Role, dir: &Path, size: usize, host: &str) -> Result<Self> {
+        let (name, mut members) = (role.set_name(), Vec::new());
         for at in 0..size {
             let folder = dir.join(format!("m{at}"));
             fs::create_dir_all(&folder)?;
-            members.push(Mongo::new(&folder, host));
+            members.push(Mongo::new(&folder, host, role.clone()));
         }
         std::thread::scope(|scope| {
             let starts: Vec<_> = members.iter_mut().map(|member| scope.spawn(move || member.start())).collect();
@@ -118,14 +154,17 @@ impl ReplicaSet {
                 .collect();
             // Elects a new primary after one second instead of ten, because tests kill primaries.
             let settings = doc! {"electionTimeoutMillis": 1_000, "heartbeatIntervalMillis": 250};
-            let config = doc! {"_id": SET, "version": size as i32, "members": list, "settings": settings};
+            let mut config = doc! {"_id": &name, "version": size as i32, "members": list, "settings": settings};
+            if matches!(role, Role::ConfigServer) {
+                config.insert("configsvr", true);
+            }
             let command = if size == 1 { "replSetInitiate" } else { "replSetReconfig" };
             wait_for("the replica set takes a member", START, || {
                 first.command(doc! {command: config.clone()}).map(|_| true)
             })?;
             wait_for("a primary", START, || Ok(first.is_primary()))?;
         }
-        let set = Self { members };
+        let set = Self { members, name };
         wait_for("all members copied the data", START, || set.is_whole())?;
         Ok(set)
     }
@@ -166,8 +205,12 @@ impl ReplicaSet {
 
     /// Returns the connection string without a database.
     pub fn uri(&self) -> String {
-        let hosts: Vec<String> = self.members.iter().map(Mongo::address).collect();
-        format!("mongodb://{}/?replicaSet={SET}", hosts.join(","))
+        format!("mongodb://{}/?replicaSet={}", addresses(&self.members), self.name)
+    }
+
+    /// Returns name and members in the form that the parts of a sharded cluster know each other by.
+    pub(crate) fn seed_list(&self) -> String {
+        format!("{}/{}", self.name, addresses(&self.members))
     }
 
     /// Makes the primary step down, so that another one is elected.
@@ -182,4 +225,8 @@ impl ReplicaSet {
     pub fn keep(&mut self) {
         self.members.iter_mut().for_each(|member| member.process.keep());
     }
+}
+
+pub(crate) fn addresses(servers: &[Mongo]) -> String {
+    servers.iter().map(Mongo::address).collect::<Vec<_>>().join(",")
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use crate::{Postgres, Rabbit, Redis, ReplicaSet, ZooKeeper, sweep};
+use crate::{MongoShards, Postgres, Rabbit, Redis, ZooKeeper, sweep};
 
 /// Environment variables with the servers' addresses.
 pub const MONGODB: &str = "SQUALL_TEST_MONGODB";
@@ -36,7 +36,12 @@ pub fn installed(program: &str) -> bool {
 }
 
 /// Starts the named servers and leaves them running. Returns the variables with their addresses.
-pub fn up(dir: &Path, which: &[String], mongo_members: usize) -> Result<Vec<(&'static str, String)>> {
+pub fn up(
+    dir: &Path,
+    which: &[String],
+    mongo_members: usize,
+    mongo_shards: usize,
+) -> Result<Vec<(&'static str, String)>> {
     sweep(dir)?;
     let _ = fs::remove_dir_all(dir);
     fs::create_dir_all(dir)?;
@@ -47,9 +52,11 @@ pub fn up(dir: &Path, which: &[String], mongo_members: usize) -> Result<Vec<(&'s
         let mut starts = Vec::new();
         if wanted("mongodb") {
             starts.push(scope.spawn(|| -> Result<_> {
-                let mut set = ReplicaSet::start(&dir.join("mongodb"), mongo_members, "127.0.0.1")?;
+                let (mut set, mut shards) =
+                    MongoShards::start(&dir.join("mongodb"), mongo_shards, mongo_members, "127.0.0.1")?;
                 set.keep();
-                Ok((MONGODB, set.uri()))
+                shards.iter_mut().flat_map(MongoShards::servers).for_each(|server| server.process.keep());
+                Ok((MONGODB, shards.as_ref().map_or_else(|| set.uri(), MongoShards::uri)))
             }));
         }
         if wanted("rabbitmq") {
