@@ -65,6 +65,10 @@ fn operators_need_no_login_on_the_host() {
     assert!(succeed(&data, &["cluster", "status"]).contains("timers"));
     let found = succeed(&data, &["purge", "executions", "--older-than", "0s", "--dry-run"]);
     assert!(found.starts_with("2 executions"), "{found}");
+    let purged = succeed(&data, &["purge", "executions", "--older-than", "0s"]);
+    assert!(purged.trim_end().ends_with("deleted 2 executions"), "{purged}");
+    let left = succeed(&data, &["purge", "executions", "--older-than", "0s"]);
+    assert!(left.starts_with("0 executions"), "{left}");
 }
 
 #[test]

@@ -409,7 +409,7 @@ async fn expired_key_is_deleted_during_long_purge() {
     bench.services.store.insert(&clock).await.unwrap();
     let slow = GarbageSettings {
         batch: 3,
-        rate: 1,
+        batch_delay: Duration::from_secs(3),
         key_expiry_interval: Duration::from_millis(10),
         ..GarbageSettings::default()
     };
@@ -419,6 +419,36 @@ async fn expired_key_is_deleted_during_long_purge() {
     eventually("the key goes", || async { (bench.total::<KeyValue>().await == 0).then_some(()) }).await;
     assert!(bench.total::<TriggerInstance>().await > 0, "the purge was over first");
     role.stop().await;
+}
+
+#[tokio::test]
+async fn purge_with_equal_times_misses_nothing_and_ends() {
+    let bench = Bench::new().await;
+    let bench = bench.with_workflows(Arc::new(Kept::default()));
+    let original = execution(&bench, Status::Succeeded, DAY).await;
+    for number in 0..24 {
+        let at = original.start_timestamp.saturating_sub(number / 8 * DAY);
+        instance(&bench, InstanceStatus::Processed, at).await;
+        let mut copy = Execution { id: Id::fresh(at), liveaction_id: Id::fresh(at), ..original.clone() };
+        // No workflow can be removed.
+        (copy.start_timestamp, copy.action_is_workflow) = (at, number % 2 == 0);
+        bench.services.store.insert(&copy).await.unwrap();
+    }
+    let now = bench.services.now();
+    let mut clock = GarbageClock::new(now);
+    (clock.purge.executions, clock.purge.trigger_instances) = (Some(now), Some(now));
+    bench.services.store.insert(&clock).await.unwrap();
+    let small = GarbageSettings { batch: 3, ..GarbageSettings::default() };
+    let role = Role::start(|cancel| run_garbage_collector(bench.services.clone(), small, lease(1), cancel));
+    eventually("the request is removed", || async {
+        let stored = bench.services.store.read::<GarbageClock>(clock.id).await.unwrap()?;
+        (stored.purge == GarbageClock::new(now).purge).then_some(())
+    })
+    .await;
+    role.stop().await;
+    let left = bench.services.store.find_all::<Execution>(&Query::eq("status", Status::Succeeded)).await.unwrap();
+    assert_eq!(left.iter().map(|execution| execution.action_is_workflow).collect::<Vec<_>>(), [true; 12]);
+    assert_eq!(bench.total::<TriggerInstance>().await, 0);
 }
 
 #[tokio::test]

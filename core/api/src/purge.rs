@@ -1,5 +1,6 @@
 //! Deletion of old history, and of documents that can't be read. This path is Squall's own.
 
+use model::garbage_clock::PurgeRequest;
 use model::{Id, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -8,6 +9,7 @@ use crate::endpoint::endpoints;
 
 endpoints! {
     Purge: Api POST "/purge", body: PurgeInput => PurgeOutcome;
+    GetPurgeProgress: Api GET "/purge" => PurgeProgress;
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -18,7 +20,7 @@ pub enum PurgeInput {
     Unreadable(UnreadableDocument),
 }
 
-/// Records that the garbage collector deletes within a minute, except those that are still in use.
+/// Records that the garbage collector deletes in the background, except those that are still in use.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OldHistory {
@@ -38,6 +40,20 @@ pub enum HistoryKind {
     Tokens,
 }
 
+impl HistoryKind {
+    pub const ALL: [Self; 4] = [Self::Executions, Self::TriggerInstances, Self::RuleEnforcements, Self::Tokens];
+
+    /// Returns the part of a stored request that is about this kind.
+    pub const fn part_of(self, request: &mut PurgeRequest) -> &mut Option<Timestamp> {
+        match self {
+            Self::Executions => &mut request.executions,
+            Self::TriggerInstances => &mut request.trigger_instances,
+            Self::RuleEnforcements => &mut request.rule_enforcements,
+            Self::Tokens => &mut request.tokens,
+        }
+    }
+}
+
 /// A document that can't be read, as the log names it. It is deleted at once.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -53,4 +69,18 @@ pub struct UnreadableDocument {
 pub struct PurgeOutcome {
     /// Number of records that match.
     pub found: u64,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PurgeProgress {
+    /// Purges that haven't ended, at most one of each kind.
+    pub pending: Vec<PendingPurge>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PendingPurge {
+    pub kind: HistoryKind,
+    pub before: Timestamp,
+    /// Number of records from before that time that still exist.
+    pub remaining: u64,
 }

@@ -121,3 +121,16 @@ async fn unreadable_execution_breaks_nothing_and_can_be_deleted() {
     server.store.delete_blob(execution.result.as_ref().and_then(ResultValue::blob).unwrap()).await.unwrap();
     assert_eq!(listed(&server, "/v1/executions?include_attributes=result").await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn progress_of_purge_counts_what_is_left() {
+    let server = server().await;
+    let (first, _) = (completed_with(&server, json!(1)).await, completed_with(&server, json!(2)).await);
+    let pending = async || server.get("/v1/purge").await.json()["pending"].take();
+    assert_eq!(pending().await, json!([]));
+    let request = json!({"kind": "executions", "before": "2100-01-01T00:00:00.000000Z"});
+    assert_eq!(server.post("/v1/purge", request).await.json()["found"], 2);
+    assert_eq!(pending().await[0]["remaining"], 2);
+    server.store.remove::<Execution>(first).await.unwrap();
+    assert_eq!(pending().await[0]["remaining"], 1);
+}

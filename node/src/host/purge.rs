@@ -1,9 +1,9 @@
 //! `squall purge`: deletes old history before its retention time is over, or a document that can't be read.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
-use api::purge::{HistoryKind, OldHistory, Purge, PurgeInput, UnreadableDocument};
+use anyhow::{Context, Result, ensure};
+use api::purge::{GetPurgeProgress, HistoryKind, OldHistory, Purge, PurgeInput, UnreadableDocument};
 use api_client::IntoRequest;
 use clap::{Args, ValueEnum};
 use model::{Clock, ConfigDuration, Id, SystemClock, Timestamp};
@@ -12,6 +12,12 @@ use super::{LocalAccess, LocalNode};
 use crate::command::print;
 
 const TOKEN_TTL: Duration = Duration::from_secs(60);
+/// Shortest interval between counts of the remaining records.
+const MIN_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// Counting millions of records takes seconds, so the interval is at least this many times as long as a count.
+const PROGRESS_INTERVAL_FACTOR: u32 = 10;
+/// Time without a deletion after which the command stops waiting.
+const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(Debug, Args)]
 pub struct PurgeArguments {
@@ -30,6 +36,9 @@ pub struct PurgeArguments {
     /// Only count them.
     #[arg(long)]
     dry_run: bool,
+    /// Start the deletion, and return without showing its progress.
+    #[arg(long, conflicts_with_all = ["dry_run", "unreadable"])]
+    no_wait: bool,
     #[command(flatten)]
     node: LocalNode,
 }
@@ -77,9 +86,54 @@ async fn purge_history(arguments: &PurgeArguments) -> Result<()> {
     let before = arguments.before.or(age).context("give --older-than or --before")?;
     let kind = arguments.kind.context("specify the kind of records")?;
     let name = kind.to_possible_value().context("no such kind")?;
-    let history = OldHistory { kind: kind.into(), before, dry_run: arguments.dry_run };
-    let api = LocalAccess::open(&arguments.node, TOKEN_TTL)?.client()?;
-    let found = api.call(Purge.body(&PurgeInput::History(history))).await?.found;
-    let what = if arguments.dry_run { "would be deleted" } else { "will be deleted within a minute" };
-    print(&format!("{found} {} from before {before} {what}", name.get_name()))
+    let (name, history) = (name.get_name(), OldHistory { kind: kind.into(), before, dry_run: arguments.dry_run });
+    let found = request(&arguments.node, history.clone()).await?;
+    let verb = if arguments.dry_run { "would" } else { "will" };
+    let except = if found > 0 { ", except any that are still in use" } else { "" };
+    print(&format!("{found} {name} from before {before} {verb} be deleted{except}"))?;
+    if arguments.dry_run || arguments.no_wait || found == 0 {
+        return Ok(());
+    }
+    let followed = show_progress(&arguments.node, &history, found).await;
+    followed.context("stopped waiting for the purge, which remains requested")?;
+    let kept = request(&arguments.node, OldHistory { dry_run: true, ..history }).await?;
+    print(&format!("deleted {} {name}", found.saturating_sub(kept)))?;
+    if kept > 0 {
+        print(&format!("kept {kept} that hadn't ended by {before} or are still in use"))?;
+    }
+    Ok(())
+}
+
+/// Returns the number of records that match.
+async fn request(node: &LocalNode, history: OldHistory) -> Result<u64> {
+    let api = LocalAccess::open(node, TOKEN_TTL)?.client()?;
+    Ok(api.call(Purge.body(&PurgeInput::History(history))).await?.found)
+}
+
+/// Prints how many of the `found` records are gone, until the garbage collector has carried out the request.
+async fn show_progress(node: &LocalNode, history: &OldHistory, found: u64) -> Result<()> {
+    let (mut last, mut changed_at, mut remaining) = (Vec::new(), Instant::now(), found);
+    loop {
+        let asked_at = Instant::now();
+        // A purge outlasts any one token.
+        let pending = LocalAccess::open(node, TOKEN_TTL)?.client()?.call(GetPurgeProgress).await?.pending;
+        let Some(own) = pending.iter().find(|purge| purge.kind == history.kind) else { return Ok(()) };
+        ensure!(own.before == history.before, "another request has changed its time to {}", own.before);
+        if own.remaining < remaining {
+            remaining = own.remaining;
+            let deleted = found - remaining;
+            print(&format!("{deleted} of {found} deleted ({}%)", 100 * deleted / found))?;
+        }
+        // The collector may be busy with another kind.
+        if pending != last {
+            (last, changed_at) = (pending, Instant::now());
+        }
+        ensure!(
+            changed_at.elapsed() < STALL_TIMEOUT,
+            "nothing was deleted for {} minutes; check the log of the node that `squall cluster status` shows as the \
+             garbage collector",
+            STALL_TIMEOUT.as_secs() / 60
+        );
+        tokio::time::sleep(MIN_PROGRESS_INTERVAL.max(asked_at.elapsed() * PROGRESS_INTERVAL_FACTOR)).await;
+    }
 }

@@ -7,12 +7,9 @@
 
 use std::time::Duration;
 
-use model::garbage_clock::PurgeRequest;
 use model::{GarbageClock, Timestamp, Versioned};
 use store::{Batch, StoreExt};
 
-use super::collections::{EXECUTIONS, RULE_ENFORCEMENTS, TOKENS, TRIGGER_INSTANCES};
-use super::executions::StuckWorkflows;
 use super::{Collector, Result};
 
 /// While the machine's clock is ahead, the collector's time runs this many times faster than real time: half a day in
@@ -61,32 +58,6 @@ impl Collector {
             );
         }
         Ok(at)
-    }
-
-    /// Carries out the request in the store, if there is one, and removes it.
-    pub(super) async fn purge(&self) -> Result<u64> {
-        let request = self.clock().await?.map(|clock| clock.purge).unwrap_or_default();
-        if request == PurgeRequest::default() {
-            return Ok(0);
-        }
-        let PurgeRequest { executions, trigger_instances, rule_enforcements, tokens } = request;
-        let mut deleted = 0;
-        for (kind, before) in [
-            (EXECUTIONS, executions),
-            (TRIGGER_INSTANCES, trigger_instances),
-            (RULE_ENFORCEMENTS, rule_enforcements),
-            (TOKENS, tokens),
-        ] {
-            if let Some(before) = before {
-                deleted += self.delete_older(kind, before, &mut StuckWorkflows::default()).await?;
-            }
-        }
-        // A request that has replaced this one meanwhile stays.
-        if let Some(mut clock) = self.clock().await?.filter(|clock| clock.purge == request) {
-            clock.doc.purge = PurgeRequest::default();
-            self.update_clock(&clock).await?;
-        }
-        Ok(deleted)
     }
 }
 

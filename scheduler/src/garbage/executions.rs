@@ -2,13 +2,17 @@
 
 use std::collections::HashSet;
 
+use futures::future::try_join_all;
 use model::{Execution, Id, OutputChunk, Resource, ResultValue, Status, Timestamp};
-use store::{Condition, Order, Query};
+use store::{Condition, Document, Order, PARSED_PAGE_BYTES, Query};
+use tokio::time::Instant;
 
 use super::{Collector, Result};
 
-/// Size of the executions that are read at a time. They are parsed one by one.
+/// Size of the executions that are read at a time. They are parsed a few at a time.
 const MAX_PAGE_BYTES: usize = 32 << 20;
+/// Number of workflows or large results that are deleted at a time, so that they share the database's syncs.
+const MAX_CONCURRENT_DELETIONS: usize = 32;
 
 /// After this many failures in a row to remove a workflow, a collection tries no others: the workflow state may be
 /// unavailable, and then each attempt takes long.
@@ -46,6 +50,16 @@ impl StuckWorkflows {
     }
 }
 
+/// An old execution, reduced to what its deletion needs.
+struct Expired {
+    id: Id,
+    /// `None` if the execution can't be read. Its keys say that it has completed long enough ago.
+    started: Option<Timestamp>,
+    blob: Option<Id>,
+    /// Its workflow can't be removed now.
+    must_stay: bool,
+}
+
 impl Collector {
     /// Deletes executions that started and completed before `before`, with their output and large results.
     pub(super) async fn executions(&self, before: Timestamp, stuck: &mut StuckWorkflows) -> Result<u64> {
@@ -65,30 +79,32 @@ impl Collector {
     /// Returns how many executions were deleted, and how many had to stay.
     async fn executions_of(&self, status: Status, before: Timestamp, stuck: &mut StuckWorkflows) -> Result<(u64, u64)> {
         let (mut deleted, mut left) = (0, 0);
+        // The start time that the walk has reached, and the number of executions of that time that had to stay.
+        let (mut reached, mut skipped) = (None::<Timestamp>, 0);
         loop {
-            // Executions that had to stay still come first in the result, so they are skipped.
-            let query = Query::eq("status", status)
+            let mut query = Query::eq("status", status)
                 .and(Condition::Lt("start_timestamp", before.into()))
                 .and(Condition::Lt("end_timestamp", before.into()))
                 .and(Condition::Absent("postrun"))
                 .order(Order::Asc("start_timestamp"))
                 .limit(self.settings.batch)
                 .max_bytes(MAX_PAGE_BYTES)
-                .offset(left);
+                .offset(skipped);
+            query.conds.extend(reached.map(|time| Condition::Ge("start_timestamp", time.into())));
             let found = self.services.store.find(Execution::COLLECTION, &query).await?;
-            let (count, has_more) = (found.len() as u64, query.may_have_more(&found));
+            let has_more = query.may_have_more(&found);
             let mut removable = Vec::with_capacity(found.len());
-            for document in found {
-                match document.to_resource::<Execution>() {
-                    Ok(execution) if !self.delete_workflow(&execution, stuck).await? => {}
-                    Ok(execution) => {
-                        removable.push((document.id, execution.result.as_ref().and_then(ResultValue::blob)))
-                    }
-                    // Its keys say that it has completed long enough ago.
-                    Err(_) => removable.push((document.id, None)),
+            for expired in self.delete_workflows(found, stuck).await? {
+                if expired.started > reached {
+                    (reached, skipped) = (expired.started, 0);
+                }
+                if expired.must_stay {
+                    left += 1;
+                    skipped += 1;
+                } else {
+                    removable.push(expired);
                 }
             }
-            left += count - removable.len() as u64;
             if !removable.is_empty() {
                 deleted += self.remove(&removable).await?;
             }
@@ -98,39 +114,62 @@ impl Collector {
         }
     }
 
-    /// Deletes the workflow of an execution, if it has one. Returns `false` if that can't be done now.
-    async fn delete_workflow(&self, execution: &Execution, stuck: &mut StuckWorkflows) -> Result<bool> {
-        let Some(workflows) = self.services.workflows().filter(|_| execution.action_is_workflow) else {
-            return Ok(true);
-        };
-        if !stuck.is_tried(execution.id) {
-            return Ok(false);
-        }
-        loop {
-            match workflows.delete_state(execution).await {
-                Ok(true) => self.pace(self.settings.batch).await?,
-                Ok(false) => {
-                    stuck.in_a_row = 0;
-                    return Ok(true);
+    /// Deletes the workflows of these executions, and returns the executions in the same order.
+    async fn delete_workflows(&self, found: Vec<Document>, stuck: &mut StuckWorkflows) -> Result<Vec<Expired>> {
+        let (mut expired, mut found) = (Vec::with_capacity(found.len()), found.into_iter());
+        while !found.as_slice().is_empty() {
+            let (mut places, mut deletions, mut bytes) = (Vec::new(), Vec::new(), 0);
+            while deletions.len() < MAX_CONCURRENT_DELETIONS
+                && bytes < PARSED_PAGE_BYTES
+                && let Some(document) = found.next()
+            {
+                let execution = document.to_resource::<Execution>().ok().map(|read| read.doc);
+                let started = execution.as_ref().map(|execution| execution.start_timestamp);
+                let blob =
+                    execution.as_ref().and_then(|execution| execution.result.as_ref()).and_then(ResultValue::blob);
+                let workflow = execution.filter(|execution| execution.action_is_workflow);
+                expired.push(Expired { id: document.id, started, blob, must_stay: workflow.is_some() });
+                if let Some(workflow) = workflow.filter(|workflow| stuck.is_tried(workflow.id)) {
+                    bytes += document.body.len();
+                    places.push(expired.len() - 1);
+                    deletions.push(self.delete_workflow(workflow));
                 }
+            }
+            for (place, is_deleted) in places.into_iter().zip(try_join_all(deletions).await?) {
+                expired[place].must_stay = !is_deleted;
+                if is_deleted { stuck.in_a_row = 0 } else { stuck.failed(expired[place].id) }
+            }
+        }
+        Ok(expired)
+    }
+
+    /// Deletes the workflow of an execution. Returns `false` if that can't be done now.
+    async fn delete_workflow(&self, execution: Execution) -> Result<bool> {
+        let Some(workflows) = self.services.workflows() else { return Ok(true) };
+        loop {
+            let began = Instant::now();
+            match workflows.delete_state(&execution).await {
+                Ok(true) => self.rest_after(began).await?,
+                Ok(false) => return Ok(true),
                 Err(error) => {
                     tracing::warn!(execution = %execution.id, %error, "its workflow can't be removed now");
-                    stuck.failed(execution.id);
                     return Ok(false);
                 }
             }
         }
     }
 
-    /// Deletes executions, given their ids and those of their blobs. Their output and results go first: in the other
-    /// order, a crash would leave them behind forever.
-    async fn remove(&self, executions: &[(Id, Option<Id>)]) -> Result<u64> {
-        let ids: Vec<Id> = executions.iter().map(|(id, _)| *id).collect();
+    /// Deletes executions. Their output and results go first: in the other order, a crash would leave them behind
+    /// forever.
+    async fn remove(&self, executions: &[Expired]) -> Result<u64> {
+        let ids: Vec<Id> = executions.iter().map(|execution| execution.id).collect();
         let of_these = Condition::In("execution_id", ids.iter().map(|id| (*id).into()).collect());
         let outputs = Query::filter(of_these).order(Order::Asc("execution_id")).order(Order::Asc("seq"));
         self.delete_found(OutputChunk::COLLECTION, &outputs).await?;
-        for blob in executions.iter().filter_map(|(_, blob)| *blob) {
-            self.services.store.delete_blob(blob).await?;
+        let blobs: Vec<Id> = executions.iter().filter_map(|execution| execution.blob).collect();
+        for some in blobs.chunks(MAX_CONCURRENT_DELETIONS) {
+            let deletions: Vec<_> = some.iter().map(|blob| self.services.store.delete_blob(*blob)).collect();
+            try_join_all(deletions).await?;
         }
         self.delete(Execution::COLLECTION, &ids).await
     }

@@ -1,6 +1,6 @@
 //! The garbage collector duty.
 //!
-//! Deletes by id in batches, under the duty's fence and a rate limit: completed executions with their output, results
+//! Deletes by id in batches, under the duty's fence and with pauses: completed executions with their output, results
 //! and workflows, old output, processed trigger instances, rule enforcements, tokens, entries of the audit log, messages
 //! to the chat, records of changes of many executions, expired datastore keys, and snapshots that no execution refers
 //! to. It never deletes an execution that isn't completed, or anything younger than its time to live. It also protects
@@ -10,6 +10,7 @@ mod clock;
 mod collections;
 mod executions;
 mod inquiries;
+mod purge;
 mod secrets;
 mod snapshots;
 
@@ -81,7 +82,7 @@ impl Collector {
             Box::pin(self.repeat("keys", || self.expired_keys())),
             Box::pin(self.repeat("named_requests", || self.named_requests())),
             Box::pin(self.repeat("inquiries", || self.inquiries())),
-            Box::pin(self.repeat("purge", || self.purge())),
+            Box::pin(self.serve_purges()),
             Box::pin(self.collect()),
             Box::pin(self.protect_secrets()),
             Box::pin(snapshots::collect(self))
