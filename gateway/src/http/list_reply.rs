@@ -24,6 +24,8 @@ const MAX_WHOLE_BYTES: usize = 8 << 20;
 const MAX_CACHED_ROWS: u64 = 10_000;
 /// Maximum size in bytes of the documents that are parsed together, which can take fifty times as much memory.
 const MAX_GROUP_BYTES: usize = 128 << 10;
+/// Size in bytes from which rendered text is handed on before the rest of its page is rendered.
+const PART_BYTES: usize = 2 << 20;
 /// Number of parsed copies of a document that showing it takes.
 const COPIES: usize = 3;
 
@@ -36,7 +38,8 @@ pub struct View<T, A> {
     name: Option<String>,
     /// Returns `true` for documents of which nothing is shown that can change without a new revision.
     is_lasting: fn(&T) -> bool,
-    /// Returns one entry for each document.
+    /// Returns one entry for each document. A view that isn't cached may stop after the first entry or any later one, to
+    /// bound its memory. It is then called again with the remaining documents.
     show: Box<Show<T, A>>,
 }
 
@@ -69,8 +72,9 @@ impl<T: Resource, A: Serialize + Send + 'static> View<T, A> {
     /// Responds with these documents, which are rendered as fast as the client reads.
     pub fn stream(self, ctx: RequestContext, pages: DocumentPages) -> Response<Vec<A>> {
         let (ctx, text) = (Arc::new(ctx), vec![b'[']);
-        let list = Rendering { ctx, projection: None, pages, view: self, rows: None, text, is_first: true };
-        if list.pages.is_finished() { Response::rendered(Reply::json_text("[]")) } else { list.stream() }
+        let list =
+            Rendering { ctx, projection: None, pages, page: Vec::new(), view: self, rows: None, text, is_first: true };
+        if list.is_finished() { Response::rendered(Reply::json_text("[]")) } else { list.stream() }
     }
 
     /// Caches what is shown, under this name.
@@ -85,6 +89,8 @@ struct Rendering<T, A> {
     /// `None` shows all attributes.
     projection: Option<Projection>,
     pages: DocumentPages,
+    /// Documents that were read, but not yet rendered.
+    page: Vec<Document>,
     view: View<T, A>,
     /// Name under which single entries are cached.
     rows: Option<Arc<str>>,
@@ -93,57 +99,61 @@ struct Rendering<T, A> {
     is_first: bool,
 }
 
-/// Splits a page into groups within [`MAX_GROUP_BYTES`]. A larger document is a group by itself.
-fn groups(page: &[Document]) -> Vec<&[Document]> {
+/// Returns the first documents within [`MAX_GROUP_BYTES`]. A larger document is a group by itself.
+fn first_group(page: &[Document]) -> &[Document] {
     let mut bytes = 0;
-    let is_same_group = |last: &Document, next: &Document| {
-        bytes += last.body.len();
-        let fits = bytes + next.body.len() <= MAX_GROUP_BYTES;
-        if !fits {
-            bytes = 0;
-        }
-        fits
-    };
-    page.chunk_by(is_same_group).collect()
+    let excess = page.iter().position(|document| {
+        bytes += document.body.len();
+        bytes > MAX_GROUP_BYTES
+    });
+    excess.map_or(page, |excess| &page[..excess.max(1)])
 }
 
 impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
-    /// Adds the next page to the text, and after the last one the end of the list.
-    async fn render_page(&mut self) -> Result<()> {
-        let page = self.pages.next().await?.unwrap_or_default();
-        for group in groups(&page) {
-            for row in budget::unit(self.render(group)).await? {
+    fn is_finished(&self) -> bool {
+        self.page.is_empty() && self.pages.is_finished()
+    }
+
+    /// Adds the next entries to the text, and after the last one the end of the list.
+    async fn render_part(&mut self) -> Result<()> {
+        if self.page.is_empty() {
+            self.page = self.pages.next().await?.unwrap_or_default();
+        }
+        let full = self.text.len() + PART_BYTES;
+        while !self.page.is_empty() && self.text.len() < full {
+            let rows = budget::unit(self.render(first_group(&self.page))).await?;
+            if rows.is_empty() {
+                return Err(ApiError::internal("a list's view returned no entry"));
+            }
+            self.page.drain(..rows.len());
+            for row in rows.into_iter().flatten() {
                 if !std::mem::take(&mut self.is_first) {
                     self.text.push(b',');
                 }
                 self.text.extend_from_slice(&row);
             }
         }
-        if self.pages.is_finished() {
+        if self.is_finished() {
             self.text.push(b']');
         }
         Ok(())
     }
 
-    /// Returns each entry as JSON, except those that can't be read, or that refer to something that can't.
-    async fn render(&self, documents: &[Document]) -> Result<Vec<Bytes>> {
+    /// Returns the entries of one or more of the first documents as JSON; `None` for a document that can't be read, or
+    /// that refers to something that can't.
+    async fn render(&self, mut documents: &[Document]) -> Result<Vec<Option<Bytes>>> {
         if let [large] = documents
             && large.body.len() > MAX_GROUP_BYTES
         {
             budget::reserve(budget::json::measure(large.body.as_bytes()).bytes.saturating_mul(COPIES)).await;
         }
-        match self.render_together(documents).await {
-            Err(error) if error.is_unreadable => {}
-            rendered => return rendered,
-        }
-        let mut rendered = Vec::new();
-        for document in documents {
-            match self.render_together(std::slice::from_ref(document)).await {
-                Err(error) if error.is_unreadable => {}
-                entry => rendered.extend(entry?),
+        loop {
+            match self.render_together(documents).await {
+                Err(error) if error.is_unreadable && documents.len() == 1 => return Ok(vec![None]),
+                Err(error) if error.is_unreadable => documents = &documents[..documents.len() / 2],
+                rendered => return Ok(rendered?.into_iter().map(Some).collect()),
             }
         }
-        Ok(rendered)
     }
 
     /// Returns each entry as JSON. Only revisions that aren't cached are rendered.
@@ -188,11 +198,11 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
             let Some(mut list) = list else { return Ok(None) };
             while list.text.is_empty() {
                 let collection = T::COLLECTION.name;
-                let rendered = list.render_page().await;
+                let rendered = list.render_part().await;
                 rendered.inspect_err(|error| tracing::warn!(collection, %error, "a list response was interrupted"))?;
             }
             let text = Bytes::from(std::mem::take(&mut list.text));
-            let is_last = list.pages.is_finished();
+            let is_last = list.is_finished();
             Ok::<_, ApiError>(Some((text, (!is_last).then_some(list))))
         });
         Response::rendered(Reply::json_text(Body::from_stream(parts)))
@@ -232,14 +242,15 @@ impl List {
             ctx: ctx.clone(),
             projection: Some(self.projection),
             pages,
+            page: Vec::new(),
             view,
             rows,
             text: vec![b'['],
             is_first: true,
         };
         loop {
-            list.render_page().await?;
-            if list.pages.is_finished() {
+            list.render_part().await?;
+            if list.is_finished() {
                 break;
             }
             if list.text.len() > MAX_WHOLE_BYTES {

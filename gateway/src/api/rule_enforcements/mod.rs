@@ -1,6 +1,7 @@
 //! Rule enforcements and their views.
 
 mod activity;
+mod related;
 
 use std::sync::Arc;
 
@@ -13,9 +14,10 @@ use api::rule_enforcements::{
 use auth::Permission;
 use domain::Services;
 use domain::execution_view::{self, ViewOptions};
-use model::{Execution, Object, TriggerInstance, Versioned};
-use store::{Condition, Order, Query as Find, StoreExt};
+use model::{Execution, Object, Versioned};
+use store::Order;
 
+use self::related::Related;
 use super::executions::visibility;
 use super::trigger_instances;
 use crate::http::{
@@ -106,29 +108,24 @@ fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> 
     List::new(ctx, &query.list, &filters)
 }
 
-/// Adds the trigger instances and executions that the caller may see. `shows_secrets` only applies to the instances.
+/// Adds the trigger instances and executions that the caller may see. If those are large, only the first rows are
+/// returned. `shows_secrets` only applies to the instances.
 async fn views(
     ctx: &RequestContext,
-    rows: Vec<Versioned<model::RuleEnforcement>>,
+    mut rows: Vec<Versioned<model::RuleEnforcement>>,
     shows_secrets: bool,
 ) -> Result<Vec<RuleEnforcementView>> {
     let services = ctx.services();
-    let executions = rows.iter().filter_map(|row| row.execution_id).collect();
-    let executions = services.store.find_all::<Execution>(&Find::filter(Condition::IdIn(executions))).await?;
-    let instances = rows.iter().map(|row| row.trigger_instance_id).collect();
-    let instances = services.store.find_all::<TriggerInstance>(&Find::filter(Condition::IdIn(instances))).await?;
+    let related = Related::read(services, &mut rows).await?;
     let mut views = Vec::with_capacity(rows.len());
     for row in rows {
-        let instance = instances.iter().find(|instance| instance.id == row.trigger_instance_id);
-        let trigger_instance = match instance.filter(|instance| trigger_instances::is_seen(ctx, instance)) {
-            Some(instance) => {
-                EnforcedInstance::Shown(trigger_instances::show(services, instance.doc.clone(), shows_secrets))
-            }
+        let trigger_instance = match related.instance(&row).filter(|instance| trigger_instances::is_seen(ctx, instance))
+        {
+            Some(instance) => EnforcedInstance::Shown(trigger_instances::show(services, instance, shows_secrets)),
             None => EnforcedInstance::Absent {},
         };
-        let execution = executions.iter().find(|execution| Some(execution.id) == row.execution_id);
-        let execution = match execution.filter(|execution| visibility::shows(ctx, execution)) {
-            Some(execution) => show_execution(services, execution).await?,
+        let execution = match related.execution(&row).filter(|execution| visibility::shows(ctx, execution)) {
+            Some(execution) => show_execution(services, &execution).await?,
             None => EnforcedExecution::default(),
         };
         views.push(RuleEnforcementView { enforcement: row.doc.into(), trigger_instance, execution });
