@@ -181,6 +181,31 @@ async fn only_the_named_people_decide() -> Result<()> {
         bed.becomes(&root, "succeeded").await;
     }
 
+    // The permission to stop executions gets nobody past an inquiry, or past a workflow that may yet ask for an approval.
+    let cmd = format!("while [ -e {} ]; do sleep 0.1; done", bed.file("wait", "")?.display());
+    let ask = json!({"name": "ask", "runner_type": "inquirer", "parameters": {"users": {"default": ["st2admin"]}}});
+    bed.api.post("/v1/actions", &ask).await?;
+    let mut gates = vec![("default.ask".to_owned(), "pending")];
+    for runner in RUNNERS {
+        gates
+            .push((guarded(&bed, runner, runner, "core.local", json!({"cmd": cmd, "timeout": 600})).await?, "running"));
+    }
+    for (number, (gate, status)) in gates.iter().enumerate() {
+        let outer = guarded(&bed, &format!("outer{number}"), "orquesta", gate, json!({})).await?;
+        let root = ana.run(&outer, json!({})).await?;
+        let started = || async { bed.get(&root).await["children"].get(0).map(text) };
+        let id = eventually("the gate starts", TEST_TIMEOUT, started).await;
+        bed.becomes(&id, status).await;
+        let path = format!("/v1/executions/{id}");
+        for change in [json!({"status": "succeeded"}), json!({"status": status, "result": {"users": []}})] {
+            let reply = ana.call(Method::PUT, &path, Some(&change)).await?;
+            assert!(reply.status == 403 && reply.text.contains("set its result"), "{gate}: {reply:?}");
+        }
+        let (caller, end) = if number % 2 == 0 { (&bed.api, "succeeded") } else { (&ana, "failed") };
+        assert_eq!(caller.call(Method::PUT, &path, Some(&json!({"status": end}))).await?.status, 200, "{gate}");
+        bed.becomes(&root, end).await;
+    }
+
     // Neither the people who decide nor the rules that notify them see secrets.
     let gate = json!({"action": "core.approve", "input": {"title": "Use <% ctx(key) %>?"}});
     let definition = json!({"version": 1.0, "input": ["key"], "tasks": {"gate": gate}}).to_string();

@@ -70,6 +70,9 @@ impl Handler for UpdateExecution {
         if matches!(status, Status::Canceling | Status::Canceled) && !finishes_cancel {
             return stop(&ctx, &execution, secrets).await;
         }
+        if status == Status::Succeeded || result.is_some() {
+            require_right_to_decide(&ctx, &execution)?;
+        }
         let finishes_pause = execution.status == Status::Pausing && status == Status::Paused;
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
             return accepted(&ctx, &execution, secrets).await;
@@ -103,6 +106,26 @@ impl Handler for UpdateExecution {
         tracing::info!(execution = %changed.id, status = %changed.status, "status changed by request");
         accepted(&ctx, &changed, secrets).await
     }
+}
+
+/// Returns 403 if the success or result of this execution may stand for a person's decision, unless the caller is an
+/// administrator. Any nested workflow counts, because it may not have reached its approval yet.
+fn require_right_to_decide(ctx: &RequestContext, execution: &Execution) -> Result<()> {
+    if ctx.identity.is_admin() && ctx.identity.permissions.is_none() {
+        return Ok(());
+    }
+    if executions::inquiry::is_inquiry(execution) {
+        return Err(ApiError::forbidden(
+            "You can't mark an inquiry as succeeded or set its result. Respond to it, or cancel it.",
+        ));
+    }
+    if execution.action_is_workflow && execution.parent.is_some() {
+        return Err(ApiError::forbidden(
+            "Only an administrator can mark a nested workflow as succeeded or set its result, because that could skip \
+             an approval. You can pause, resume or cancel it.",
+        ));
+    }
+    Ok(())
 }
 
 /// Returns `true` if a runner, the workflow engine or a child execution has yet to report that the cancellation or
