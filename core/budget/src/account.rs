@@ -17,7 +17,9 @@ const GUARANTEED_BYTES: usize = 8 << 20;
 #[derive(Debug, Clone, Copy, Default)]
 struct Account {
     used: usize,
-    /// The part of `used` that the node's counter includes.
+    /// Memory that the node keeps for this work even while it has used less.
+    set_aside: usize,
+    /// The part of `used` or `set_aside` that the node's counter includes.
     drawn: usize,
     /// Time of computing before it was entered last.
     spent: Duration,
@@ -137,7 +139,7 @@ impl Mark {
     pub fn refund(self) {
         with_current(|account, _| {
             account.used = account.used.min(self.0);
-            let drawn = in_steps(account.used);
+            let drawn = in_steps(account.used.max(account.set_aside));
             give_back(account.drawn - drawn);
             account.drawn = drawn;
         });
@@ -166,13 +168,29 @@ pub(crate) fn charge_beyond(guaranteed: usize, bytes: usize) -> Result<(), Limit
     charged.unwrap_or(if bytes > limits().work_memory { Err(LimitExceeded::Memory) } else { Ok(()) })
 }
 
+/// Keeps `bytes` of the node's memory for the current budget until it ends. Later charges use them first.
+pub(crate) fn set_aside(bytes: usize) -> Result<(), LimitExceeded> {
+    let outcome = with_current(|account, _| {
+        let used = account.used;
+        account.add(0, bytes.saturating_sub(used))?;
+        (account.used, account.set_aside) = (used, account.set_aside.max(bytes));
+        Ok(())
+    });
+    outcome.unwrap_or(Ok(()))
+}
+
+/// Returns the number of bytes that the current budget has drawn on the node's memory.
+pub(crate) fn drawn() -> usize {
+    CURRENT.get().map_or(0, |(account, _)| account.drawn)
+}
+
 impl Account {
     fn add(&mut self, guaranteed: usize, bytes: usize) -> Result<(), LimitExceeded> {
         let used = self.used.saturating_add(bytes);
         if used > limits().work_memory {
             return Err(LimitExceeded::Memory);
         }
-        let more = in_steps(used) - self.drawn;
+        let more = in_steps(used).saturating_sub(self.drawn);
         if more > 0 && !try_draw(self.drawn, more) {
             if used > guaranteed && self.overdraft.is_none() {
                 return Err(LimitExceeded::Node);

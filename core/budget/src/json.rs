@@ -39,6 +39,11 @@ pub struct Shape {
 /// Measures a JSON text without allocating. If the text is invalid, the result covers what a parser reads before it
 /// fails.
 pub fn measure(text: &[u8]) -> Shape {
+    measure_up_to(text, usize::MAX)
+}
+
+/// Like [`measure`], but stops once the value takes more than `max_bytes`.
+pub fn measure_up_to(text: &[u8], max_bytes: usize) -> Shape {
     let mut shape = Shape { bytes: VALUE_BYTES + text.len(), depth: 0 };
     let (mut depth, mut rest) = (0_usize, text);
     while let [byte, after @ ..] = rest {
@@ -52,6 +57,7 @@ pub fn measure(text: &[u8]) -> Shape {
                 shape.bytes += VALUE_BYTES + if *byte == b'{' { OBJECT_BYTES } else { 0 };
             }
             b']' | b'}' => depth = depth.saturating_sub(1),
+            b',' if shape.bytes > max_bytes => break,
             b',' => shape.bytes += VALUE_BYTES,
             b':' => shape.bytes += FIELD_BYTES,
             _ => {}
@@ -126,6 +132,7 @@ mod tests {
         #[test]
         fn measure_of_a_text_covers_its_value(value in value()) {
             let shape = measure(value.to_string().as_bytes());
+            prop_assert_eq!(measure_up_to(value.to_string().as_bytes(), 999).bytes.min(1_000), shape.bytes.min(1_000));
             prop_assert_eq!(shape.depth, depth(&value));
             prop_assert!((footprint(&value)..=3 * footprint(&value)).contains(&shape.bytes));
         }

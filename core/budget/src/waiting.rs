@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::account::{Budget, charge_beyond, has_budget, mark, observe, remaining, try_begin_overdraft};
+use crate::account::{
+    Budget, charge_beyond, drawn, has_budget, mark, observe, remaining, set_aside, try_begin_overdraft,
+};
 use crate::limits::{LimitExceeded, limits, node_usage};
 use crate::overdraft::OVERDRAFT_DELAY;
 
@@ -58,7 +60,23 @@ pub fn compute_blocking<T>(mut work: impl FnMut() -> T) -> T {
 /// Reads a value whose size is known only afterwards, and charges it. If the node's memory isn't enough, the value is
 /// dropped and read again later. At most half of the budget is charged: the value was accepted before, and the work on it
 /// needs the rest.
-pub async fn load<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
+pub async fn load<T, E, F>(read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
+where
+    F: Future<Output = Result<T, E>>,
+{
+    load_setting_aside(read, size, 0).await
+}
+
+/// Like [`load`], for a value with which a unit of work begins. As much of the node's memory again is kept for that work.
+/// Otherwise several units would fill the node with their values, and then all wait for memory to go on.
+pub async fn load_with_headroom<T, E, F>(read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
+where
+    F: Future<Output = Result<T, E>>,
+{
+    load_setting_aside(read, size, 2).await
+}
+
+async fn load_setting_aside<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize, factor: usize) -> Result<T, E>
 where
     F: Future<Output = Result<T, E>>,
 {
@@ -66,11 +84,11 @@ where
     loop {
         let value = read().await?;
         let bytes = size(&value).min(limits().work_memory / 2);
-        if charge_beyond(0, bytes) != Err(LimitExceeded::Node) {
+        if set_aside(bytes * factor).and_then(|()| charge_beyond(0, bytes)) != Err(LimitExceeded::Node) {
             return Ok(value);
         }
         drop(value);
-        wait_for_room(bytes, &mut since).await;
+        wait_for_room(bytes * factor.max(1), &mut since).await;
     }
 }
 
@@ -100,8 +118,7 @@ fn try_end_wait(bytes: usize, since: &mut Option<Instant>) -> bool {
 
 /// Returns `true` if the node has `bytes` left, or no other budget has drawn any.
 fn has_room(bytes: usize) -> bool {
-    let own = limits().work_memory - remaining();
-    node_usage() <= own || node_usage() + bytes <= limits().node_memory
+    node_usage() <= drawn() || node_usage() + bytes <= limits().node_memory
 }
 
 /// Returns `true` if `time` has passed since the first call with this `since`.

@@ -3,7 +3,10 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use budget::{Budget, LimitExceeded, Limits, charge, compute, hold, load, node_usage, reserve, transient, unit};
+use budget::{
+    Budget, LimitExceeded, Limits, charge, compute, hold, load, load_with_headroom, node_usage, reserve, transient,
+    unit,
+};
 
 const WORK: usize = Limits::DEFAULT.work_memory;
 
@@ -49,7 +52,20 @@ async fn budgets_add_up_and_share_the_node() {
     assert_eq!((value, read.get()), (Ok(WORK / 8), 2));
     assert_eq!(node_usage(), 0);
 
+    headroom_is_kept_for_its_work().await;
     overdue_work_takes_turns().await;
+}
+
+async fn headroom_is_kept_for_its_work() {
+    let mut budgets = [Budget::default(), Budget::default()];
+    for budget in &mut budgets {
+        let loading = load_with_headroom(|| async { Ok::<_, ()>(WORK) }, |size| *size);
+        assert_eq!(budget.run(loading).await, Ok(WORK));
+    }
+    assert_eq!(budgets[0].enter(|| transient(|| charge(WORK / 2))), Ok(()));
+    assert_eq!(transient(|| charge(WORK / 2)), Err(LimitExceeded::Node));
+    drop(budgets);
+    assert_eq!(node_usage(), 0);
 }
 
 /// Takes the 30 seconds after which work is overdue.

@@ -86,9 +86,26 @@ pub async fn load<T: JobDocument>(
     if let Some(hint) = hint {
         return Ok(Some(hint.clone()));
     }
-    let size = |found: &Option<Document>| found.as_ref().map_or(0, |found| memory_for(found, T::COPIES));
-    let found = budget::load(|| services.store.get(T::COLLECTION, id), size).await?;
+    let found = budget::load(|| services.store.get(T::COLLECTION, id), memory_for_job::<T>).await?;
     Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
+}
+
+/// Like [`load`], for an event that is about to be matched. Preparing its executions doubles the number of copies.
+pub async fn load_for_rules(
+    services: &Services,
+    id: Id,
+    hint: Option<Arc<Versioned<TriggerInstance>>>,
+) -> Result<Option<Arc<Versioned<TriggerInstance>>>, StoreError> {
+    if hint.is_some() {
+        return Ok(hint);
+    }
+    let read = || services.store.get(TriggerInstance::COLLECTION, id);
+    let found = budget::load_with_headroom(read, memory_for_job::<TriggerInstance>).await?;
+    Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
+}
+
+fn memory_for_job<T: JobDocument>(found: &Option<Document>) -> usize {
+    found.as_ref().map_or(0, |found| memory_for(found, T::COPIES))
 }
 
 /// Returns the memory to charge for parsed copies of a stored document. That is at most half of a budget: the document

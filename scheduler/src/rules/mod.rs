@@ -60,9 +60,10 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
             let engine = engine.clone();
             async move {
                 let (services, Job::TriggerInstance { id, hint, .. }) = (&engine.services, job) else { return Ok(()) };
-                let Some(instance) = jobs::load(services, id, hint.as_ref()).await? else { return Ok(()) };
+                let Some(instance) = jobs::load_for_rules(services, id, hint).await? else { return Ok(()) };
                 let since = instance.occurrence_time;
-                match guard(services, Work::Rules(id), since, Box::pin(process::process(&engine, instance))).await? {
+                let work = jobs::beside_other_tasks(Box::pin(process::process(&engine, instance)));
+                match guard(services, Work::Rules(id), since, work).await? {
                     GuardOutcome::Done(done) => done?,
                     // Recovery enqueues it again.
                     GuardOutcome::Postponed => return Ok(()),
