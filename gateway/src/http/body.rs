@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use axum::body::Body;
 use budget::LimitExceeded;
-use budget::json::{VALUE_BYTES, measure};
+use budget::json::{Shape, VALUE_BYTES, measure_up_to};
 use bytes::{Bytes, BytesMut};
 use encoding_rs::Encoding;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
 use http_body_util::BodyExt;
 use model::Object;
-use model::schema::{SchemaError, first_error};
+use model::schema::{SchemaError, ViolationKind, first_error};
 use model::stored_json::MAX_INPUT_DEPTH;
 use pycompat::to_repr;
 use serde::de::DeserializeOwned;
@@ -86,6 +86,10 @@ pub fn over(limit: LimitExceeded) -> ApiError {
         LimitExceeded::Node => ApiError::unavailable(format!("The node is busy: {limit}. Try again later.")),
         _ => ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, format!("The request is too large: {limit}.")),
     }
+}
+
+fn measure(body: &[u8]) -> Shape {
+    measure_up_to(body, budget::limits().document_memory())
 }
 
 fn check_parsed_size(bytes: usize) -> Result<()> {
@@ -197,10 +201,10 @@ fn check(schema: &Value, mut body: Value) -> Result<Object> {
     match (first_error(schema, &body), body) {
         (None, Value::Object(fields)) => Ok(fields),
         (None, other) => Err(ApiError::bad_request(format!("{} is not of type 'object'", to_repr(&other)))),
-        (Some(SchemaError { message, field, .. }), _) => {
+        (Some(SchemaError { kind, message, field, .. }), _) => {
             let fault = match &field {
                 // Only this message also says where the value is.
-                Some(name) if message.contains("is not of type") => format!("{message} (field \"{name}\")"),
+                Some(name) if matches!(kind, ViolationKind::Type(_)) => format!("{message} (field \"{name}\")"),
                 _ => message,
             };
             Err(ApiError { field, ..ApiError::bad_request(fault) })

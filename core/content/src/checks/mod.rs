@@ -8,6 +8,7 @@ pub mod runner_names;
 mod secret_references;
 mod webhooks;
 
+pub(crate) use pack::complete_config;
 pub use pack::{config_values, pack};
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};
 pub use webhooks::webhook_settings;

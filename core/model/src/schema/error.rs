@@ -1,8 +1,21 @@
 //! Violations of a schema, and the choice of the one that is reported.
 
+/// What is wrong with a value. The texts describe the schema and never quote the value, which may be a secret.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ViolationKind {
+    /// A required field is absent.
+    Missing,
+    /// With a text such as `is not of type 'string'`.
+    Type(Box<str>),
+    /// Another keyword for a single value, with a text such as `is too long`.
+    Constraint(Box<str>),
+    Other,
+}
+
 /// A value doesn't match its schema.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SchemaError {
+    pub kind: ViolationKind,
     /// Message of Python's jsonschema, which doesn't name the field.
     pub message: String,
     /// Location of the invalid value, such as `field "cmd.position"`; empty for the whole value.
@@ -16,7 +29,7 @@ pub struct SchemaError {
 impl SchemaError {
     /// Creates an error for the whole value, or with a message that names the field.
     pub(super) fn new(message: String) -> Self {
-        Self { message, place: String::new(), field: None, path: String::new() }
+        Self { kind: ViolationKind::Other, message, place: String::new(), field: None, path: String::new() }
     }
 }
 
@@ -34,12 +47,19 @@ impl From<Violation> for SchemaError {
         let path: Vec<String> = violation.path.into_iter().rev().collect();
         let place = if path.is_empty() { String::new() } else { format!("field \"{}\"", path.join(".")) };
         let path: Vec<String> = path.into_iter().chain(violation.field).collect();
-        Self { message: violation.message, place, field: path.first().cloned(), path: path.join(".") }
+        Self {
+            kind: violation.kind,
+            message: violation.message,
+            place,
+            field: path.first().cloned(),
+            path: path.join("."),
+        }
     }
 }
 
 #[derive(Debug, Clone)]
 pub(super) struct Violation {
+    pub kind: ViolationKind,
     pub message: String,
     /// Names and indexes that lead to the invalid value, the innermost first.
     pub path: Vec<String>,
@@ -55,7 +75,8 @@ pub(super) struct Violation {
 
 impl Violation {
     pub fn new(message: String) -> Self {
-        Self { message, path: Vec::new(), field: None, depth: 0, weak: false, context: Vec::new() }
+        let kind = ViolationKind::Other;
+        Self { kind, message, path: Vec::new(), field: None, depth: 0, weak: false, context: Vec::new() }
     }
 }
 

@@ -1,14 +1,17 @@
 //! Keywords that check a single value.
 
 use std::cmp::Ordering;
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
 
 use pycompat::{compare_numbers, to_repr};
 use serde_json::{Number, Value};
 
+use super::error::{Violation, ViolationKind};
 use crate::resource::Object;
 
-/// Returns the error message if the value violates one of these keywords. `schema` has the other keywords beside it.
-pub(super) fn violation(keyword: &str, argument: &Value, schema: &Object, value: &Value) -> Option<String> {
+/// Checks a value against one of these keywords. `schema` has the other keywords beside it.
+pub(super) fn violation(keyword: &str, argument: &Value, schema: &Object, value: &Value) -> Option<Violation> {
     let is_set = |name: &str| schema.get(name) == Some(&Value::Bool(true));
     let is_below = |count: usize| argument.as_f64().is_some_and(|limit| (count as f64) < limit);
     let is_above = |count: usize| argument.as_f64().is_some_and(|limit| (count as f64) > limit);
@@ -36,7 +39,9 @@ pub(super) fn violation(keyword: &str, argument: &Value, schema: &Object, value:
         ("maxProperties", Value::Object(fields)) if is_above(fields.len()) => "has too many properties".to_owned(),
         _ => return None,
     };
-    Some(format!("{} {problem}", to_repr(value)))
+    let message = format!("{} {problem}", to_repr(value));
+    let kind = if keyword == "type" { ViolationKind::Type } else { ViolationKind::Constraint };
+    Some(Violation { kind: kind(problem.into()), ..Violation::new(message) })
 }
 
 /// Checks `type`, which is one name or several.
@@ -78,7 +83,7 @@ fn beyond(number: &Number, limit: &Value, exclusive: bool, wrong: Ordering) -> O
 
 fn is_multiple(number: &Number, of: &Value) -> bool {
     if let (Some(number), Some(of)) = (number.as_i64(), of.as_i64()) {
-        return of == 0 || number % of == 0;
+        return number.checked_rem(of).unwrap_or(0) == 0;
     }
     match (number.as_f64(), of.as_f64()) {
         (Some(_), Some(of)) if of == 0.0 || !of.is_finite() => true,
@@ -89,7 +94,28 @@ fn is_multiple(number: &Number, of: &Value) -> bool {
 }
 
 fn are_unique(items: &[Value]) -> bool {
-    items.iter().enumerate().all(|(index, item)| !items[..index].iter().any(|earlier| equal(earlier, item)))
+    let (hasher, mut seen) = (RandomState::new(), HashMap::<u64, Vec<&Value>>::new());
+    items.iter().all(|item| {
+        let similar = seen.entry(hash(&hasher, item)).or_default();
+        let is_new = !similar.iter().any(|earlier| equal(earlier, item));
+        similar.push(item);
+        is_new
+    })
+}
+
+/// Returns the same hash for values that are [`equal`].
+fn hash(hasher: &RandomState, value: &Value) -> u64 {
+    match value {
+        Value::Null => 0,
+        Value::Bool(flag) => hasher.hash_one(flag),
+        // The addition turns -0.0 into 0.0.
+        Value::Number(number) => hasher.hash_one(number.as_f64().map(|number| (number + 0.0).to_bits())),
+        Value::String(text) => hasher.hash_one(text),
+        Value::Array(items) => items.iter().fold(1, |before, item| hasher.hash_one((before, hash(hasher, item)))),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, field)| hasher.hash_one((name, hash(hasher, field)))).fold(2, u64::wrapping_add)
+        }
+    }
 }
 
 /// Compares JSON values; `1` equals `1.0`, but not `true`.

@@ -23,7 +23,7 @@ use error::best_match;
 use validator::check_root;
 
 pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters};
-pub use error::SchemaError;
+pub use error::{SchemaError, ViolationKind};
 pub use mask::{MASK, item_schema, mask, property_schemas, restore, unmask};
 
 /// Checks `parameters` against `schemas` (name → schema) and returns them with defaults filled in. Optional parameters

@@ -197,3 +197,26 @@ fn schema_that_multiplies_its_work_is_cut_off() {
     let error = first_error(&twice, &json!(1)).unwrap();
     assert_eq!(error.message, "the value and its schema exceed the limit on the work of one validation");
 }
+
+#[test]
+fn long_lists_are_checked_for_duplicates() {
+    let schema = json!({"uniqueItems": true});
+    assert_eq!(first_error(&schema, &(0..200_000).collect()), None);
+    assert_eq!(first_error(&schema, &json!([1, true, "1", null, [], {}, [1, 2], [2, 1]])), None);
+    for twins in [json!([1, 1.0]), json!([0, -0.0]), json!([{"a": [1], "b": 2}, {"b": 2, "a": [1.0]}])] {
+        let kind = first_error(&schema, &twins).map(|error| error.kind);
+        assert_eq!(kind, Some(ViolationKind::Constraint("has non-unique elements".into())), "{twins}");
+    }
+}
+
+#[test]
+fn choices_count_towards_the_limit_on_work() {
+    let schema = json!({"items": {"enum": Vec::from_iter(0..20_000)}});
+    assert_eq!(first_error(&schema, &json!(vec![0; 1_000])), None);
+    assert!(first_error(&schema, &json!(vec![0; 20_000])).unwrap().message.contains("exceed the limit"));
+}
+
+#[test]
+fn smallest_integer_is_a_multiple_of_minus_one() {
+    assert_eq!(first_error(&json!({"multipleOf": -1}), &json!(i64::MIN)), None);
+}

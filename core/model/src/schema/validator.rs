@@ -6,7 +6,7 @@ use std::cell::Cell;
 use pycompat::{str_repr, to_repr};
 use serde_json::Value;
 
-use super::error::Violation;
+use super::error::{Violation, ViolationKind};
 use super::keywords;
 use crate::resource::Object;
 
@@ -14,7 +14,8 @@ use crate::resource::Object;
 const MAX_DEPTH: usize = 64;
 /// Maximum effort of one validation. References can make a small schema check a value any number of times.
 const MAX_EFFORT: usize = 128 << 20;
-/// Effort of checking a value with a schema. That of a violation is its memory in bytes.
+/// Effort of checking a value with a schema. That of a violation is its memory in bytes, and each choice or property
+/// that a keyword lists counts as one.
 const CHECK_EFFORT: usize = 16;
 
 /// Returns the violations that `check` finds with a validator for `root`, or one that says that it takes too much effort.
@@ -85,6 +86,7 @@ impl<'s> Validator<'s> {
 
     fn keyword(self, keyword: &str, argument: &'s Value, schema: &'s Object, value: &Value) -> Vec<Violation> {
         let alternatives = argument.as_array().map(Vec::as_slice).unwrap_or_default();
+        self.effort.set(self.effort.get() + 1 + argument.as_object().map_or(alternatives.len(), Object::len));
         match (keyword, value) {
             ("properties", Value::Object(fields)) => self.properties(argument, fields),
             ("patternProperties", Value::Object(fields)) => self.pattern_properties(argument, fields),
@@ -100,7 +102,7 @@ impl<'s> Validator<'s> {
             }
             // `required` is checked with the parent's `properties`; draft 4's list of names has no meaning in this
             // dialect.
-            _ => keywords::violation(keyword, argument, schema, value).map(Violation::new).into_iter().collect(),
+            _ => keywords::violation(keyword, argument, schema, value).into_iter().collect(),
         }
     }
 
@@ -109,7 +111,12 @@ impl<'s> Validator<'s> {
             Some(field) => self.check_nested(schema, name, field),
             None if schema.get("required") == Some(&Value::Bool(true)) => {
                 let message = format!("{} is a required property", str_repr(name));
-                vec![Violation { depth: 1, field: Some(name.clone()), ..Violation::new(message) }]
+                vec![Violation {
+                    kind: ViolationKind::Missing,
+                    depth: 1,
+                    field: Some(name.clone()),
+                    ..Violation::new(message)
+                }]
             }
             None => Vec::new(),
         };
