@@ -206,6 +206,8 @@ async fn secret_immutable_parameters_are_masked() {
     // The secret stays only where it was meant to go.
     made["immutable_parameters"]["host"] = json!("elsewhere");
     assert_eq!(server.call(Method::PUT, &path, Some(made)).await.status, 400);
+    assert_eq!(server.call(Method::DELETE, "/v1/actions/acme.login", None).await.status, 204);
+    assert_eq!(server.get(&path).await.json()["immutable_parameters"]["password"], "********");
 }
 
 #[tokio::test(flavor = "multi_thread")]
