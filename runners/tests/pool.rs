@@ -8,7 +8,6 @@ use crate::common::Bed;
 use async_trait::async_trait;
 use bus::Queue;
 use domain::executions::{CancelOutcome, cancel, enqueue_for_run, update};
-use futures::StreamExt;
 use model::{Session, Status};
 use runners::Registry;
 use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
@@ -349,33 +348,4 @@ async fn announcements_for_the_chat_service_are_put_into_its_outbox() {
     let messages = bed.services.store.find_all::<model::ChatMessage>(&store::Query::all()).await.unwrap();
     assert_eq!(messages.len(), 1);
     assert!(messages[0].execution.is_some() && !messages[0].is_done);
-}
-
-/// Measures the time from request to stored outcome, with durable writes. To be run with `cargo nextest run --release
-/// -p runners --run-ignored only --no-capture figures`.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement"]
-async fn figures() {
-    let bed = Bed::new().await;
-    bed.add_core().await;
-    let text =
-        "from st2common.runners.base_action import Action\nclass A(Action):\n    def run(self, n):\n        return n\n";
-    bed.add_python("a", text).await;
-    for (name, parameters, count) in
-        [("core.noop", json!({}), 3000), ("core.local", json!({"cmd": "true"}), 1000), ("test.a", json!({}), 1000)]
-    {
-        bed.run(name, parameters.clone()).await;
-        let mut took = Vec::new();
-        for _ in 0..200 {
-            let begun = Instant::now();
-            bed.finished(name, parameters.clone()).await;
-            took.push(begun.elapsed());
-        }
-        took.sort();
-        let begun = Instant::now();
-        let runs = futures::stream::iter(0..count).map(|_| bed.finished(name, parameters.clone()));
-        runs.buffer_unordered(32).count().await;
-        let rate = f64::from(count) / begun.elapsed().as_secs_f64();
-        println!("{name}: p50 {:?}, p99 {:?}, 32 at a time {rate:.0}/s", took[100], took[197]);
-    }
 }

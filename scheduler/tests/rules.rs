@@ -1,7 +1,6 @@
 //! The rules engine on a real store.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use crate::common;
 use crate::common::{Bench, PATIENCE, Role, eventually, recovery};
@@ -336,45 +335,5 @@ async fn an_unknown_operator_fails_the_instance() {
     let role = engine(&bench);
     let instance = bench.event(json!({"n": 1})).await;
     assert_eq!(bench.processed(instance.id).await.status, InstanceStatus::ProcessingFailed);
-    role.stop().await;
-}
-
-/// Run with `--release -- --ignored --nocapture`: 1,000 rules on other triggers, 100 on this one, one matches.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement"]
-async fn events_per_second() {
-    const EVENTS: usize = 20_000;
-    let bench = Bench::durable().await;
-    bench.add_type("t.other", json!({})).await;
-    for n in 0..1_100 {
-        let criteria = json!({"trigger.n": {"type": "eq", "pattern": if n == 0 { 1 } else { 100 + n }}});
-        let trigger = if n < 100 { "t.event" } else { "t.other" };
-        bench.add_rule(Bench::rule(&format!("r{n}"), trigger, criteria, "p.noop", json!({}))).await;
-    }
-    let instance = bench.event(json!({"n": 1})).await;
-    let role = engine(&bench);
-    bench.processed(instance.id).await;
-    let start = std::time::Instant::now();
-    let sent = Arc::new(tokio::sync::Semaphore::new(200));
-    let bench = Arc::new(bench);
-    let mut tasks = tokio::task::JoinSet::new();
-    for _ in 0..EVENTS {
-        let slot = sent.clone().acquire_owned().await.unwrap();
-        let bench = bench.clone();
-        tasks.spawn(async move {
-            bench.event(json!({"n": 1, "text": "some words"})).await;
-            drop(slot);
-        });
-    }
-    while tasks.join_next().await.is_some() {}
-    let dispatched = start.elapsed();
-    while bench.total::<RuleEnforcement>().await < EVENTS as u64 + 1 {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    let all = start.elapsed();
-    println!(
-        "{EVENTS} events: dispatched in {dispatched:?}, matched in {all:?}: {:.0}/s",
-        EVENTS as f64 / all.as_secs_f64()
-    );
     role.stop().await;
 }

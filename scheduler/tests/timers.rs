@@ -1,6 +1,5 @@
 //! The timers engine on a real store.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use crate::common::{Bench, Role, eventually, lease};
 use crate::fence_observer::FenceObserver;
 use domain::{Parts, Rbac, Services};
 use model::timer::TimerCursor;
-use model::{Duty, Id, Lease, Resource, Timestamp, Trigger, TriggerInstance};
+use model::{Duty, Id, Lease, Timestamp, Trigger, TriggerInstance};
 use scheduler::{TimerSettings, run_timers};
 use serde_json::json;
 use store::{Batch, Fence, Query, Store, StoreExt};
@@ -293,52 +292,4 @@ async fn timer_without_enabled_rule_stops_and_misses_nothing() {
     pass(1_000).await;
     role.stop().await;
     assert_eq!(ticks().await, 2);
-}
-
-/// Run with `--release -- --ignored --nocapture`: 10,000 timers of their own, about 1,000 ticks a second.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement"]
-async fn jitter_of_ten_thousand_timers() {
-    let bench = Bench::durable().await;
-    // No tick is due before the engine starts.
-    let now = bench.services.now().saturating_add(Duration::from_secs(5));
-    let mut ids = HashSet::new();
-    for chunk in 0..10u64 {
-        let mut batch = Batch::new();
-        for n in 0..1_000u64 {
-            let created_at = now.saturating_sub(Duration::from_millis((chunk * 1_000 + n) * 7 % 10_000));
-            let name = format!("timer{chunk}x{n}");
-            let parameters =
-                common::object(json!({"unit": "seconds", "delta": 10, "timezone": "UTC", "n": chunk * 1_000 + n}));
-            let trigger = Trigger {
-                id: Id::derive("bench", now, &[&name]),
-                uid: format!("trigger:core:{name}"),
-                reference: format!("core.{name}"),
-                pack: "core".to_owned(),
-                name,
-                description: None,
-                type_ref: model::timer::INTERVAL.to_owned(),
-                parameters,
-                ref_count: 1,
-                restarted_at: None,
-                created_at,
-            };
-            ids.insert(trigger.id());
-            batch.insert(&trigger);
-        }
-        bench.services.store.commit(batch).await.unwrap();
-    }
-    let stats = Arc::<scheduler::TimerStats>::default();
-    let rules = Role::start(|cancel| {
-        scheduler::run_rules_engine(bench.services.clone(), scheduler::RulesSettings::default(), cancel)
-    });
-    let role = Role::start(|cancel| {
-        run_timers(bench.services.clone(), TimerSettings::default(), lease(1), stats.clone(), cancel)
-    });
-    for _ in 0..6 {
-        tokio::time::sleep(Duration::from_secs(5)).await;
-        println!("{:?}", stats.read());
-    }
-    role.stop().await;
-    rules.stop().await;
 }

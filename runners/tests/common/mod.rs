@@ -204,29 +204,6 @@ impl Bed {
         (done.status, self.result(&done).await)
     }
 
-    /// Runs an action, and waits for its completion on the bus instead of polling the store.
-    pub async fn finished(&self, action: &str, parameters: Value) {
-        let mut events = self.services.bus.subscribe(&[bus::Topic::Execution]);
-        let requested = self.request(action, parameters).await;
-        loop {
-            match events.next().await {
-                Some(bus::SubscriptionItem::Event(event)) => {
-                    if let bus::Event::Execution(_, execution) = event.as_ref()
-                        && execution.id == requested.id
-                        && execution.status.is_completed()
-                    {
-                        return;
-                    }
-                }
-                Some(bus::SubscriptionItem::Lost(_)) => {
-                    self.completed(requested.id).await;
-                    return;
-                }
-                None => return,
-            }
-        }
-    }
-
     pub async fn result(&self, execution: &Execution) -> Value {
         match execution.result.clone() {
             None => Value::Null,

@@ -96,18 +96,9 @@ impl Bench {
     }
 
     pub async fn with(settings: Settings, bus: LocalBusOptions) -> Self {
-        Self::open(settings, bus, false).await
-    }
-
-    /// Like `new`, but acknowledged writes survive a power failure, as in production. For measurements.
-    pub async fn durable() -> Self {
-        Self::open(Settings::default(), LocalBusOptions::default(), true).await
-    }
-
-    async fn open(settings: Settings, bus: LocalBusOptions, durable: bool) -> Self {
         let dir = Arc::new(tempfile::tempdir().unwrap());
         let mut options = SqliteOptions::new(dir.path().join("store.db"));
-        options.durable = durable;
+        options.durable = false;
         let store = Arc::new(SqliteStore::open(options).await.unwrap());
         let services = Services::new(Parts {
             bus: Arc::new(LocalBus::new(bus)),
