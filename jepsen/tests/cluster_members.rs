@@ -13,6 +13,8 @@ use jepsen::workload::{RunContext, RunningWorkloads, WorkloadKind};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use crate::stream_reader::StreamReader;
+
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn member(lab: &TestCluster, api: &Api, name: &str) -> Option<Value> {
@@ -143,7 +145,7 @@ async fn a_rolling_restart_under_load_loses_nothing() -> Result<()> {
     let context = RunContext::new(api, Vec::new(), &lab.dir, seed());
     let work = RunningWorkloads::start(context, &[WorkloadKind::Executions, WorkloadKind::Timers]).await?;
     for index in 0..3 {
-        lab.stop(index, Duration::from_secs(60)).await?;
+        stop_under_a_stream(&mut lab, index).await?;
         lab.restart(index).await?;
         tokio::time::sleep(Duration::from_secs(2)).await;
     }
@@ -159,6 +161,30 @@ async fn a_rolling_restart_under_load_loses_nothing() -> Result<()> {
             println!("{} executions", executions.len());
             assert!(executions.values().all(|execution| execution.status == "succeeded"), "{record:#?}");
         }
+    }
+    Ok(())
+}
+
+/// Stops a node whose stream shows the executions of all nodes. The stream resumes on the next node, which had no client.
+async fn stop_under_a_stream(lab: &mut TestCluster, index: usize) -> Result<()> {
+    let api = lab.admin(index).await;
+    let nodes: Vec<Api> = lab.bases().iter().map(|base| api.at(base)).collect();
+    let run_everywhere = || futures::future::try_join_all(nodes.iter().map(|api| api.run("core.noop", json!({}))));
+    let mut stream = StreamReader::open(&api, None).await?;
+    for id in run_everywhere().await? {
+        stream.until_succeeded(&id).await?;
+    }
+    let (seen, missed) = (stream.close(), run_everywhere().await?);
+    lab.stop(index, Duration::from_secs(60)).await?;
+    let mut stream = StreamReader::open(&nodes[(index + 1) % nodes.len()], seen.as_deref()).await?;
+    for id in missed {
+        stream.until_succeeded(&id).await?;
+    }
+    // A node that has just started can't rule out a loss, and neither can one whose connection to the broker has stalled.
+    let logs: String = lab.nodes.iter().map(|node| node.log()).collect();
+    if index == 1 && !logs.contains("can't reach the message broker") {
+        assert!(!stream.text.contains("st2.stream__lost"), "{}", stream.text);
+        assert!(!logs.contains("ERROR lapin") || std::env::var_os("SQUALL_TEST_FORMER_BIN_DIR").is_some(), "{logs}");
     }
     Ok(())
 }

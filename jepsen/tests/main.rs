@@ -13,3 +13,4 @@ mod cluster_servers;
 mod faults;
 mod operators;
 mod storms_checker;
+mod stream_reader;

@@ -1,6 +1,6 @@
 //! Events that wait for a client which has asked for them in batches (`every=250ms`).
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
 use api::stream::ChangedCollection;
@@ -8,16 +8,14 @@ use bus::Event;
 use model::Id;
 use tokio::time::{Duration, Instant};
 
-use super::history::EventId;
-use super::hub::EventForm;
+use super::backlog::Ticket;
 use crate::http::{ApiError, Result};
 
 const MAX_INTERVAL_MILLIS: u64 = 10_000;
 /// A batch with this many events is due at once.
 const MAX_EVENTS: usize = 1024;
-
-/// An event with the forms in which it is sent.
-type WaitingEvent = (EventId, Arc<[EventForm]>);
+/// So is one after whose first event this many bytes of events have come, long before the backlog needs its room.
+const MAX_PASSED_BYTES: usize = 4 << 20;
 
 /// Events in their order, of each execution only the latest one, and the collections that have changed.
 #[derive(Debug)]
@@ -26,7 +24,8 @@ pub struct Batch {
     /// `None` while the batch is empty.
     due: Option<Instant>,
     /// By their numbers, so that a client that is cut off can go on after the last one that it got.
-    events: BTreeMap<u64, WaitingEvent>,
+    events: BTreeMap<u64, Arc<Ticket>>,
+    passed_bytes: usize,
     /// Number of each execution's event.
     latest: HashMap<Id, u64>,
     collections: BTreeSet<ChangedCollection>,
@@ -43,7 +42,14 @@ impl Batch {
     }
 
     fn new(interval: Duration) -> Self {
-        Self { interval, due: None, events: BTreeMap::new(), latest: HashMap::new(), collections: BTreeSet::new() }
+        Self {
+            interval,
+            due: None,
+            events: BTreeMap::new(),
+            passed_bytes: 0,
+            latest: HashMap::new(),
+            collections: BTreeSet::new(),
+        }
     }
 
     /// Returns when the batch is to be sent; `None` while it is empty.
@@ -51,13 +57,21 @@ impl Batch {
         self.due
     }
 
-    pub fn add_event(&mut self, id: EventId, event: &Event, forms: Arc<[EventForm]>) {
+    /// Counts the size of an event, whether or not the client wants it.
+    pub fn count(&mut self, bytes: usize) {
+        self.passed_bytes += if self.events.is_empty() { 0 } else { bytes };
+        if self.passed_bytes >= MAX_PASSED_BYTES {
+            self.due = Some(Instant::now());
+        }
+    }
+
+    pub fn add_event(&mut self, ticket: Arc<Ticket>, event: &Event) {
         if let Event::Execution(_, execution) = event
-            && let Some(former) = self.latest.insert(execution.id, id.number)
+            && let Some(former) = self.latest.insert(execution.id, ticket.id.number)
         {
             self.events.remove(&former);
         }
-        self.events.insert(id.number, (id, forms));
+        self.events.insert(ticket.id.number, ticket);
         self.begin();
         if self.events.len() >= MAX_EVENTS {
             self.due = Some(Instant::now());
@@ -74,7 +88,7 @@ impl Batch {
     }
 
     /// Empties the batch. Returns the collections and the events that it had.
-    pub fn take(&mut self) -> (BTreeSet<ChangedCollection>, Vec<WaitingEvent>) {
+    pub fn take(&mut self) -> (BTreeSet<ChangedCollection>, VecDeque<Arc<Ticket>>) {
         let Self { collections, events, .. } = std::mem::replace(self, Self::new(self.interval));
         (collections, events.into_values().collect())
     }

@@ -3,11 +3,14 @@
 //! The authorization is checked repeatedly: a stream ends when its token or key expires or is revoked, when its user is
 //! removed, and when the user may no longer follow it.
 
+use std::sync::Arc;
+
 use auth::Permission;
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::time::{Duration, Instant};
 
 use super::hub::StreamItem;
+use super::listening::Period;
 use crate::auth::rate::QuotaGuard;
 use crate::http::{ApiError, RequestContext, Result};
 
@@ -20,6 +23,8 @@ pub struct StreamClient {
     pub ctx: RequestContext,
     events: broadcast::Receiver<StreamItem>,
     _slot: QuotaGuard,
+    /// Keeps the executions and output of other nodes coming.
+    pub(super) period: Option<Arc<Period>>,
     /// Generation of credentials and roles at the last check.
     generation: u64,
     /// Time of the next check of the authorization.
@@ -29,7 +34,7 @@ pub struct StreamClient {
 impl StreamClient {
     /// Subscribes to events from now on; 503 if there is no slot. A quota keeps one user from taking all slots;
     /// administrators, service accounts and actions may exceed it.
-    pub async fn subscribe(ctx: &RequestContext) -> Result<Self> {
+    pub async fn subscribe(ctx: &RequestContext, wants_activity: bool) -> Result<Self> {
         let (gateway, identity) = (&ctx.gateway, &ctx.identity);
         let (own, all) = (gateway.options.limits.max_user_streams, MAX_STREAMS);
         let clients = &gateway.hub.clients;
@@ -43,7 +48,16 @@ impl StreamClient {
             ))
         })?;
         let events = gateway.hub.sender.subscribe();
-        Ok(Self { ctx: ctx.clone(), events, _slot: slot, generation: 0, next_check: Instant::now() })
+        let period = match wants_activity {
+            true => gateway.hub.listening.join(ctx.services(), &gateway.hub.history).await,
+            false => None,
+        };
+        Ok(Self { ctx: ctx.clone(), events, _slot: slot, period, generation: 0, next_check: Instant::now() })
+    }
+
+    /// Skips the events that wait for this client.
+    pub fn skip_backlog(&mut self) {
+        self.events = self.events.resubscribe();
     }
 
     /// Waits for the next event, at most until `silence`. `None` ends the stream: the node stops, or the client is no

@@ -5,7 +5,8 @@
 //! `st2.stream__lost` comes first. A client without ids would gain nothing by reconnecting, so it stays connected when
 //! events are lost.
 
-use std::sync::Arc;
+use std::collections::VecDeque;
+use std::sync::{Arc, Weak};
 
 use api::EventStream;
 use api::stream::{CollectionChangeEvent, StreamEvents};
@@ -16,6 +17,7 @@ use model::{Execution, Id};
 use store::StoreExt;
 use tokio::time::Instant;
 
+use super::backlog::{Meter, Ticket};
 use super::batch::Batch;
 use super::client::StreamClient;
 use super::filter::{Filter, Meta};
@@ -25,26 +27,31 @@ use super::{HEARTBEAT, frame};
 use crate::api::executions::visibility;
 use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
+/// Size in bytes up to which frames are joined for one write. Larger ones aren't copied: all clients share them.
+const MAX_JOINED_BYTES: usize = 64 << 10;
+
 struct Client {
     events: StreamClient,
     filter: Filter,
-    /// Sent before anything else, the next one last.
-    greeting: Vec<Bytes>,
+    /// Sent before anything else.
+    frames: VecDeque<Bytes>,
     ended: bool,
     with_ids: bool,
-    /// Events that the client missed, the next one last.
-    missed: Vec<(EventId, Arc<Event>)>,
+    /// Events that the client missed. Only histories keep them alive, so a slow client takes no further memory.
+    missed: VecDeque<(EventId, Weak<Event>)>,
     /// Events with lower numbers are among the missed ones.
     from: u64,
     /// Execution whose completion ends the stream, while the client may have missed that.
     unseen: Option<Id>,
     /// `None` if the client gets each event at once.
     batch: Option<Batch>,
+    /// The rest of the batch that is being sent.
+    due: VecDeque<Arc<Ticket>>,
 }
 
 /// Says that a list has to be read again. Only batches have it, because a collection may change thousands of times a
 /// second. It has no id, and isn't repeated for a client that reconnects.
-const COLLECTION_CHANGED: &str = "st2.collection__change";
+pub(super) const COLLECTION_CHANGED: &str = "st2.collection__change";
 
 /// Sent to clients that missed events which are no longer known.
 const LOST: Bytes = Bytes::from_static(b"event: st2.stream__lost\ndata: {}\n\n");
@@ -53,24 +60,25 @@ impl Handler for StreamEvents {
     const SPEC: Spec = Spec::requires("Stream events.", Permission::StreamView);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<EventStream>> {
-        let events = StreamClient::subscribe(&ctx).await?;
         let query = Self::query(&ctx)?;
         let filter = Filter::parse(&query, ctx.isolated_user())?;
+        let events = StreamClient::subscribe(&ctx, filter.wants_activity()).await?;
         // Clients request an execution first and listen then: it may have ended in between.
         let unseen = filter.last();
         let mut client = Client {
             events,
             filter,
-            greeting: vec![HEARTBEAT],
+            frames: VecDeque::from([HEARTBEAT]),
             ended: false,
             with_ids: query.ids,
-            missed: Vec::new(),
+            missed: VecDeque::new(),
+            due: VecDeque::new(),
             from: 0,
             unseen,
             batch: query.every.as_deref().map(Batch::parse).transpose()?,
         };
         if let Some(seen) = ctx.header("last-event-id").or(query.last_event_id.as_deref()) {
-            client.go_on(seen);
+            client.go_on(seen).await;
         }
         Ok(super::reply(futures::stream::unfold(client, |mut client| async {
             let frame = client.next().await?;
@@ -86,31 +94,60 @@ fn can_see(ctx: &RequestContext, event: &Meta) -> bool {
 
 impl Client {
     /// Continues after the event that the client saw last.
-    fn go_on(&mut self, seen: &str) {
+    async fn go_on(&mut self, seen: &str) {
         self.with_ids = true;
+        let Ok(seen) = seen.parse() else { return self.frames.push_back(LOST) };
         let history = &self.events.ctx.gateway.hub.history;
         // Later events are received, earlier ones come from the history.
-        self.from = history.next();
-        let missed = seen.parse().map(|seen| history.after(seen));
-        if !missed.as_ref().is_ok_and(|missed| missed.complete) {
-            self.greeting.insert(0, LOST);
+        self.from = history.next_id(self.events.ctx.services().now()).number;
+        let mut missed = history.after(seen);
+        missed.events.retain(|(id, _)| id.number < self.from);
+        if let Some(period) = &self.events.period
+            && let Some(missing) = period.missing_after(seen).await
+        {
+            history.merge(&mut missed, missing);
         }
-        self.missed = missed.map(|missed| missed.events).unwrap_or_default();
-        self.missed.retain(|(id, _)| id.number < self.from);
-        self.missed.reverse();
+        if !missed.complete {
+            self.frames.push_back(LOST);
+        }
+        self.missed = missed.events.iter().map(|(id, event)| (*id, Arc::downgrade(event))).collect();
     }
 
-    /// Adds the event that ends the stream after all missed ones, if the execution has completed. While the store is
-    /// unavailable, this is called again before each event and heartbeat.
-    async fn check_execution(&mut self, execution: Id) {
+    /// Returns the next bytes to send; `None` ends the stream.
+    async fn next(&mut self) -> Option<Bytes> {
+        while self.frames.is_empty() && !self.ended {
+            if let Some((id, event)) = self.missed.pop_front() {
+                self.send_missed(id, &event).await;
+            } else if !self.due.is_empty() {
+                self.send_due().await;
+            } else {
+                self.check_execution().await;
+                self.receive().await?;
+            }
+        }
+        let first = self.frames.pop_front()?;
+        if self.frames.is_empty() || first.len() >= MAX_JOINED_BYTES {
+            return Some(first);
+        }
+        let mut joined = BytesMut::from(&first[..]);
+        while self.frames.front().is_some_and(|next| joined.len() + next.len() <= MAX_JOINED_BYTES) {
+            joined.extend_from_slice(&self.frames.pop_front()?);
+        }
+        Some(joined.freeze())
+    }
+
+    /// Sends the event that ends the stream, if its execution has completed. While the store is unavailable, this is
+    /// repeated before each event and heartbeat.
+    async fn check_execution(&mut self) {
+        let Some(execution) = self.unseen else { return };
         let services = self.events.ctx.services();
         match services.store.read::<Execution>(execution).await {
             Ok(found) => {
                 self.unseen = None;
                 if let Some(execution) = found.filter(|execution| execution.status.is_completed()) {
-                    // No node has given this event a number.
-                    let id = EventId { at: services.now().as_micros(), life: 0, number: 0 };
-                    self.missed.insert(0, (id, Arc::new(Event::Execution(Change::Update, Arc::new(execution)))));
+                    let id = EventId::unnumbered(services.now().as_micros());
+                    let event = Arc::new(Event::Execution(Change::Update, Arc::new(execution)));
+                    self.send_missed(id, &Arc::downgrade(&event)).await;
                 }
             }
             Err(error) => {
@@ -119,42 +156,29 @@ impl Client {
         }
     }
 
-    /// Returns the next bytes to send; `None` ends the stream.
-    async fn next(&mut self) -> Option<Bytes> {
-        if self.ended {
-            return None;
-        }
-        if let Some(bytes) = self.greeting.pop() {
-            return Some(bytes);
-        }
-        if let Some(execution) = self.unseen {
-            self.check_execution(execution).await;
-        }
-        while let Some((id, event)) = self.missed.pop() {
-            let forms = self.events.ctx.gateway.hub.forms(&event).await;
-            if let Some(bytes) = self.take(id, &forms).await {
-                return Some(bytes);
-            }
-        }
+    /// Waits until there is something to send. `None` ends the stream.
+    async fn receive(&mut self) -> Option<()> {
         let silence = Instant::now() + self.events.ctx.gateway.options.limits.heartbeat;
-        loop {
+        while self.frames.is_empty() && !self.ended {
             let due = self.batch.as_ref().and_then(Batch::due);
             if due.is_some_and(|due| due <= Instant::now()) {
-                return Some(self.take_batch().await);
+                self.send_batch().await;
+                break;
             }
             match self.events.next(due.unwrap_or(silence)).await? {
                 StreamItem::Silence if due.is_some() => {}
-                StreamItem::Silence => return Some(HEARTBEAT),
-                StreamItem::Event { id, .. } if id.number < self.from => {}
-                StreamItem::Event { id, event, forms } => {
-                    if let Some(batch) = &mut self.batch {
-                        if forms.iter().any(|form| self.filter.wants(&form.meta)) {
-                            batch.add_event(id, &event, forms);
+                StreamItem::Silence => self.frames.push_back(HEARTBEAT),
+                StreamItem::Event(ticket) if ticket.id.number < self.from => {}
+                StreamItem::Event(ticket) => match (ticket.redeem(), &mut self.batch) {
+                    (None, _) => self.fall_behind(1),
+                    (Some(waiting), None) => _ = self.send(ticket.id, &waiting.forms).await,
+                    (Some(waiting), Some(batch)) => {
+                        if waiting.forms.iter().any(|form| self.filter.wants(&form.meta)) {
+                            batch.add_event(ticket.clone(), &waiting.event);
                         }
-                    } else if let Some(bytes) = self.take(id, &forms).await {
-                        return Some(bytes);
+                        batch.count(ticket.bytes);
                     }
-                }
+                },
                 StreamItem::Changed(collection) => {
                     if let Some(batch) = self.batch.as_mut().filter(|_| self.filter.names(COLLECTION_CHANGED)) {
                         batch.add_collection(collection);
@@ -163,61 +187,76 @@ impl Client {
                 // The stream goes on: reconnecting wouldn't bring the events back.
                 StreamItem::Lost => {
                     self.unseen = self.filter.last();
-                    return Some(if self.with_ids { LOST } else { HEARTBEAT });
+                    self.frames.push_back(if self.with_ids { LOST } else { HEARTBEAT });
                 }
-                StreamItem::Lagged(count) if self.with_ids => {
-                    tracing::info!(count, "disconnecting a slow stream client; it can resume from its last event id");
-                    return None;
-                }
-                StreamItem::Lagged(count) => {
-                    tracing::info!(count, "a slow stream client has missed events");
-                    self.unseen = self.filter.last();
-                    return Some(HEARTBEAT);
-                }
+                StreamItem::Lagged(count) => self.fall_behind(count),
             }
+        }
+        Some(())
+    }
+
+    /// Handles the loss of events that the client didn't read in time.
+    fn fall_behind(&mut self, count: u64) {
+        if self.with_ids {
+            tracing::info!(count, "disconnecting a slow stream client; it can resume from its last event id");
+            self.ended = true;
+        } else {
+            tracing::info!(count, "a slow stream client has missed events");
+            self.unseen = self.filter.last();
+            self.frames.push_back(HEARTBEAT);
         }
     }
 
-    /// Returns the frames of everything that waits in the batch.
-    async fn take_batch(&mut self) -> Bytes {
+    async fn send_missed(&mut self, id: EventId, event: &Weak<Event>) {
+        let Some(event) = event.upgrade() else {
+            self.missed.retain(|(_, event)| event.strong_count() > 0);
+            return self.frames.push_back(LOST);
+        };
+        let forms = self.events.ctx.gateway.hub.forms(&event, Meter::default()).await;
+        self.send(id, &forms).await;
+    }
+
+    async fn send_batch(&mut self) {
         let (collections, events) = self.batch.as_mut().map(Batch::take).unwrap_or_default();
-        let mut frames = BytesMut::new();
         for collection in collections {
-            frames.extend_from_slice(&frame(COLLECTION_CHANGED, &CollectionChangeEvent { collection }));
+            self.frames.push_back(frame(COLLECTION_CHANGED, &CollectionChangeEvent { collection }));
         }
-        for (id, forms) in events {
-            frames.extend_from_slice(&self.take(id, &forms).await.unwrap_or_default());
-            if self.ended {
-                break;
-            }
+        self.due = events;
+        self.send_due().await;
+        // The client's roles may hide all events.
+        if self.frames.is_empty() {
+            self.frames.push_back(HEARTBEAT);
         }
-        frames.freeze()
     }
 
-    /// Returns the frames of an event that this client wants. The id is in the last one: a client that is cut off
-    /// before gets the whole event again.
-    async fn take(&mut self, id: EventId, forms: &[EventForm]) -> Option<Bytes> {
-        let mut wanted: Vec<Bytes> = Vec::new();
+    /// Sends as much of a batch as one write takes.
+    async fn send_due(&mut self) {
+        let mut bytes = 0;
+        while bytes < MAX_JOINED_BYTES && !self.ended {
+            let Some(ticket) = self.due.pop_front() else { return };
+            match ticket.redeem() {
+                Some(waiting) => bytes += self.send(ticket.id, &waiting.forms).await,
+                None => self.fall_behind(1),
+            }
+        }
+    }
+
+    /// Sends the frames of an event that this client wants, and returns their size. The id is in the last one: a client
+    /// that is cut off before gets the whole event again.
+    async fn send(&mut self, id: EventId, forms: &[EventForm]) -> usize {
+        let mut bytes = 0;
         for form in forms.iter().filter(|form| self.filter.wants(&form.meta) && can_see(&self.events.ctx, &form.meta)) {
             let Some(frame) = form.frame.clone().await else { continue };
-            wanted.push(frame);
+            bytes += frame.len();
+            self.frames.push_back(frame);
             if self.filter.ends(&form.meta) {
                 self.ended = true;
                 break;
             }
         }
-        match wanted.as_slice() {
-            [] => None,
-            [one] if !self.with_ids => Some(one.clone()),
-            [first @ .., last] => {
-                let mut all = BytesMut::new();
-                first.iter().for_each(|frame| all.extend_from_slice(frame));
-                if self.with_ids {
-                    all.extend_from_slice(format!("id: {id}\n").as_bytes());
-                }
-                all.extend_from_slice(last);
-                Some(all.freeze())
-            }
+        if self.with_ids && bytes > 0 {
+            self.frames.insert(self.frames.len() - 1, format!("id: {id}\n").into());
         }
+        bytes
     }
 }

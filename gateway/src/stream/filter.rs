@@ -43,6 +43,16 @@ const DEFAULT: [&str; 7] = [
     "st2.liveaction__delete",
 ];
 
+/// Events that need the [activity](bus::Event::is_activity) of other nodes.
+const ACTIVITY: [&str; 6] = [
+    "st2.execution__create",
+    "st2.execution__update",
+    "st2.liveaction__create",
+    "st2.liveaction__update",
+    super::OUTPUT_CREATED,
+    super::events::COLLECTION_CHANGED,
+];
+
 const MAX_EVENT_NAMES: usize = 64;
 const MAX_EVENT_NAME_BYTES: usize = 256;
 
@@ -103,6 +113,10 @@ impl Filter {
     /// Returns `true` if the client has asked for events with this name.
     pub fn names(&self, event: &str) -> bool {
         self.events.iter().any(|glob| glob.matches_start(event).unwrap_or(false))
+    }
+
+    pub fn wants_activity(&self) -> bool {
+        ACTIVITY.iter().any(|name| self.names(name))
     }
 
     /// Returns the execution whose completion ends the stream.
@@ -198,6 +212,8 @@ mod tests {
         assert_eq!(wanted(json!({"action_refs": ["core.noop", "a.b"]})), [true, true, false, false]);
         assert_eq!(wanted(json!({"action_refs": ["a.b"]})), [false; 4]);
         assert_eq!(wanted(json!({"execution_ids": [id]})), [true, false, false, false]);
+        let wants_activity = |glob: &str| parse(json!({"events": [glob]}), None).unwrap().wants_activity();
+        assert_eq!(["st2.announcement__*", "*.output__*", "st2.live*"].map(wants_activity), [false, true, true]);
         let ending = json!({"end_event": "st2.execution__update", "end_execution_id": id});
         let filter = parse(ending, None).unwrap();
         assert!(filter.ends(&execution) && !filter.ends(&live));

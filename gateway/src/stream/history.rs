@@ -4,7 +4,8 @@
 //! the events with higher numbers. Another node, or the same one after a restart, can only use the time: it repeats
 //! events from a little before, so that a client may get an event twice, but misses none.
 
-use std::collections::VecDeque;
+use std::cmp::Reverse;
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 use budget::json::{VALUE_BYTES, footprint};
 use bus::Event;
 use domain::jobs::JobDocument;
-use model::Timestamp;
+use model::{Id, Timestamp};
 use parking_lot::Mutex;
 
 const MAX_CACHED_EVENTS: usize = 2048;
@@ -28,6 +29,18 @@ pub struct EventId {
     /// Random number that the node chooses at its start.
     pub life: u32,
     pub number: u64,
+}
+
+impl EventId {
+    /// Returns an id from which every node resumes by the time.
+    pub const fn unnumbered(at: i64) -> Self {
+        Self { at, life: 0, number: 0 }
+    }
+
+    /// Returns `true` if a client that saw `seen` last may have missed this event.
+    pub const fn may_follow(self, seen: Self) -> bool {
+        if self.life == seen.life { self.number > seen.number } else { self.at >= seen.at.saturating_sub(SLACK) }
+    }
 }
 
 impl fmt::Display for EventId {
@@ -71,10 +84,15 @@ struct Kept {
     /// Size of all events in bytes, about.
     bytes: usize,
     next: u64,
-    /// Time of the newest event that was dropped.
-    forgotten: Option<i64>,
-    /// When events were last lost on their way here, and the number of the next one that came.
-    gap: Option<(i64, u64)>,
+    /// The latest time and number at which an event was dropped, or lost on its way here.
+    missing: Option<EventId>,
+}
+
+impl Kept {
+    fn record_missing(&mut self, id: EventId) {
+        let latest = self.missing.get_or_insert(id);
+        (latest.at, latest.number) = (latest.at.max(id.at), latest.number.max(id.number));
+    }
 }
 
 impl Default for History {
@@ -94,43 +112,68 @@ impl History {
         while kept.events.len() > MAX_CACHED_EVENTS || (kept.bytes > KEPT_BYTES && kept.events.len() > 1) {
             let Some((id, _, bytes)) = kept.events.pop_front() else { break };
             kept.bytes -= bytes;
-            kept.forgotten = Some(id.at);
+            kept.record_missing(id);
         }
         id
     }
 
     /// Records that events were lost before they came here.
     pub fn record_gap(&self, now: Timestamp) {
-        let mut kept = self.kept.lock();
-        kept.gap = Some((now.as_micros(), kept.next));
+        let id = self.next_id(now);
+        self.kept.lock().record_missing(id);
     }
 
-    /// Returns the number that the next event gets.
-    pub fn next(&self) -> u64 {
-        self.kept.lock().next
+    /// Returns the id that the next event would get.
+    pub fn next_id(&self, now: Timestamp) -> EventId {
+        EventId { at: now.as_micros(), life: self.life, number: self.kept.lock().next }
     }
 
     pub fn after(&self, seen: EventId) -> ReplayedEvents {
         let kept = self.kept.lock();
-        let is_ours = seen.life == self.life;
-        let from = seen.at - SLACK;
-        let is_missed = |id: &EventId| if is_ours { id.number > seen.number } else { id.at >= from };
-        let missed = kept.events.iter().filter(|(id, ..)| is_missed(id));
+        let missed = kept.events.iter().filter(|(id, ..)| id.may_follow(seen));
         let events = missed.map(|(id, event, _)| (*id, event.clone())).collect();
-        let is_past_gap = kept.gap.is_none_or(|(at, next)| if is_ours { seen.number >= next } else { at < from });
-        let complete = match kept.events.front() {
-            _ if !is_past_gap => false,
-            _ if kept.next == 0 => is_ours,
-            Some((first, ..)) if is_ours => first.number <= seen.number + 1,
-            Some((first, ..)) => first.at <= seen.at && kept.forgotten.is_none_or(|at| at < from),
-            None => false,
-        };
-        ReplayedEvents { events, complete }
+        ReplayedEvents { events, complete: kept.missing.is_none_or(|id| !id.may_follow(seen)) }
+    }
+
+    /// Adds to a replay of this history the events of another one that this one doesn't have.
+    pub fn merge(&self, replay: &mut ReplayedEvents, mut other: ReplayedEvents) {
+        let known: HashSet<_> = self.kept.lock().events.iter().filter_map(|(_, event, _)| identity(event)).collect();
+        other.events.retain(|(_, event)| identity(event).is_none_or(|identity| !known.contains(&identity)));
+        replay.complete &= other.complete;
+        if other.events.is_empty() {
+            return;
+        }
+        let events = &mut replay.events;
+        events.extend(other.events);
+        events.sort_by_key(|(id, _)| id.at);
+        // The times come from several clocks, which must not make an execution go back to an earlier state.
+        let mut states: HashMap<Id, Vec<Arc<Event>>> = HashMap::new();
+        for (_, event) in events.iter().rev() {
+            if let Event::Execution(_, execution) = &**event {
+                states.entry(execution.id).or_default().push(event.clone());
+            }
+        }
+        states.values_mut().for_each(|states| states.sort_by_key(|event| Reverse(identity(event))));
+        for (id, event) in events {
+            *id = EventId::unnumbered(id.at);
+            if let Some(state) = identity(event).and_then(|(subject, ..)| states.get_mut(&subject)?.pop()) {
+                *event = state;
+            }
+        }
+    }
+}
+
+/// Returns what tells an event of an execution or of output from all others, and orders those of one execution.
+fn identity(event: &Event) -> Option<(Id, u64, usize)> {
+    match event {
+        Event::Execution(_, execution) => Some((execution.id, execution.rev, execution.log.len())),
+        Event::Output(chunk) => Some((chunk.id, 0, 0)),
+        _ => None,
     }
 }
 
 /// Returns the size of an event in bytes, about.
-fn weight(event: &Event) -> usize {
+pub fn weight(event: &Event) -> usize {
     match event {
         Event::Execution(_, execution) => execution.doc.footprint(),
         Event::Output(chunk) => chunk.data.len(),
@@ -164,6 +207,7 @@ mod tests {
     #[test]
     fn history_replays_events_after_id() {
         let history = History::default();
+        history.record_gap(at(0));
         let ids: Vec<EventId> = (0..10).map(|second| history.push(&event(), at(second))).collect();
         let missed = history.after(ids[6]);
         assert_eq!(missed.events.iter().map(|(id, _)| id.number).collect::<Vec<_>>(), [7, 8, 9]);
@@ -191,6 +235,31 @@ mod tests {
         assert!(!history.after(first).complete && history.after(second).complete);
         let elsewhere = |id: EventId| EventId { life: id.life.wrapping_add(1), ..id };
         assert!(!history.after(elsewhere(first)).complete && history.after(elsewhere(second)).complete);
+    }
+
+    #[test]
+    fn merged_replay_has_each_missed_event_once() {
+        let output = |seq: u8| {
+            let id = Id::from_bytes([seq; 12]);
+            let chunk = json!({
+                "id": id, "execution_id": id, "action_ref": "a.b", "runner_ref": "r", "timestamp": at(0),
+                "output_type": "stdout", "data": "x", "seq": seq,
+            });
+            Arc::new(Event::Output(Arc::new(serde_json::from_value(chunk).unwrap())))
+        };
+        let (own, all) = (History::default(), History::default());
+        let [seen, _] = [10, 12].map(|seq| own.push(&output(seq), at(seq.into())));
+        for seq in [1, 10, 11, 12, 13] {
+            all.push(&output(seq), at(seq.into()));
+        }
+        let mut replay = own.after(seen);
+        own.merge(&mut replay, all.after(seen));
+        let ids = Vec::from_iter(replay.events.iter().map(|(id, _)| *id));
+        assert_eq!(ids, [11, 12, 13].map(|second| EventId::unnumbered(at(second).as_micros())));
+        assert!(replay.complete);
+        all.record_gap(at(14));
+        own.merge(&mut replay, all.after(seen));
+        assert!(!replay.complete);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use model::{Collection, Execution, Id, Resource};
 use quick_cache::sync::Cache;
 use store::StoreExt;
 use tokio::sync::broadcast;
-use tokio::time::{Duration, Instant, sleep_until};
+use tokio::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use crate::api::executions::row;
@@ -21,8 +21,10 @@ use crate::auth::authenticator::Authenticator;
 use crate::auth::rate::QuotaPool;
 use crate::options::GatewayOptions;
 
+use super::backlog::{Backlog, Meter, Ticket, WaitingEvent};
 use super::filter::{EventKind, Meta};
-use super::history::{EventId, History};
+use super::history::{History, weight};
+use super::listening::{IDLE_CHECK_INTERVAL, Listening};
 use super::{OUTPUT_CREATED, frame};
 
 /// One of the forms in which the stream shows an event.
@@ -36,8 +38,7 @@ pub struct EventForm {
 
 #[derive(Debug, Clone)]
 pub enum StreamItem {
-    /// An event with its forms, in the order in which they are sent.
-    Event { id: EventId, event: Arc<Event>, forms: Arc<[EventForm]> },
+    Event(Arc<Ticket>),
     /// Something has changed in this collection.
     Changed(ChangedCollection),
     /// Events were lost: a client that follows a resource has to read it again.
@@ -57,6 +58,8 @@ pub struct StreamHub {
     /// Users by execution, for output.
     owners: Cache<Id, String>,
     pub(super) history: History,
+    backlog: Backlog,
+    pub(super) listening: Listening,
     pub(super) stopping: CancellationToken,
 }
 
@@ -89,6 +92,8 @@ impl StreamHub {
             clients: QuotaPool::default(),
             owners: Cache::new(MAX_CACHED_OWNERS),
             history: History::default(),
+            backlog: Backlog::default(),
+            listening: Listening::default(),
             stopping: CancellationToken::new(),
             options,
         }
@@ -98,6 +103,10 @@ impl StreamHub {
     pub async fn run(&self, authenticator: &Authenticator, cancel: &CancellationToken) {
         let topics = [Topic::Execution, Topic::Output, Topic::Announcement, Topic::Alias, Topic::Content];
         let mut events = self.options.services.bus.subscribe(&topics);
+        // Earlier events never came here.
+        self.history.record_gap(self.options.services.now());
+        let mut idle_checks = interval(IDLE_CHECK_INTERVAL);
+        idle_checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut changed, mut next_notice) = (BTreeSet::new(), Instant::now());
         loop {
             let received = tokio::select! {
@@ -109,6 +118,10 @@ impl StreamHub {
                         drop(self.sender.send(StreamItem::Changed(name)));
                     }
                     next_notice = Instant::now() + CHANGES_INTERVAL;
+                    continue;
+                }
+                _ = idle_checks.tick() => {
+                    self.listening.stop_if_idle();
                     continue;
                 }
                 received = events.next() => received,
@@ -139,14 +152,15 @@ impl StreamHub {
     async fn forward(&self, event: Arc<Event>) {
         let id = self.history.push(&event, self.options.services.now());
         if self.sender.receiver_count() > 0 {
-            let forms = self.forms(&event).await.into();
+            let (forms, bytes) = (self.forms(&event, self.backlog.meter(id)).await, weight(&event));
+            let ticket = self.backlog.insert(id, WaitingEvent { event, forms }, bytes);
             // Fails only if there are no clients.
-            drop(self.sender.send(StreamItem::Event { id, event, forms }));
+            drop(self.sender.send(StreamItem::Event(Arc::new(ticket))));
         }
     }
 
     /// Returns the forms in which the stream shows an event: for an execution the liveaction's, its own, and its row.
-    pub(super) async fn forms(&self, event: &Arc<Event>) -> Vec<EventForm> {
+    pub(super) async fn forms(&self, event: &Arc<Event>, meter: Meter) -> Vec<EventForm> {
         let other = |name| Meta { name, about: EventKind::Other, action: None, id: None, completed: false, user: None };
         let all = match event.as_ref() {
             Event::Execution(change, execution) => {
@@ -176,8 +190,9 @@ impl StreamHub {
             Event::Content { .. } | Event::Cancel { .. } => Vec::new(),
         };
         let form = |meta: Meta| {
-            let meta = Arc::new(meta);
-            let frame = render(self.options.clone(), event.clone(), meta.clone()).boxed().shared();
+            let (meta, meter) = (Arc::new(meta), meter.clone());
+            let measure = move |frame: &Option<Bytes>| meter.add(frame.as_ref().map_or(0, Bytes::len));
+            let frame = render(self.options.clone(), event.clone(), meta.clone()).inspect(measure).boxed().shared();
             EventForm { meta, frame }
         };
         all.into_iter().map(form).collect()

@@ -1,11 +1,13 @@
 //! Server-sent events: the event stream, and the output of one execution.
 
+mod backlog;
 mod batch;
 pub mod client;
 mod events;
 pub mod filter;
 pub mod history;
 pub mod hub;
+mod listening;
 mod output;
 
 use api::EventStream;

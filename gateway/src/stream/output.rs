@@ -57,7 +57,7 @@ impl Handler for StreamExecutionOutput {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<EventStream>> {
         // Subscribed before anything is read: what happens meanwhile comes twice, but is not missed.
-        let events = StreamClient::subscribe(&ctx).await?;
+        let events = StreamClient::subscribe(&ctx, true).await?;
         let execution = executions::find(&ctx, &self.id, Permission::ExecutionView).await?;
         let query = Self::query(&ctx)?;
         let tail = query.tail.or(query.output.below.then_some(DEFAULT_TAIL)).map(tail_lines).transpose()?;
@@ -177,15 +177,21 @@ impl Follower {
     async fn live(&mut self) -> Option<Result<(), StoreError>> {
         self.sent.forget_old();
         let outcome = match self.events.next(self.silence).await? {
-            StreamItem::Event { event, .. } => match event.as_ref() {
-                Event::Output(chunk) if self.output.contains(chunk) => self.send(vec![OutputChunk::clone(chunk)]).await,
-                Event::Execution(_, execution) if execution.id == self.output.root => {
+            StreamItem::Event(ticket) => match ticket.redeem().as_ref().map(|waiting| &*waiting.event) {
+                None => {
+                    self.events.skip_backlog();
+                    self.look_again().await
+                }
+                Some(Event::Output(chunk)) if self.output.contains(chunk) => {
+                    self.send(vec![OutputChunk::clone(chunk)]).await
+                }
+                Some(Event::Execution(_, execution)) if execution.id == self.output.root => {
                     if self.is_last(execution.status) {
                         self.read_again(true);
                     }
                     Ok(())
                 }
-                Event::Execution(_, execution) => {
+                Some(Event::Execution(_, execution)) => {
                     self.output.add_child(execution);
                     Ok(())
                 }

@@ -326,6 +326,25 @@ async fn stream_without_ids_continues_after_lost_events() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn client_that_does_not_read_keeps_few_large_events_in_memory() {
+    let server = Server::start_with(|limits| limits.heartbeat = Duration::from_secs(3600)).await;
+    let slow = Reader::open(&server, "/v1/stream?ids=true&every=10000ms").await;
+    let mut quick = Reader::open(&server, "/v1/stream?ids=true&events=st2.announcement__n*").await;
+    let mut events = Vec::new();
+    for number in 0..150 {
+        let payload = json!({"text": "x".repeat(1 << 20)});
+        let event = Arc::new(Event::Announcement { route: "large".to_owned(), payload, trace_context: None });
+        events.push(Arc::downgrade(&event));
+        server.bus.publish(event);
+        announce(&server, &format!("n{number}"));
+        quick.until(&format!("__n{number}\n")).await;
+    }
+    let kept = events.iter().filter(|event| event.strong_count() > 0).count();
+    assert!(kept <= 65, "{kept}");
+    assert!(!slow.rest().await.contains("__n149"), "the stream ends where the gap begins");
+}
+
 #[tokio::test]
 async fn stream_with_ids_reports_lost_events() {
     let server = Server::start_with(|limits| limits.stream_backlog = 8_192).await;

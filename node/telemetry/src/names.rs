@@ -45,12 +45,18 @@ const METRICS: &[Metric] = &[
         &["queue"],
         "Jobs that were dead-lettered because they failed too often or couldn't be read.",
     ),
+    counter("squall_bus_event_bytes_received_total", &[], "Bytes of events that the broker delivered to this node."),
     counter(
         "squall_bus_events_dropped_total",
         &[],
         "Events that were not sent to other nodes because too many were waiting.",
     ),
     counter("squall_bus_events_lost_total", &[], "Events of other nodes that this node did not receive."),
+    counter(
+        "squall_bus_held_total",
+        &["queue"],
+        "Jobs that waited on this node for their turn before they went to the broker.",
+    ),
     counter("squall_bus_local_deliveries_total", &["queue"], "Jobs that this node took itself, without the broker."),
     counter("squall_bus_nacked_total", &["to"], "Messages that the broker rejected."),
     counter("squall_bus_published_total", &["to"], "Messages sent to the broker."),

@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use model::{ActionAlias, Execution, Id, OutputChunk, PoolName, TriggerInstance, Versioned};
+use model::{ActionAlias, Execution, Id, OutputChunk, PoolName, Resource, TriggerInstance, Versioned};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -58,6 +58,16 @@ pub enum Event {
 }
 
 impl Event {
+    /// Returns `true` for the events whose number grows with the load. Only clients of the stream need those of other
+    /// nodes.
+    pub fn is_activity(&self) -> bool {
+        match self {
+            Self::Execution(..) | Self::Output(_) => true,
+            Self::Content { collection, .. } => collection == TriggerInstance::COLLECTION.name,
+            Self::Announcement { .. } | Self::Alias(..) | Self::Cancel { .. } => false,
+        }
+    }
+
     pub const fn topic(&self) -> Topic {
         match self {
             Self::Execution(..) => Topic::Execution,

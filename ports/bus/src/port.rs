@@ -4,10 +4,10 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use model::PoolName;
+use model::{PoolName, Timestamp};
 
 use crate::error::BusError;
-use crate::fanout::Subscription;
+use crate::fanout::{Subscription, SubscriptionItem};
 use crate::message::{DeadLetter, Event, Job, Queue, Topic};
 use crate::queue::Consumer;
 
@@ -19,11 +19,18 @@ use crate::queue::Consumer;
 #[async_trait]
 pub trait Bus: Send + Sync + Debug {
     /// Publishes an event. Never blocks and never fails: a slow subscriber gets
-    /// [`SubscriptionItem::Lost`](crate::SubscriptionItem::Lost) instead.
+    /// [`SubscriptionItem::Lost`] instead.
     fn publish(&self, event: Arc<Event>);
 
-    /// Subscribes to the events of these topics from now on.
+    /// Subscribes to the events of these topics from now on. The [activity](Event::is_activity) of other processes
+    /// requires a [listener](Self::listen).
     fn subscribe(&self, topics: &[Topic]) -> Subscription;
+
+    /// Brings the activity of other processes to the subscribers of this one, until the listener is dropped. `None` if the
+    /// bus has no other processes.
+    fn listen(&self) -> Option<Box<dyn Listener>> {
+        None
+    }
 
     async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError>;
 
@@ -50,4 +57,16 @@ pub trait Bus: Send + Sync + Debug {
 
     /// Adds a consumer of dead letters. Each goes to one consumer, and again if that one dropped it.
     fn dead_letters(&self) -> Result<Consumer<DeadLetter>, BusError>;
+}
+
+/// A process's interest in the [activity](Event::is_activity) of the others.
+#[async_trait]
+pub trait Listener: Send + Sync + Debug {
+    /// Waits briefly for the activity to start. Subscribers get all that is published after this returns, or
+    /// [`SubscriptionItem::Lost`].
+    async fn ready(&self);
+
+    /// Calls `each` with the latest activity of all processes, oldest first, and with the sender's time. Each gap is a
+    /// [`SubscriptionItem::Lost`], and so is the beginning. Cancel safe.
+    async fn replay(&self, each: &(dyn Fn(Timestamp, SubscriptionItem) + Sync)) -> Result<(), BusError>;
 }

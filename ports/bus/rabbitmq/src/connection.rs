@@ -29,7 +29,6 @@ const MAX_BACKOFF: Duration = Duration::from_secs(2);
 /// After a connection that lasted this long the backoff starts from the beginning.
 const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(2);
 const LIVENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout of a call on an open connection.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -38,12 +37,15 @@ pub(crate) type CurrentConnection = Result<Arc<OpenConnection>, String>;
 
 pub(crate) struct OpenConnection {
     pub connection: Session,
+    pub broker: Broker,
     /// Channel with confirms.
     pub publishing: Mutex<Channel>,
     /// `true` from the moment when the other nodes' events arrive on this connection.
     pub receives_events: AtomicBool,
     /// Pools whose queues were declared on this connection.
     pub declared_pools: parking_lot::Mutex<HashSet<PoolName>>,
+    /// A channel for the next query of a length.
+    pub spare_channel: parking_lot::Mutex<Option<Channel>>,
     given_up: CancellationToken,
 }
 
@@ -64,13 +66,6 @@ impl OpenConnection {
             if timeout(LIVENESS_CHECK_INTERVAL, self.given_up.cancelled()).await.is_ok() {
                 return;
             }
-        }
-    }
-
-    async fn close(&self) {
-        if self.connection.status().connected() {
-            // The connection is dropped even if this fails.
-            let _ = timeout(CLOSE_TIMEOUT, self.connection.close(200, "good-bye".into())).await;
         }
     }
 }
@@ -119,14 +114,16 @@ impl Adapter {
                 metrics::counter!("squall_bus_reconnects_total", "purpose" => purpose).increment(1);
                 let _ = state.send_replace(Err(format!("{broker}: {error}")));
                 if let Ok(live) = opened {
-                    live.close().await;
+                    live.connection.end().await;
                 }
                 sleep(backoff.next_delay()).await;
             }
         };
-        self.cancel.run_until_cancelled(connecting).await;
+        // Dropped after the connection is closed: its consumers would otherwise cancel themselves in the middle of that.
+        let mut connecting = Box::pin(connecting);
+        self.cancel.run_until_cancelled(&mut connecting).await;
         if let Ok(live) = state.send_replace(Err("closed".to_owned())) {
-            live.close().await;
+            live.connection.end().await;
         }
     }
 
@@ -150,6 +147,8 @@ impl Adapter {
         let (receives_events, given_up) = (AtomicBool::new(false), CancellationToken::new());
         Ok(Arc::new(OpenConnection {
             connection: Session::new(connection),
+            broker: broker.clone(),
+            spare_channel: Default::default(),
             publishing,
             receives_events,
             declared_pools: Default::default(),

@@ -35,7 +35,7 @@ impl OpenConnection {
         decode: impl Fn(&Delivery) -> Option<T>,
         max_ack_delay: Duration,
     ) -> lapin::Result<()> {
-        let channel = in_time(self.connection.consuming_channel()).await?;
+        let channel = in_time(self.connection.lasting_channel()).await?;
         let (mut consumers, mut tag, mut prefetch) = (SelectAll::new(), None, 0);
         let mut unacknowledged: VecDeque<(Instant, DeliveryTag)> = VecDeque::new();
         let (mut idle_since, mut missed) = (Instant::now(), 0);
@@ -100,10 +100,17 @@ impl OpenConnection {
     /// Number of messages that wait in a queue, without those that were sent to consumers.
     pub async fn queue_len(&self, queue: &str) -> Result<usize, String> {
         let query = async {
-            let channel = self.connection.create_channel().await?;
+            let spare = self.spare_channel.lock().take();
+            let channel = match spare {
+                Some(channel) => channel,
+                None => self.connection.create_channel().await?,
+            };
             let passive = QueueDeclareOptions { passive: true, ..Default::default() };
             let queue = channel.queue_declare(queue.into(), passive, FieldTable::default()).await?;
-            channel.close(200, "done".into()).await?;
+            let surplus = self.spare_channel.lock().replace(channel);
+            if let Some(channel) = surplus {
+                channel.close(200, "done".into()).await?;
+            }
             Ok::<_, lapin::Error>(queue.message_count() as usize)
         };
         let answer = timeout(LENGTH_QUERY_TIMEOUT, query).await.map_err(|_| "no answer".to_owned())?;

@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
+use crate::wire::{Batch, RawEvents};
+
 /// Time after the creation of this process's queue within which every running process has sent its event number. One
 /// that appears later was disconnected, and its earlier events are lost.
 const NEW_PEER_GRACE_PERIOD: Duration = Duration::from_secs(5);
@@ -20,9 +22,15 @@ impl SequenceTracker {
         Self { since, next: HashMap::new() }
     }
 
+    /// Like [`Self::record`]. The numbers can't show a gap before a process's first message, so the process says so itself.
+    pub fn record_batch(&mut self, from: &str, batch: &Batch<RawEvents<'_>>, now: Instant) -> u64 {
+        let hides_gap = batch.after_gap && !self.next.contains_key(from);
+        self.record(from, batch.first, batch.events.len() as u64, now).max(hides_gap.into())
+    }
+
     /// Records that events `first .. first + count` of a process arrived. Returns the number of events lost before
     /// them, or 1 if it is unknown.
-    pub fn record(&mut self, from: &str, first: u64, count: u64, now: Instant) -> u64 {
+    fn record(&mut self, from: &str, first: u64, count: u64, now: Instant) -> u64 {
         let end = first.saturating_add(count);
         if let Some(next) = self.next.get_mut(from) {
             let lost = first.saturating_sub(*next);
@@ -58,6 +66,14 @@ mod tests {
         assert_eq!(tracker.record("new", 0, 3, later), 0);
         assert_eq!(tracker.record("was away", 9, 3, later), 1);
         assert_eq!(tracker.record("was away", 12, 3, later), 0);
+    }
+
+    #[test]
+    fn reconnection_is_a_loss_unless_the_numbers_continue() {
+        let (now, mut batch) = (Instant::now(), Batch::new(7, Vec::new()));
+        batch.after_gap = true;
+        let mut tracker = SequenceTracker::new(now);
+        assert_eq!([(); 2].map(|()| tracker.record_batch("a", &batch, now)), [1, 0]);
     }
 
     #[test]

@@ -22,19 +22,24 @@
 //! | `publish`, `consume` | publishing with confirms; receiving with acknowledgements |
 //! | `jobs` | jobs and dead letters between this process's queues and the broker's |
 //! | `outbox`, `pacing` | holding back the jobs of busy sources, which keeps the broker's queues short and fair |
-//! | `events`, `event_sequence` | events between processes, and detecting lost ones |
+//! | `event_sender`, `events`, `event_sequence` | sending and receiving events, and detecting lost ones |
+//! | `lane`, `listener`, `replay` | activity, which only processes with a listener receive |
 
 mod connect;
 mod connection;
 mod consume;
 mod destination;
+mod event_sender;
 mod event_sequence;
 mod events;
 mod jobs;
+mod lane;
+mod listener;
 mod options;
 mod outbox;
 mod pacing;
 mod publish;
+mod replay;
 mod session;
 mod topology;
 mod wire;
@@ -46,7 +51,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use bus::{Bus, BusError, Consumer, DeadLetter, Event, Fanout, Job, LocalBus, Queue, Subscription, Topic};
+use bus::{Bus, BusError, Consumer, DeadLetter, Event, Fanout, Job, Listener, LocalBus, Queue, Subscription, Topic};
 use futures::FutureExt;
 use futures::future::join_all;
 use model::{PoolName, abort_on_panic};
@@ -57,7 +62,8 @@ use tokio_util::task::TaskTracker;
 
 use connection::{CurrentConnection, OpenConnection};
 use destination::Destination;
-use events::UnsentEvents;
+use event_sender::UnsentEvents;
+use listener::{Listeners, RabbitListener};
 use options::Broker;
 pub use options::{OptionsError, RabbitOptions, TlsOptions};
 use pacing::Outboxes;
@@ -80,6 +86,7 @@ struct Adapter {
     /// Events for the other processes.
     outgoing: Arc<Fanout>,
     unsent_events: Mutex<UnsentEvents>,
+    listeners: watch::Sender<Listeners>,
     publishing: watch::Receiver<CurrentConnection>,
     consuming: watch::Receiver<CurrentConnection>,
     /// Last known lengths of the broker's queues.
@@ -99,7 +106,8 @@ impl RabbitBus {
             brokers: options.brokers()?,
             process: format!("{}:{:016x}", options.node, rand::random::<u64>()),
             local: LocalBus::new(options.local.clone()),
-            unsent_events: Mutex::new(UnsentEvents { events: outgoing.subscribe(&Topic::ALL), next: 0 }),
+            unsent_events: Mutex::new(UnsentEvents::new(outgoing.subscribe(&Topic::ALL))),
+            listeners: watch::Sender::default(),
             outgoing,
             publishing,
             consuming,
@@ -167,7 +175,14 @@ impl RabbitBus {
 impl Adapter {
     /// Receives everything that the broker has for this process over one connection.
     async fn receive(&self, live: Arc<OpenConnection>) -> lapin::Result<()> {
+        let declaring = async {
+            if let Err(error) = self.declare_recent(&live).await {
+                tracing::warn!(%error, "the queue of recent events is unavailable; streams that resume may lose events");
+            }
+            std::future::pending().await
+        };
         tokio::select! {
+            never = declaring => never,
             ended = self.receive_all_jobs(&live) => ended,
             ended = self.receive_dead_letters(&live) => ended,
             ended = self.receive_events(&live) => ended,
@@ -194,6 +209,10 @@ impl Bus for RabbitBus {
 
     fn subscribe(&self, topics: &[Topic]) -> Subscription {
         self.0.local.subscribe(topics)
+    }
+
+    fn listen(&self) -> Option<Box<dyn Listener>> {
+        Some(Box::new(RabbitListener::new(self.clone())))
     }
 
     async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError> {

@@ -64,7 +64,7 @@ impl RabbitOptions {
             node: node.into(),
             pools: BTreeSet::from([PoolName::default()]),
             local_first: true,
-            fair_queues: false,
+            fair_queues: true,
             max_queue_length: 50_000,
             max_ack_delay: Duration::from_secs(60),
             deadline: Duration::from_secs(3),

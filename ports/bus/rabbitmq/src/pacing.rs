@@ -25,7 +25,7 @@ const MAX_AHEAD: usize = MIN_QUOTA / 2;
 const INITIAL_BACKOFF: Duration = Duration::from_millis(5);
 const MAX_BACKOFF: Duration = Duration::from_millis(100);
 const RETRY_DELAY: Duration = Duration::from_millis(250);
-/// Time for which the counts of another process are used. It repeats them with each message of events.
+/// Time for which the counts of another process are used. It repeats them with each message of the common lane.
 const PEER_COUNTS_TTL: Duration = Duration::from_secs(5);
 
 /// Numbers of held jobs, by routing key.
@@ -51,6 +51,11 @@ impl Outboxes {
 
     pub fn counts(&self) -> HeldCounts {
         self.lengths().into_iter().map(|(to, len)| (to.routing_key(), len)).collect()
+    }
+
+    /// Returns a number that changes when a backlog doubles or halves; 0 if all are short.
+    pub fn magnitude(&self) -> u32 {
+        self.own.lock().values().map(|outbox| (outbox.held.len() / MAX_QUOTA + 1).ilog2()).sum()
     }
 
     /// Leaves the held jobs to recovery.
@@ -86,6 +91,7 @@ impl Adapter {
                 self.outboxes.filled.notify_one();
             }
             outbox.hold(job);
+            metrics::counter!("squall_bus_held_total", "queue" => to.queue.as_str()).increment(1);
             Ok(())
         })
     }

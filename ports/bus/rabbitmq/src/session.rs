@@ -1,32 +1,44 @@
-//! A connection together with the channels that consume on it.
+//! A connection together with the channels that last as long.
 //!
 //! lapin 4.12 deadlocks if it drops the last handle of a consuming channel while its I/O thread delivers a message: the
 //! two take the locks of the consumers and of the channel's state in opposite order, and a worker of the runtime blocks
-//! forever. So a session keeps a handle of each such channel until the I/O thread has ended.
+//! forever. So a session keeps a handle of each such channel until the I/O thread has ended. Dropping any other
+//! channel while the connection closes makes lapin log an error.
 
 use std::ops::Deref;
+use std::time::Duration;
 use std::{mem, thread};
 
 use lapin::{Channel, Connection};
 use parking_lot::Mutex;
+use tokio::time::timeout;
+
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) struct Session {
     /// `None` only while the session is dropped.
     connection: Option<Connection>,
-    /// One for each queue that this process receives from.
-    consuming: Mutex<Vec<Channel>>,
+    channels: Mutex<Vec<Channel>>,
 }
 
 impl Session {
     pub fn new(connection: Connection) -> Self {
-        Self { connection: Some(connection), consuming: Mutex::default() }
+        Self { connection: Some(connection), channels: Mutex::default() }
     }
 
-    /// Opens a channel for consumers. It stays open as long as the connection.
-    pub async fn consuming_channel(&self) -> lapin::Result<Channel> {
+    /// Opens a channel that stays open as long as the connection.
+    pub async fn lasting_channel(&self) -> lapin::Result<Channel> {
         let channel = self.create_channel().await?;
-        self.consuming.lock().push(channel.clone());
+        self.channels.lock().push(channel.clone());
         Ok(channel)
+    }
+
+    /// Closes the connection.
+    pub async fn end(&self) {
+        if self.status().connected() {
+            // The connection is dropped even if this fails.
+            let _ = timeout(CLOSE_TIMEOUT, self.close(200, "good-bye".into())).await;
+        }
     }
 }
 
@@ -41,7 +53,7 @@ impl Deref for Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        let channels = mem::take(self.consuming.get_mut());
+        let channels = mem::take(self.channels.get_mut());
         // A connection that wasn't closed ends when its last channel is dropped.
         let closed = self.connection.take().filter(|connection| !connection.status().connected());
         let Some(connection) = closed.filter(|_| !channels.is_empty()) else { return };

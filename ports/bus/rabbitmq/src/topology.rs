@@ -4,7 +4,10 @@
 //! exchange jobs (direct) ── <queue> ──▶ queue jobs.<queue>  quorum, bounded (rejects when full)
 //!                                            │ too many deliveries, rejected
 //! exchange dead (fanout) ◀───────────────────┘ ──▶ queue dead  quorum
-//! exchange events (fanout) ──▶ one queue per node  exclusive, transient, bounded (drops the oldest when full)
+//! exchange events (fanout) ──▶ exchange lanes, and the queues of nodes of earlier releases
+//! exchange lanes (direct) ── "" ──▶ one queue per node  exclusive, transient, bounded (drops the oldest when full)
+//!                         ── activity ──▶ the same, while the node has a listener
+//!                         ── activity ──▶ queue recent  classic, bounded (drops the oldest when full)
 //! exchange jobs ── run.<pool> ──▶ queue jobs.run.<pool>  like the other queues of jobs; declared when it is first used
 //! queue health  quorum, holds one message, for the health check (former releases declare `probe`)
 //! ```
@@ -12,18 +15,23 @@
 use std::collections::BTreeMap;
 
 use bus::Queue;
-use lapin::options::{ExchangeDeclareOptions, QueueBindOptions, QueueDeclareOptions};
+use lapin::options::{ExchangeBindOptions, ExchangeDeclareOptions, QueueBindOptions, QueueDeclareOptions};
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{Channel, Connection, ErrorKind, ExchangeKind};
 
 use crate::Adapter;
 use crate::connection::OpenConnection;
 use crate::destination::Destination;
+use crate::lane::Lane;
 
 const MAX_QUEUE_BYTES: i64 = 1 << 30;
 /// Bounds of a node's event queue: messages (of up to some dozen events) and bytes.
 const MAX_EVENT_MESSAGES: i32 = 10_000;
 const MAX_EVENT_BYTES: i64 = 64 << 20;
+/// Bounds of the queue of recent activity: messages, bytes, and milliseconds.
+const MAX_RECENT_MESSAGES: u32 = 4_096;
+pub(crate) const MAX_RECENT_BYTES: u32 = 8 << 20;
+const RECENT_MESSAGE_TTL: u32 = 3_600_000;
 /// Time in milliseconds after which the broker drops the message of the last health check.
 const HEALTH_MESSAGE_TTL: i32 = 60_000;
 
@@ -41,11 +49,16 @@ impl Adapter {
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
         let channel = connection.create_channel().await?;
         let durable = ExchangeDeclareOptions { durable: true, ..Default::default() };
-        for (name, kind) in
-            [("jobs", ExchangeKind::Direct), ("dead", ExchangeKind::Fanout), ("events", ExchangeKind::Fanout)]
-        {
+        for (name, kind) in [
+            ("jobs", ExchangeKind::Direct),
+            ("dead", ExchangeKind::Fanout),
+            ("events", ExchangeKind::Fanout),
+            ("lanes", ExchangeKind::Direct),
+        ] {
             channel.exchange_declare(self.name(name).into(), kind, durable, FieldTable::default()).await?;
         }
+        let (lanes, events) = (self.name("lanes").into(), self.name("events").into());
+        channel.exchange_bind(lanes, events, "".into(), ExchangeBindOptions::default(), FieldTable::default()).await?;
         let probe = arguments([
             ("x-queue-type", text("quorum")),
             ("x-max-length", 1_i32.into()),
@@ -67,6 +80,22 @@ impl Adapter {
         }
         close(&channel).await;
         Ok(())
+    }
+
+    /// Declares the queue of recent activity. It isn't replicated, so this fails or hangs while its broker is down, and
+    /// nothing else may depend on it.
+    pub async fn declare_recent(&self, live: &OpenConnection) -> lapin::Result<()> {
+        let recent = arguments([
+            ("x-queue-type", text("classic")),
+            ("x-max-length", limit(MAX_RECENT_MESSAGES)),
+            ("x-max-length-bytes", limit(MAX_RECENT_BYTES)),
+            ("x-message-ttl", limit(RECENT_MESSAGE_TTL)),
+            ("x-overflow", text("drop-head")),
+            ("x-single-active-consumer", AMQPValue::Boolean(true)),
+        ]);
+        declare_queue(&live.connection, &self.name("recent"), recent).await?;
+        let channel = live.connection.lasting_channel().await?;
+        bind(&channel, &self.name("recent"), &self.name("lanes"), Lane::Activity.routing_key()).await
     }
 
     /// Declares the queue of a pool, once for each connection.
@@ -135,7 +164,7 @@ pub(crate) async fn declare_inbox(channel: &Channel, exchange: &str) -> lapin::R
     ]);
     let queue = channel.queue_declare("".into(), own, bounds).await?;
     let name = queue.name().to_string();
-    bind(channel, &name, exchange, "").await?;
+    bind(channel, &name, exchange, Lane::Common.routing_key()).await?;
     Ok(name)
 }
 
@@ -151,7 +180,7 @@ fn limit(value: u32) -> AMQPValue {
     i32::try_from(value).unwrap_or(i32::MAX).into()
 }
 
-async fn bind(channel: &Channel, queue: &str, exchange: &str, key: &str) -> lapin::Result<()> {
+pub(crate) async fn bind(channel: &Channel, queue: &str, exchange: &str, key: &str) -> lapin::Result<()> {
     let options = QueueBindOptions::default();
     channel.queue_bind(queue.into(), exchange.into(), key.into(), options, FieldTable::default()).await
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bus::{Event, Job, Route, Source, Topic};
 use lapin::BasicProperties;
-use model::{Id, PoolName, Versioned};
+use model::{Id, PoolName, Timestamp, Versioned};
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
@@ -102,21 +102,27 @@ pub(crate) struct Batch<Events> {
     /// The jobs in the outboxes of the process.
     #[serde(default, skip_serializing_if = "HeldCounts::is_empty")]
     pub held: HeldCounts,
+    /// The process has reconnected or dropped events since its last message.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub after_gap: bool,
+    /// Only messages with activity have a time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sent_at: Option<Timestamp>,
 }
+
+impl<Events> Batch<Events> {
+    pub const fn new(first: u64, events: Events) -> Self {
+        Self { v: VERSION, first, events, held: HeldCounts::new(), after_gap: false, sent_at: None }
+    }
+}
+
+pub(crate) type EncodedEvents = Vec<(Topic, Box<RawValue>)>;
 
 /// Topics and events as they were received; either may be unknown to this version.
 pub(crate) type RawEvents<'a> = Vec<(&'a RawValue, &'a RawValue)>;
 
 pub(crate) fn encode_event(event: &Event) -> serde_json::Result<(Topic, Box<RawValue>)> {
     Ok((event.topic(), to_raw_value(event)?))
-}
-
-pub(crate) fn encode_batch(
-    first: u64,
-    events: &[(Topic, Box<RawValue>)],
-    held: HeldCounts,
-) -> serde_json::Result<Vec<u8>> {
-    serde_json::to_vec(&Batch { v: VERSION, first, events, held })
 }
 
 pub(crate) fn decode_batch(bytes: &[u8]) -> serde_json::Result<Batch<RawEvents<'_>>> {
@@ -134,7 +140,7 @@ pub(crate) fn decode_event(raw: &RawValue) -> serde_json::Result<Event> {
 #[cfg(test)]
 mod tests {
     use bus::Change;
-    use model::{Timestamp, TriggerInstance};
+    use model::TriggerInstance;
     use serde_json::json;
 
     use super::*;
@@ -214,7 +220,7 @@ mod tests {
             Event::Announcement { route: "r".into(), payload: json!({"x": [1]}), trace_context: None },
         ];
         let encoded: Vec<_> = events.iter().map(|event| encode_event(event).unwrap()).collect();
-        let bytes = encode_batch(5, &encoded, HeldCounts::new()).unwrap();
+        let bytes = serde_json::to_vec(&Batch::new(5, encoded)).unwrap();
         let batch = decode_batch(&bytes).unwrap();
         assert_eq!(batch.first, 5);
         for (sent, (topic, raw)) in events.iter().zip(batch.events) {

@@ -4,8 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{TEST_TIMEOUT, TestBus, cancel, eventually, fresh_cluster, number, options, received};
-use bus::{Bus, Event, Subscription, SubscriptionItem, Topic};
-use serde_json::json;
+use bus::{Bus, Event, Listener, Subscription, SubscriptionItem, Topic};
+use futures::StreamExt;
+use lapin::options::QueueDeclareOptions;
+use lapin::{BasicProperties, Connection};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
 use tokio::time::timeout;
 
 fn event_number(event: &Event) -> u64 {
@@ -14,6 +18,15 @@ fn event_number(event: &Event) -> u64 {
         Event::Output(chunk) => chunk.seq,
         other => panic!("{other:?}"),
     }
+}
+
+fn output(seq: u64) -> Arc<Event> {
+    let chunk = json!({
+        "id": "070707070707070707070707", "execution_id": "070707070707070707070707", "action_ref": "core.local",
+        "runner_ref": "local-shell-cmd", "timestamp": "2026-01-02T03:04:05.000006Z", "output_type": "stdout",
+        "data": "x", "seq": seq,
+    });
+    Arc::new(Event::Output(Arc::new(serde_json::from_value(chunk).unwrap())))
 }
 
 async fn is_silent(subscription: &mut Subscription) -> bool {
@@ -58,14 +71,8 @@ async fn events_reach_other_nodes_once_and_in_order() {
 async fn collected_events_keep_their_place_among_urgent_ones() {
     let Some((one, two)) = pair().await else { return };
     let mut there = two.subscribe(&[Topic::Cancel, Topic::Output]);
-    let output = |seq: u64| {
-        let chunk = json!({
-            "id": "070707070707070707070707", "execution_id": "070707070707070707070707", "action_ref": "core.local",
-            "runner_ref": "local-shell-cmd", "timestamp": "2026-01-02T03:04:05.000006Z", "output_type": "stdout",
-            "data": "x", "seq": seq,
-        });
-        Arc::new(Event::Output(Arc::new(serde_json::from_value(chunk).unwrap())))
-    };
+    let listener = two.listen().unwrap();
+    listener.ready().await;
     for n in 0..200 {
         one.publish(if n % 9 == 4 { cancel(n) } else { output(n) });
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -74,6 +81,96 @@ async fn collected_events_keep_their_place_among_urgent_ones() {
         let SubscriptionItem::Event(event) = received(&mut there).await else { panic!("lost some") };
         assert_eq!(event_number(&event), n);
     }
+}
+
+async fn next_number(subscription: &mut Subscription) -> u64 {
+    let SubscriptionItem::Event(event) = received(subscription).await else { panic!("lost some") };
+    event_number(&event)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn activity_reaches_a_node_only_while_it_listens() {
+    let Some((one, two)) = pair().await else { return };
+    let mut there = two.subscribe(&[Topic::Cancel, Topic::Output]);
+    let mut output_arrives = async || {
+        one.publish(output(1));
+        one.publish(cancel(2));
+        next_number(&mut there).await == 1 && next_number(&mut there).await == 2
+    };
+    assert!(!output_arrives().await);
+    for _ in 0..5 {
+        // The second listener comes while the binding of the first is being removed.
+        for _ in 0..2 {
+            let listener = two.listen().unwrap();
+            listener.ready().await;
+            assert!(output_arrives().await);
+        }
+        eventually("the output stops", async || !output_arrives().await).await;
+    }
+}
+
+/// Returns the numbers of the replayed events, and `None` for each gap.
+async fn replayed(listener: &dyn Listener) -> Result<Vec<Option<u64>>, bus::BusError> {
+    let numbers = Mutex::new(Vec::new());
+    let keep = |_, item| match item {
+        SubscriptionItem::Event(event) => numbers.lock().push(Some(event_number(&event))),
+        SubscriptionItem::Lost(_) => numbers.lock().push(None),
+    };
+    listener.replay(&keep).await?;
+    Ok(numbers.into_inner())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn activity_of_a_stopped_node_is_replayed_for_every_reader() {
+    let Some((one, two)) = pair().await else { return };
+    let listener = two.listen().unwrap();
+    eventually("the broker keeps activity", async || {
+        one.publish(output(0));
+        replayed(&*listener).await.is_ok_and(|numbers| numbers.contains(&Some(0)))
+    })
+    .await;
+    (1..500).for_each(|n| one.publish(output(n)));
+    eventually("all is sent", async || replayed(&*listener).await.unwrap().contains(&Some(499))).await;
+    drop(one);
+    for mut numbers in futures::future::try_join_all([(); 3].map(|()| replayed(&*listener))).await.unwrap() {
+        numbers.retain(|number| *number != Some(0));
+        assert_eq!(numbers, Vec::from_iter([None].into_iter().chain((1..500).map(Some))));
+    }
+}
+
+/// Such a node uses only the exchange `events`, and expects consecutive numbers from each sender.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_of_an_earlier_release_sends_and_receives_everything() {
+    let Some(url) = servers::shared::address(servers::shared::RABBITMQ) else { return };
+    let cluster = fresh_cluster();
+    let new = TestBus::open(options(vec![url.clone()], &cluster)).await;
+    let connection = Connection::connect(&url, Default::default()).await.unwrap();
+    let (old, exchange) = (connection.create_channel().await.unwrap(), format!("squall.{cluster}.events"));
+    let exclusive = QueueDeclareOptions { exclusive: true, ..Default::default() };
+    let queue = old.queue_declare("".into(), exclusive, Default::default()).await.unwrap().name().clone();
+    old.queue_bind(queue.clone(), exchange.as_str().into(), "".into(), Default::default(), Default::default())
+        .await
+        .unwrap();
+    let mut inbox = old.basic_consume(queue, "".into(), Default::default(), Default::default()).await.unwrap();
+    (0..6).for_each(|n| new.publish(if n % 3 == 1 { cancel(n) } else { output(n) }));
+    let (mut numbers, mut next) = (Vec::new(), std::collections::HashMap::new());
+    while numbers.len() < 6 {
+        let message = timeout(TEST_TIMEOUT, inbox.next()).await.unwrap().unwrap().unwrap();
+        let mut batch: Value = serde_json::from_slice(&message.data).unwrap();
+        let events: Vec<(Topic, Event)> = serde_json::from_value(batch["events"].take()).unwrap();
+        let next = next.entry(message.properties.app_id().as_ref().unwrap().to_string()).or_insert(0);
+        assert!(batch["v"] == 1 && batch["first"] == *next, "{batch}");
+        *next += events.len();
+        numbers.extend(events.iter().map(|(_, event)| event_number(event)));
+    }
+    assert_eq!(numbers, [0, 1, 2, 3, 4, 5]);
+
+    let mut here = new.subscribe(&[Topic::Cancel, Topic::Output]);
+    let body = json!({"v": 1, "first": 0, "events": [["Output", output(6)], ["Cancel", cancel(7)]]}).to_string();
+    let properties = BasicProperties::default().with_app_id("old".into());
+    old.basic_publish(exchange.into(), "".into(), Default::default(), body.as_bytes(), properties).await.unwrap();
+    assert_eq!([next_number(&mut here).await, next_number(&mut here).await], [6, 7]);
+    connection.close(200, "done".into()).await.unwrap();
 }
 
 /// A node that joins late doesn't report the earlier events as lost.

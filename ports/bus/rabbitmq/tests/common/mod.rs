@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use bus::{Bus, BusError, Consumer, DeadLetter, Delivery, Event, Job, Queue, Subscription, SubscriptionItem, Topic};
+use bus::{
+    Bus, BusError, Consumer, DeadLetter, Delivery, Event, Job, Listener, Queue, Subscription, SubscriptionItem, Topic,
+};
 use bus_rabbitmq::{RabbitBus, RabbitOptions};
 use model::Id;
 use tokio::time::{Instant, sleep, timeout};
@@ -48,7 +50,6 @@ pub fn fresh_cluster() -> String {
 pub fn options(urls: Vec<String>, cluster: &str) -> RabbitOptions {
     let mut options = RabbitOptions::new(urls, cluster, "node");
     options.connect_timeout = Duration::from_secs(3);
-    options.fair_queues = true;
     options
 }
 
@@ -124,6 +125,10 @@ impl Bus for TestBus {
 
     fn subscribe(&self, topics: &[Topic]) -> Subscription {
         self.bus.subscribe(topics)
+    }
+
+    fn listen(&self) -> Option<Box<dyn Listener>> {
+        self.bus.listen()
     }
 
     async fn enqueue(&self, queue: Queue, job: Job) -> Result<(), BusError> {
