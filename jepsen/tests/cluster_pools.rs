@@ -37,8 +37,7 @@ async fn until(api: &Api, path: &str, holds: impl Fn(&Value) -> bool) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
-    let env = vec![("SQUALL_BUS__FAIR_QUEUES".to_owned(), "true".to_owned())];
-    let options = TestClusterOptions { nodes: 1, env, ..TestClusterOptions::default() };
+    let options = TestClusterOptions { nodes: 1, ..TestClusterOptions::default() };
     let Some(mut lab) = TestCluster::start(options.with_long_sessions()).await? else { return Ok(()) };
     let zoned = lab.prepare_node(&["runner", "sensors"])?;
     lab.nodes[zoned].env = vec![("SQUALL_RUNNERS__POOLS", "[dmz]"), ("SQUALL_RUNNERS__MAX_CONCURRENT", "1")];

@@ -22,7 +22,11 @@ async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &
     let Some(mut installation) = Namespaces::start(options, None).await? else { return Ok(()) };
     let options = RunOptions {
         seed: seed(),
-        workloads: WorkloadKind::value_variants().to_vec(),
+        workloads: WorkloadKind::value_variants()
+            .iter()
+            .copied()
+            .filter(|kind| *kind != WorkloadKind::Floods)
+            .collect(),
         schedule: Schedule::InOrder(nemeses.iter().map(|nemeses| nemeses.to_vec()).collect()),
         calm_time: Duration::from_secs(3),
         // Longer than a node's session, so that others take over.

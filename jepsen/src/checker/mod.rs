@@ -56,6 +56,7 @@ pub enum Record {
     Packs(packs::PacksRecord),
     Leases(leases::LeasesRecord),
     Oversized(oversized::OversizedRecord),
+    Floods(executions::RequestedExecutions),
 }
 
 impl Record {
@@ -72,6 +73,7 @@ impl Record {
             Self::Packs(_) => "packs",
             Self::Leases(_) => "leases",
             Self::Oversized(_) => "oversized",
+            Self::Floods(_) => "floods",
         }
     }
 
@@ -88,6 +90,7 @@ impl Record {
             Self::Packs(record) => packs::check(record),
             Self::Leases(record) => leases::check(record),
             Self::Oversized(record) => oversized::check(record),
+            Self::Floods(record) => record.check(),
         };
         if !self.has_results() {
             let summary = format!("the workload {} recorded nothing that could be checked", self.name());
@@ -110,6 +113,7 @@ impl Record {
             Self::Sensors(record) => !record.entries.is_empty() && !record.events.is_empty(),
             Self::Packs(record) => !record.nodes.is_empty(),
             Self::Leases(record) => leases::has_results(record),
+            Self::Floods(record) => !record.executions.is_empty() && !record.entries.is_empty(),
             Self::Oversized(record) => record.calls.iter().any(|call| call.outcome.ok().is_some()),
         }
     }
@@ -126,6 +130,7 @@ impl Record {
             Self::Workflows(record) => record.requested.samples(),
             Self::Registers(record) => record.calls.iter().map(Operation::sample).collect(),
             Self::Oversized(record) => record.calls.iter().map(Operation::sample).collect(),
+            Self::Floods(record) => record.samples(),
             Self::Timers(_) | Self::Sensors(_) | Self::Packs(_) | Self::Leases(_) => Vec::new(),
         }
     }

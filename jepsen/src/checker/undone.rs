@@ -70,6 +70,7 @@ pub fn standstills(run: &RunRecord, ledger_origin: Micros) -> Vec<Standstill> {
                 let is_real = |gap: &Standstill| clock_error(&run.faults, gap.from) == 0;
                 found.extend(gaps("the timers", times, run.ended).into_iter().filter(is_real));
             }
+            Record::Floods(record) => found.extend(of_actions(&record.entries)),
             Record::Storms(_) | Record::Registers(_) | Record::Packs(_) | Record::Leases(_) | Record::Oversized(_) => {}
         }
     }

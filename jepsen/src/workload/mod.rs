@@ -4,6 +4,7 @@
 //! [`WorkloadKind`] and [`Record`].
 
 mod executions;
+mod floods;
 mod leases;
 mod oversized;
 mod packs;
@@ -117,6 +118,8 @@ pub enum WorkloadKind {
     Leases,
     /// Requests that would take far too much memory.
     Oversized,
+    /// A hundred executions of one user at a time, which form a backlog if the nodes have few slots.
+    Floods,
 }
 
 impl WorkloadKind {
@@ -124,6 +127,7 @@ impl WorkloadKind {
     pub fn create(self, shared: &Path) -> Result<Arc<dyn Workload>> {
         let workload: Arc<dyn Workload> = match self {
             Self::Executions => Arc::new(executions::Executions::new(shared)?),
+            Self::Floods => Arc::new(floods::Floods::new(shared)?),
             Self::Rules => Arc::new(rules::Rules::new(shared)?),
             Self::Storms => Arc::new(storms::Storms::new(shared)?),
             Self::Timers => Arc::new(timers::Timers::default()),

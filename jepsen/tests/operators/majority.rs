@@ -7,11 +7,14 @@ use serde_json::json;
 
 use crate::operators::support::{Gates, TEST_TIMEOUT, add_workflow, assert_ends_as, until_reason, until_reported};
 
+const SLOTS: usize = 6;
+
 #[tokio::test(flavor = "multi_thread")]
 async fn actions_continue_without_a_majority() -> Result<()> {
     // Long enough for a store on a busy machine.
-    let options =
-        TestClusterOptions { config: vec![("raft", "session_ttl = \"10s\"".to_owned())], ..Default::default() };
+    let mut config = vec![("raft", "session_ttl = \"10s\"".to_owned())];
+    config.push(("runners", format!("max_concurrent = {SLOTS}")));
+    let options = TestClusterOptions { config, ..Default::default() };
     let Some(mut lab) = TestCluster::start(options).await? else { return Ok(()) };
     let (api, other, gates) = (lab.admin(0).await, lab.admin(1).await, Gates::new(&lab)?);
     add_workflow(&api, "flow", "orquesta", &json!({"version": 1.0, "tasks": {"a": {"action": "core.noop"}}})).await?;
@@ -22,6 +25,19 @@ async fn actions_continue_without_a_majority() -> Result<()> {
     api.post("/v1/policies", &policy).await?;
     let (kept, lost) = (gates.run(&api, "kept").await?, gates.run(&other, "lost").await?);
 
+    // With all slots in use, a backlog waits in the memory of the second node.
+    for _ in 2..3 * SLOTS {
+        other.run("core.local", gates.step("busy")).await?;
+    }
+    eventually("all slots are in use", TEST_TIMEOUT, || async {
+        (gates.starts("busy") == 3 * SLOTS - 2).then_some(())
+    })
+    .await;
+    let mut backlog = Vec::new();
+    for _ in 0..40 {
+        backlog.push(other.run("core.noop", json!({})).await?);
+    }
+
     lab.kill(1);
     lab.kill(2);
     until_reported(&api, "FAIL raft").await;
@@ -31,6 +47,10 @@ async fn actions_continue_without_a_majority() -> Result<()> {
         metrics.contains("\nsquall_raft_members_down 2\n").then_some(())
     })
     .await;
+    gates.open("busy")?;
+    for id in &backlog {
+        assert_ends_as(&api, id, "succeeded").await;
+    }
     let later = gates.run(&api, "later").await?;
     assert_ends_as(&api, &api.run("default.flow", json!({})).await?, "succeeded").await;
     let limited = api.run("core.echo", json!({"message": "m"})).await?;

@@ -26,7 +26,7 @@
 //!
 //! Queueing again writes nothing to the store. A document that was queued is left alone for a time that grows with each
 //! repetition, and nothing is queued while the queue in question is long: its jobs are there and only have to wait. The
-//! exception is the time after the loss of a node (`rescue.rs`).
+//! exception is the time after the loss of a node (`rescue.rs`). Queueing again needs no majority (`stand_in.rs`).
 //!
 //! The [dead letter handler](run_dead_letter_handler) beside it ends jobs that were delivered too often.
 
@@ -37,6 +37,7 @@ mod permits;
 mod pools;
 mod reconciliation;
 mod rescue;
+mod stand_in;
 mod sweep;
 mod workflows;
 
@@ -75,9 +76,11 @@ pub fn run_backup_scheduler(
 ) -> Role {
     Box::pin(async move {
         [Status::Abandoned, Status::Canceled, Status::Failed].into_iter().for_each(|outcome| count_ended(outcome, 0));
-        run_while_leased(Duty::BackupScheduler, leases, &cancel, |lease, stop| {
+        let new_sweep = || Sweep::new(services.clone(), settings.clone(), session.clone(), live.clone());
+        let standing_in = Box::pin(stand_in::run(session.clone(), settings.interval, new_sweep));
+        let on_duty = run_while_leased(Duty::BackupScheduler, leases, &cancel, |lease, stop| {
             let permits = PermitSweep::new(services.clone(), settings.clone(), fence(Duty::BackupScheduler, lease));
-            let sweep = Sweep::new(services.clone(), settings.clone(), session.clone(), live.clone());
+            let sweep = new_sweep();
             let (interval, services) = (settings.interval, services.clone());
             async move {
                 tokio::join!(
@@ -86,8 +89,8 @@ pub fn run_backup_scheduler(
                     Box::pin(reconciliation::run(&services, &stop))
                 );
             }
-        })
-        .await;
+        });
+        tokio::join!(on_duty, cancel.run_until_cancelled(standing_in));
     })
 }
 

@@ -110,6 +110,22 @@ impl Sweep {
         done
     }
 
+    /// Enqueues the work whose `check_at` has passed, and does nothing that needs the duty.
+    pub(super) async fn enqueue_lost_jobs(&mut self) -> Result<()> {
+        let now = Instant::now();
+        self.backoff.prune(now);
+        // Drops what the last call has found.
+        self.workflow_checks.begin();
+        let mut walks = Vec::from([Queue::Rules, Queue::PostRun].map(|queue| (queue, PoolName::default())));
+        walks.extend(self.services.catalog.pools().await?.iter().map(|pool| (Queue::Schedule, pool.name.clone())));
+        for (queue, pool) in walks {
+            // Without the group, the loss of a further node goes unnoticed.
+            self.rescues.entry((queue, pool.clone())).or_insert_with(|| Rescue::new(now));
+            self.enqueue_due_work(queue, &pool, now).await?;
+        }
+        Ok(())
+    }
+
     async fn check_everything(&mut self, now: Instant) -> Result<()> {
         self.has_more_due = false;
         self.check_running(now).await?;

@@ -24,25 +24,33 @@ const MAX_TICK_DELAY: Duration = Duration::from_secs(1);
 
 /// `packs` are the directories of packs of all nodes.
 pub async fn run(nodes: &[Api], packs: &[PathBuf]) -> Result<()> {
+    // Noops would keep up with the sensor, and nothing would wait.
+    let seconds = nodes.len() as f64 / 2.0;
+    let nap = format!("name: nap\nrunner_type: local-shell-cmd\nparameters:\n  cmd:\n    default: sleep {seconds}\n");
     let files = [
         ("sensors/flood.py", include_str!("../../packs/flood/flood.py")),
         ("sensors/flood.yaml", include_str!("../../packs/flood/flood.yaml")),
-        ("actions/noop.yaml", "name: noop\nrunner_type: noop\n"),
+        ("actions/nap.yaml", nap.as_str()),
     ];
     packs.iter().try_for_each(|packs| crate::packs::write(packs, "flood", &files))?;
     let mut client = Client::connect(&nodes[0]).await?;
     register(&mut client, "flood").await?;
     ticks_during_events(&nodes[0], &mut client).await?;
-    executions_behind_a_backlog(nodes, &mut client).await
+    executions_behind_a_backlog(nodes).await
 }
 
 async fn ticks_during_events(api: &Api, client: &mut Client) -> Result<()> {
     let rule =
-        json!({"name": "flood", "enabled": true, "trigger": {"type": "flood.event"}, "action": {"ref": "flood.noop"}});
+        json!({"name": "flood", "enabled": true, "trigger": {"type": "flood.event"}, "action": {"ref": "flood.nap"}});
     api.post("/v1/rules", &rule).await?;
     create_timer(api, "tick", 1).await?;
-    client.call(Method::PUT, "/api/v1/keys/flood", json!({"value": EVENTS.to_string()}).to_string()).await?;
-    wait_for(client, "flood.noop", EVENTS, POLL_INTERVAL).await?;
+    let start = json!({"name": "flood", "value": EVENTS.to_string()});
+    client.call(Method::PUT, "/api/v1/keys/flood", start.to_string()).await?;
+    let mut backlog = 0;
+    for tenth in 1..=10 {
+        wait_for(client, "flood.nap", EVENTS * tenth / 10, POLL_INTERVAL).await?;
+        backlog = backlog.max(client.total("/api/v1/executions?status=requested&limit=1").await?);
+    }
     client.call(Method::DELETE, "/api/v1/rules/default.tick", "").await?;
     let mut delays = Samples::default();
     for tick in list(api, "rule=tick&include_attributes=id").await? {
@@ -53,15 +61,17 @@ async fn ticks_during_events(api: &Api, client: &mut Client) -> Result<()> {
     ensure!(delays.len() > 0, "no tick was due during the flood");
     let late = delays.above(MAX_TICK_DELAY);
     println!(
-        "start of a timer's action during {EVENTS} events of a sensor: {}; {late} later than 1 s",
+        "start of a timer's action during {EVENTS} events of a sensor, up to {backlog} waiting: {}; {late} later than 1 s",
         delays.summary()
     );
     Ok(())
 }
 
-async fn executions_behind_a_backlog(nodes: &[Api], client: &mut Client) -> Result<()> {
+async fn executions_behind_a_backlog(nodes: &[Api]) -> Result<()> {
     let (api, mut waits, mut passed) = (&nodes[0], Samples::default(), Vec::new());
     for _ in 0..PROBES {
+        // The node closes idle connections.
+        let mut client = Client::connect(api).await?;
         let missing = WAITING.saturating_sub(client.total("/api/v1/executions?status=requested&limit=1").await?);
         concurrently(nodes, CLIENTS, |_, mut client| async move {
             let request = json!({"action": "core.local", "parameters": {"cmd": "sleep 5"}}).to_string();
