@@ -88,6 +88,12 @@ pub struct TriggerInstanceRow {
     pub fired: u64,
     /// Number of rules that failed.
     pub failed: u64,
+    /// Flow control, a mute or a suspension kept a rule from firing for the event or some of its items.
+    #[serde(default)]
+    pub is_suppressed: bool,
+    /// A rule put the event or some of its items off. It may have fired for them since.
+    #[serde(default)]
+    pub is_deferred: bool,
 }
 
 /// An entry of a list: a row with `view=row`, otherwise the whole trigger instance.

@@ -13,6 +13,8 @@ use super::{ApiError, Attributes, Projection, Reply, RequestContext, Response, R
 pub enum Filter {
     /// Equal text; `null` selects documents without the field.
     Text(&'static str),
+    /// Like `Text`, but `default` also selects documents without the field.
+    TextOrDefault(&'static str),
     /// Equal text, or the texts with a prefix: `acme.*`.
     Pattern(&'static str),
     /// One of a comma-separated list.
@@ -136,6 +138,8 @@ impl Filter {
         Ok(match *self {
             Self::Text(field) if value.eq_ignore_ascii_case("null") => vec![Condition::Absent(field)],
             Self::Text(field) => vec![Condition::Eq(field, value.into())],
+            Self::TextOrDefault(field) if value == "default" => vec![Condition::Absent(field)],
+            Self::TextOrDefault(field) => return Self::Text(field).conds(value),
             Self::Pattern(field) => match value.strip_suffix('*') {
                 Some(prefix) => vec![Condition::Prefix(field, prefix.to_owned())],
                 None => return Self::Text(field).conds(value),

@@ -25,6 +25,8 @@ pub struct ExecutionFilter {
     pub rule: Option<String>,
     /// Name of the runner type.
     pub runner: Option<String>,
+    /// Name of the runner pool.
+    pub pool: Option<String>,
     /// Name of the trigger.
     pub trigger: Option<String>,
     /// Name of the trigger type.

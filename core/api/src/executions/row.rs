@@ -21,6 +21,9 @@ pub struct ExecutionRow {
     pub user: String,
     /// Ref of the rule that started the execution.
     pub rule: Option<String>,
+    /// The pool that runs it; absent for the default pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool: Option<String>,
     pub parent: Option<Id>,
     pub task: Option<ExecutionTask>,
     /// Every status that the execution has had, oldest first.

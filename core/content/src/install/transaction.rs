@@ -2,7 +2,6 @@
 //! succeeds, or it is undone.
 
 use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin};
-use serde_json::json;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -108,7 +107,6 @@ async fn attempt(
         go_on()?;
         context.progress.report(format!("registering {}", request.packs.as_deref().unwrap_or_default().join(", ")));
         let counts = register_changes(services, request, &install.options, &files).await?;
-        context.progress.report(json!(counts.processed).to_string());
         counts.changes.lines().into_iter().take(MAX_REPORTED_CHANGES).for_each(|line| context.progress.report(line));
         warnings = counts.skipped;
     }

@@ -83,7 +83,8 @@ impl Selector {
         }
         if let Some(key) = &flow.key {
             if !is_template(key) {
-                return Err(("key", "write a template, such as \"{{ item.labels.instance }}\"".to_owned()));
+                let path = if flow.for_each.is_some() { "item.labels.instance" } else { "trigger.body.host" };
+                return Err(("key", format!("write a template, such as \"{{{{ {path} }}}}\"")));
             }
             compile(key, false).map_err(|error| ("key", error.to_string()))?;
         }

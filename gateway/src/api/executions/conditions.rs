@@ -6,7 +6,7 @@ use store::Condition;
 use crate::http::{Filter, Result};
 
 /// Returns each filter with its value.
-pub fn filters(given: &ExecutionFilter) -> [(Filter, &Option<String>); 19] {
+pub fn filters(given: &ExecutionFilter) -> [(Filter, &Option<String>); 20] {
     [
         (Filter::Pattern("action"), &given.action),
         (Filter::Text("liveaction"), &given.liveaction),
@@ -16,6 +16,7 @@ pub fn filters(given: &ExecutionFilter) -> [(Filter, &Option<String>); 19] {
         (Filter::NotTexts("trigger_type"), &given.not_trigger_type),
         (Filter::NotTexts("user"), &given.not_user),
         (Filter::Text("parent"), &given.parent),
+        (Filter::TextOrDefault("pool"), &given.pool),
         (Filter::Text("rule"), &given.rule),
         (Filter::Text("runner"), &given.runner),
         (Filter::Texts("status"), &given.status),

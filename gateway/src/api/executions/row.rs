@@ -59,6 +59,7 @@ pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow 
         end_timestamp: execution.end_timestamp,
         user: execution.user().unwrap_or_default().to_owned(),
         rule: shown.rule.as_deref().and_then(|rule| text(rule, "ref")),
+        pool: execution.pool.unless_default().map(str::to_owned),
         parent: execution.parent,
         task: task(execution),
         log: execution.log.clone(),
@@ -87,12 +88,23 @@ pub(crate) fn about(parameters: &Object) -> String {
     if let Some(question) = parameters.get("schema").and_then(Value::as_object).and_then(question) {
         return question;
     }
-    let shown = parameters.iter().filter_map(|(name, value)| Some((name, short(value)?)));
-    let shown: Vec<(&String, String)> = shown.take(MAX_PARAMETERS).collect();
-    match shown.as_slice() {
+    match first_fields(parameters).as_slice() {
         [(_, value)] => value.clone(),
-        several => several.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("  "),
+        several => with_names(several),
     }
+}
+
+/// Like [`about`], but also names a single field.
+pub(crate) fn about_fields(fields: &Object) -> String {
+    with_names(&first_fields(fields))
+}
+
+fn first_fields(fields: &Object) -> Vec<(&String, String)> {
+    fields.iter().filter_map(|(name, value)| Some((name, short(value)?))).take(MAX_PARAMETERS).collect()
+}
+
+fn with_names(fields: &[(&String, String)]) -> String {
+    fields.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("  ")
 }
 
 /// Returns what an inquiry asks, from the schema of the response.

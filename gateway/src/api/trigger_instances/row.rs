@@ -10,7 +10,7 @@ use serde_json::Value;
 use store::{Condition, Histogram, Query as Find};
 
 use super::show;
-use crate::api::executions::row::about;
+use crate::api::executions::row::{about, about_fields};
 use crate::http::{List, RequestContext, Response, Result, RowSearch, View, list_found};
 
 /// Largest difference between the clocks of nodes that is allowed for.
@@ -54,12 +54,26 @@ impl RowSearch<TriggerInstance> for PayloadSearch {
 }
 
 async fn rows(ctx: &RequestContext, instances: Vec<ShownInstance>) -> Result<Vec<TriggerInstanceEntry>> {
-    let fired = enforcements(ctx, &instances, EnforcementStatus::Succeeded).await?;
-    let failed = enforcements(ctx, &instances, EnforcementStatus::Failed).await?;
+    let (fired, failed, suppressed, deferred) = futures::try_join!(
+        enforcements(ctx, &instances, EnforcementStatus::Succeeded),
+        enforcements(ctx, &instances, EnforcementStatus::Failed),
+        enforcements(ctx, &instances, EnforcementStatus::Suppressed),
+        enforcements(ctx, &instances, EnforcementStatus::Deferred),
+    )?;
     let row = |ShownInstance { id, trigger, payload, occurrence_time, status, failure_reason }| {
         let count = |counts: &HashMap<String, u64>| counts.get(&id.to_string()).copied().unwrap_or(0);
-        let (about, fired, failed) = (line(&payload), count(&fired), count(&failed));
-        TriggerInstanceRow { id, trigger, status, occurrence_time, failure_reason, about, fired, failed }
+        TriggerInstanceRow {
+            id,
+            trigger,
+            status,
+            occurrence_time,
+            failure_reason,
+            about: line(&payload),
+            fired: count(&fired),
+            failed: count(&failed),
+            is_suppressed: count(&suppressed) > 0,
+            is_deferred: count(&deferred) > 0,
+        }
     };
     Ok(instances.into_iter().map(row).map(TriggerInstanceEntry::Row).collect())
 }
@@ -68,7 +82,7 @@ async fn rows(ctx: &RequestContext, instances: Vec<ShownInstance>) -> Result<Vec
 fn line(payload: &Value) -> String {
     let body = payload.get("body").filter(|_| payload.get("headers").is_some());
     match body.unwrap_or(payload) {
-        Value::Object(fields) => about(fields),
+        Value::Object(fields) => about_fields(fields),
         Value::Null => String::new(),
         other => about(&Object::from_iter([("body".to_owned(), other.clone())])),
     }
@@ -105,7 +119,7 @@ mod tests {
         let webhook = json!({"headers": {"Host": "x"}, "headers_lower": {"host": "x"}, "body": {"sha": "12", "n": 1}});
         assert_eq!(line(&webhook), "sha=12  n=1");
         assert_eq!(line(&json!({"headers": {}, "body": "text"})), "text");
-        assert_eq!(line(&json!({"name": "web1"})), "web1");
+        assert_eq!(line(&json!({"name": "web1"})), "name=web1");
         assert_eq!(line(&Value::Null), "");
     }
 }
