@@ -60,7 +60,7 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
   const onlyErrors = search.only === "errors";
   // A workflow writes nothing itself: its log is that of all tasks.
   const output = { id: row.id, below: row.isWorkflow, onlyErrors };
-  const log = useLog(output, !row.isWorkflow || search.show === "log");
+  const log = useLog(output, search.show ? search.show === "log" : !row.isWorkflow);
   // What an action returns says more than a log without lines.
   const hasLog = !row.isWorkflow && !(log.isComplete && log.lines.length === 0 && !onlyErrors);
   const hasBegun = !["waiting", "asking"].includes(groupOf(row.status)) || row.isWorkflow;

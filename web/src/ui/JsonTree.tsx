@@ -23,31 +23,29 @@ const MAX_TEXT = 5000;
 /** A value as a tree. Every part has its path and its text to copy. */
 export function JsonTree({ value, path, name, depth = 0, openDepth = OPEN_DEPTH }: Props): ReactNode {
   if (typeof value !== "object" || value === null) return <Leaf value={value} path={path} name={name} />;
-  const entries = Object.entries(value);
-  if (entries.length === 0)
-    return <Leaf value={Array.isArray(value) ? "[]" : "{}"} path={path} name={name} isPlain />;
-  return (
-    <Branch value={value} entries={entries} path={path} name={name} depth={depth} openDepth={openDepth} />
-  );
+  const size = Array.isArray(value) ? value.length : Object.keys(value).length;
+  if (size === 0) return <Leaf value={Array.isArray(value) ? "[]" : "{}"} path={path} name={name} isPlain />;
+  return <Branch value={value} size={size} path={path} name={name} depth={depth} openDepth={openDepth} />;
 }
 
 interface BranchProps {
   value: object;
-  entries: [string, unknown][];
+  /** Number of its entries. */
+  size: number;
   path: string;
   name: string | undefined;
   depth: number;
   openDepth: number;
 }
 
-function Branch({ value, entries, path, name, depth, openDepth }: BranchProps): ReactNode {
+function Branch({ value, size, path, name, depth, openDepth }: BranchProps): ReactNode {
   const [isOpen, setOpen] = useState(depth < openDepth);
   const [shown, setShown] = useState(PAGE);
   const isList = Array.isArray(value);
   // What is closed isn't made: large values have more parts than a page can hold.
   const children = (isOpen || name === undefined) && (
     <ul className="json">
-      {entries.slice(0, shown).map(([key, item]) => (
+      {firstEntries(value, shown).map(([key, item]) => (
         <li key={key}>
           <JsonTree
             value={item}
@@ -58,10 +56,10 @@ function Branch({ value, entries, path, name, depth, openDepth }: BranchProps): 
           />
         </li>
       ))}
-      {entries.length > shown && (
+      {size > shown && (
         <li>
           <button type="button" className="button quiet" onClick={() => setShown(shown + PAGE)}>
-            {(entries.length - shown).toLocaleString("en")} more
+            {(size - shown).toLocaleString("en")} more
           </button>
         </li>
       )}
@@ -74,13 +72,17 @@ function Branch({ value, entries, path, name, depth, openDepth }: BranchProps): 
         <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           <Icon name="right" />
           <b>{name}</b>
-          <small>{countText(entries.length, isList ? "item" : "key")}</small>
+          <small>{countText(size, isList ? "item" : "key")}</small>
         </button>
         <Tools value={value} path={path} />
       </div>
       {children}
     </>
   );
+}
+
+function firstEntries(value: object, count: number): [string, unknown][] {
+  return Array.isArray(value) ? Object.entries(value.slice(0, count)) : Object.entries(value).slice(0, count);
 }
 
 function countText(count: number, name: string): string {

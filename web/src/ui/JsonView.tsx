@@ -1,7 +1,7 @@
 import { type ReactNode, useDeferredValue, useMemo, useState } from "react";
 import { Icon } from "./Icon.tsx";
 import { JsonTree } from "./JsonTree.tsx";
-import { findValues, type Table, tableOf } from "./values.ts";
+import { columnsOf, findValues, type Table, tableOf } from "./values.ts";
 
 interface Props {
   value: unknown;
@@ -89,7 +89,8 @@ function Text({ value }: { value: unknown }): ReactNode {
 
 const PAGE = 100;
 
-function Rows({ table: { name, columns, rows } }: { table: Table }): ReactNode {
+function Rows({ table: { name, rows } }: { table: Table }): ReactNode {
+  const columns = useMemo(() => columnsOf(rows), [rows]);
   const [shown, setShown] = useState(PAGE);
   return (
     <>

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { findValues, pathOf, tableOf } from "./values.ts";
+import { columnsOf, findValues, pathOf, tableOf } from "./values.ts";
 
 it("writes expressions that lead to a part", () => {
   expect(pathOf("result()", "hosts", false)).toBe("result().hosts");
@@ -18,7 +18,8 @@ it("finds names and texts, but not the positions in lists", () => {
 
 it("makes a table of a list of objects", () => {
   const rows = [{ name: "web1" }, { name: "db1", port: 5432 }];
-  expect(tableOf(rows)).toEqual({ name: null, columns: ["name", "port"], rows });
+  expect(tableOf(rows)).toEqual({ name: null, rows });
+  expect(columnsOf(rows)).toEqual(["name", "port"]);
   expect(tableOf({ exit_code: 0, result: rows })).toMatchObject({ name: "result", rows });
   for (const other of [[], [1], { result: "text" }, null, "text"]) expect(tableOf(other)).toBeNull();
 });

@@ -35,7 +35,6 @@ export function findValues(value: unknown, path: string, wanted: string, limit: 
 export interface Table {
   /** Name of the field that has the list; `null` if it is the whole value. */
   name: string | null;
-  columns: string[];
   rows: Record<string, unknown>[];
 }
 
@@ -53,13 +52,16 @@ function isTable(value: unknown): value is Record<string, unknown>[] {
 export function tableOf(value: unknown): Table | null {
   const fields = isFields(value) ? Object.entries(value) : [[null, value] as const];
   for (const [name, rows] of fields) {
-    if (!isTable(rows)) continue;
-    const columns = new Set<string>();
-    for (const row of rows) {
-      for (const column of Object.keys(row)) columns.add(column);
-      if (columns.size >= MAX_COLUMNS) break;
-    }
-    return { name, columns: [...columns].slice(0, MAX_COLUMNS), rows };
+    if (isTable(rows)) return { name, rows };
   }
   return null;
+}
+
+export function columnsOf(rows: Table["rows"]): string[] {
+  const columns = new Set<string>();
+  for (const row of rows) {
+    for (const column of Object.keys(row)) columns.add(column);
+    if (columns.size >= MAX_COLUMNS) break;
+  }
+  return [...columns].slice(0, MAX_COLUMNS);
 }

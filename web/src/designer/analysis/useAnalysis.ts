@@ -42,6 +42,7 @@ export function useAnalysis(): [Analyses, (text: Text) => void] {
   const worker = useRef<Worker>(null);
   const running = useRef<Text>(null);
   const waiting = useRef<Text>(null);
+  const previousLength = useRef(0);
   const pause = useRef<ReturnType<typeof setTimeout>>(undefined);
 
   const startNext = useCallback((): void => {
@@ -74,8 +75,11 @@ export function useAnalysis(): [Analyses, (text: Text) => void] {
 
   const take = useCallback(
     (text: Text): void => {
+      // After a single character, more keys usually follow, and the worker would compete with them.
+      const isKeystroke = Math.abs(text.length - previousLength.current) === 1;
+      previousLength.current = text.length;
       waiting.current = text;
-      startNext();
+      if (!isKeystroke) startNext();
       clearTimeout(pause.current);
       pause.current = setTimeout(() => {
         pause.current = undefined;
