@@ -121,3 +121,36 @@ it("links the approvals of items from every workflow above them", async () => {
   expect(faults).toEqual([]);
   await context.close();
 });
+
+it("marks a workflow that succeeded after a rejection in a nested workflow", async () => {
+  const api = await login(inject("base"), inject("password"));
+  const handled = `${WORKFLOW}    next: [{when: <% failed() %>, do: noop}]\n`;
+  await createWorkflow(api, "acme.ask_first", "orquesta", handled);
+  await createWorkflow(
+    api,
+    "acme.clean_up",
+    "orquesta",
+    "version: 1.0\ntasks: {ask: {action: acme.ask_first}}\n",
+  );
+  const { context, page, faults } = await visit(browser, "/", await asAdministrator(browser));
+  for (const name of ["Approve", "Reject"]) {
+    const { id } = await start(api, "acme.clean_up", {});
+    await page.goto(`/executions/${id}`);
+    await page.getByLabel("Comment").fill("Asked the auditors");
+    await page.getByRole("button", { name, exact: true }).click();
+    expect((await finished(api, id)).status).toBe("succeeded");
+  }
+  await page
+    .getByRole("region", { name: "Rejection" })
+    .getByText("Rejected by st2admin: Asked the auditors")
+    .waitFor();
+  await picture(page, "rejected-run");
+  await page.goto("/executions?action=acme.clean_up");
+  const rows = page.getByRole("row", { name: /acme\.clean_up/ });
+  await rows.first().getByText("Not approved").waitFor();
+  expect(await rows.nth(1).textContent()).not.toContain("Not approved");
+  await checkAccessibility(page);
+  await picture(page, "rejected-in-list");
+  expect(faults).toEqual([]);
+  await context.close();
+});

@@ -3,7 +3,7 @@ import type { Locator, Page } from "playwright-core";
 
 export const node = (page: Page, task: string): Locator => page.locator(`[data-node="${task}"] .canvas-card`);
 
-export const port = (page: Page, task: string, name: "On success" | "On failure"): Locator =>
+export const port = (page: Page, task: string, name: string): Locator =>
   button(page, `${name}: add task after ${task}`);
 
 export const panel = (page: Page, task: string): Locator =>

@@ -55,7 +55,7 @@ it("builds five tasks with an approval and a failure branch by mouse, runs them,
   await picture(page, "designer-drag");
   await page.mouse.up();
   await button(panel(page, "uuid"), "Publish variable").click();
-  await port(page, "approve", "On success").click();
+  await port(page, "approve", "Approved").click();
   await offered(page, "core.echo").click();
   await node(page, "echo")
     .getByTitle(/message/)
@@ -66,11 +66,11 @@ it("builds five tasks with an approval and a failure branch by mouse, runs them,
   await button(page, "Close panel").click();
   await offered(page, "core.error").click();
   await insert("error", "message", "ctx(st2).action");
-  await drag(port(page, "approve", "On failure"), node(page, "echo"));
+  await drag(port(page, "approve", "Not approved"), node(page, "echo"));
   const wrong = page.getByRole("listitem").filter({ has: button(page, "Not approved: approve to echo") });
   await drag(wrong.getByTitle("Drag to another task"), node(page, "error"));
   await button(page, "Not approved: approve to error").waitFor();
-  await drag(port(page, "uuid", "On failure"), node(page, "error"));
+  await drag(port(page, "uuid", "Failure"), node(page, "error"));
   await button(page, "Failure: uuid to error").click();
   await page.getByText("No problems").waitFor();
   await checkAccessibility(page);
@@ -248,11 +248,11 @@ it("shows settings on the nodes, and completes expressions with the values of a 
   await picture(page, "designer-canvas");
 
   // A canceled drag and a refused one change nothing.
-  await dragOver(port(page, "find_release", "On failure"), node(page, "announce"));
+  await dragOver(port(page, "find_release", "Failure"), node(page, "announce"));
   await page.getByText("Connect to announce").waitFor();
   await page.keyboard.press("Escape");
   await page.mouse.up();
-  await drag(port(page, "find_release", "On success"), node(page, "upgrade_hosts"));
+  await drag(port(page, "find_release", "Success"), node(page, "upgrade_hosts"));
   await page.getByRole("alert").getByText("already has a transition").waitFor();
   await button(page, "Dismiss").click();
   await untilSaved(page);
@@ -322,7 +322,7 @@ it("saves a run as a test, which passes until the workflow changes", async () =>
   await picture(page, "designer-save-test");
   await button(page, "Cancel").click();
 
-  await drag(port(page, "announce", "On success"), node(page, "roll_back"));
+  await drag(port(page, "announce", "Success"), node(page, "roll_back"));
   await tests.getByText("has changed since the tests ran").waitFor();
   await button(tests, "Run tests").click();
   await tests.getByText("0 of 1 passed").waitFor();

@@ -67,6 +67,21 @@ it("keeps flow control when a rule is switched or saved, and edits it", async ()
   });
   await stored().not.toHaveProperty("max_rate");
   await stored().not.toHaveProperty("cancel_when");
+
+  const key = page.getByLabel("Key", { exact: true });
+  await page.getByLabel("For each item of").fill("");
+  await key.fill("trigger.body.host");
+  const error = page.getByRole("region", { name: "Split and group" }).getByRole("alert");
+  await error.waitFor();
+  await picture(page, "flow-control-error");
+  expect(await key.getAttribute("aria-invalid")).toBe("true");
+  expect(await page.getByText("Invalid key").allTextContents()).toEqual([
+    expect.stringContaining("{{ trigger.body.host }}"),
+  ]);
+  await key.fill("{{ trigger.body.host }}");
+  await error.waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Save" }).click();
+  await stored().toMatchObject({ key: "{{ trigger.body.host }}" });
   expect(faults).toEqual([]);
   await context.close();
 });
@@ -86,6 +101,11 @@ it("explains suppressed events in decisions, in the dry run and on the event's p
   await picture(page, "flow-control");
   await decision.getByRole("link").click();
   await page.getByRole("region", { name: "Outcome" }).getByText("throttled:").waitFor();
+  await send("repeated", "web1", "web2");
+  await page.goto("/events?type=core.st2.webhook");
+  for (const name of [/repeated alerts=.* Suppressed$/, /repeated .* 1 execution, some suppressed$/])
+    await page.getByRole("row", { name }).waitFor();
+  await picture(page, "suppressed-events");
   expect(faults).toEqual([]);
   await context.close();
 });

@@ -3,8 +3,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, it } from "vitest";
-import { type Api, call, cancel, limitToOne, login, setKey, start, TIMEOUT } from "./api.ts";
-import { asAdministrator, checkAccessibility, launch, picture, visit } from "./browser.ts";
+import {
+  type Api,
+  call,
+  cancel,
+  createWorkflow,
+  limitToOne,
+  login,
+  manyTasks,
+  setKey,
+  start,
+  TIMEOUT,
+} from "./api.ts";
+import { asAdministrator, checkAccessibility, launch, openWhole, picture, visit } from "./browser.ts";
 
 let browser: Browser;
 let api: Api;
@@ -292,7 +303,12 @@ it("installs a pack, changes a file and takes the change back", async () => {
   const plan = page.getByRole("dialog");
   await plan.getByRole("deletion").getByText("Second").waitFor();
   await plan.getByRole("button", { name: "Roll back" }).click();
-  await page.getByRole("link", { name: "Succeeded" }).waitFor();
+  await page.getByText("including edits to README.md.").waitFor();
+  await page.getByRole("log").getByText("registering tidy").waitFor();
+  await picture(page, "pack-rollback");
+  expect(await page.getByRole("main").textContent()).not.toMatch(/\{"|st2 pack rollback/);
+  await page.getByRole("button", { name: "Undo tidy" }).click();
+  await plan.getByRole("insertion").getByText("Second").waitFor();
   await page.goto("/packs/tidy?show=files&file=README.md");
   expect(await page.getByLabel("Contents of README.md").inputValue()).toBe("First\n");
 
@@ -333,6 +349,12 @@ it("creates a pack, which then can hold rules", async () => {
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Rules" }).click();
   await page.getByRole("link", { name: "New rule" }).first().click();
   await expect.poll(() => page.getByRole("combobox", { name: "Pack" }).inputValue()).toBe("fresh");
+
+  await createWorkflow(api, "fresh.first", "orquesta", manyTasks(1));
+  await openWhole(page, "/packs/fresh?show=revisions");
+  await page.getByText(/Files edited: .*first\.yaml/).waitFor();
+  await picture(page, "pack-created");
+  expect(await page.getByText("Drift").count()).toBe(0);
   expect(faults).toEqual([]);
   await context.close();
 });

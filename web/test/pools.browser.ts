@@ -85,8 +85,9 @@ it("explains the wait for a pool without runners, and re-runs in another pool", 
   await page.getByRole("link", { name: "Pool gpu has no runners" }).waitFor();
   await checkAccessibility(page);
   await picture(page, "pools");
-  await page.goto("/executions");
+  await page.getByRole("link", { name: "gpu", exact: true }).click();
   await page.getByRole("row", { name: /Training.*pool "gpu"/ }).waitFor();
+  await picture(page, "pool-queue");
 
   await page.goto(execution);
   await button("Cancel").click();
@@ -95,6 +96,29 @@ it("explains the wait for a pool without runners, and re-runs in another pool", 
   await button("Run").click();
   await page.getByText("Pool dmz").waitFor();
   await expect.poll(() => page.title()).toMatch(/^Succeeded/);
+});
+
+it("filters executions by pool, including new ones", async () => {
+  const echo = (pool: string, message: string) =>
+    call(api, "POST", "/executions", { action: "core.echo", pool, parameters: { message } });
+  const shown = () =>
+    expect.poll(() =>
+      page
+        .getByRole("row")
+        .getByText(/^(inside|outside) \d$/)
+        .allTextContents(),
+    );
+  await echo("default", "inside 1");
+  await echo("dmz", "outside 1");
+  await page.goto("/executions?pool=default");
+  await shown().toEqual(["inside 1"]);
+  await page.keyboard.type("/dm");
+  await page.getByRole("option", { name: /Pool.*dmz/ }).click();
+  await page.mouse.move(0, 0);
+  await shown().toEqual(["outside 1"]);
+  await echo("default", "inside 2");
+  await echo("dmz", "outside 2");
+  await shown().toEqual(["outside 2", "outside 1"]);
 });
 
 it("sets the pool of a task, and names the task that holds up its workflow", async () => {

@@ -52,8 +52,13 @@ export async function getTrigger(ref: string, signal?: AbortSignal): Promise<Tri
 /** Where an event is: `pending` and `processing` ones wait for the rules engine. */
 export type EventStatus = Event["status"];
 
+/** Nodes of earlier releases omit these. */
+type FlowDecisions = Partial<Pick<api.TriggerInstanceRow, "is_suppressed" | "is_deferred">>;
+
 /** An event in a list. */
-export interface EventRow extends Omit<api.TriggerInstanceRow, "fired" | "failed"> {
+export interface EventRow
+  extends Omit<api.TriggerInstanceRow, "fired" | "failed" | keyof FlowDecisions>,
+    FlowDecisions {
   /** Numbers of executions that rules started, and of their failures; nodes that are one release older don't tell. */
   fired: number | null;
   failed: number | null;

@@ -22,6 +22,8 @@ export interface Row {
   user: string;
   /** Reference of the rule that started it. */
   rule: string | null;
+  /** Absent for the default pool. */
+  pool?: string | undefined;
   parent: string | null;
   /** Place in the parent workflow. */
   task: Task | null;
@@ -53,6 +55,7 @@ export interface Filter {
   user?: string | undefined;
   rule?: string | undefined;
   trigger?: string | undefined;
+  pool?: string | undefined;
   /** Only executions that this one started; without it those that no other started, unless `tasks` is set. */
   parent?: string | undefined;
   tasks?: boolean | undefined;
@@ -89,6 +92,7 @@ export function rowOf(body: api.ExecutionEntry): Row {
     ended: body.end_timestamp === null ? null : Date.parse(body.end_timestamp),
     user: body.user,
     rule: body.rule,
+    pool: body.pool ?? undefined,
     parent: body.parent,
     task: task && { name: task.name ?? "", instance: task.instance ?? body.id, item: task.item },
     phases: body.log.map(entry => ({ status: entry.status, at: Date.parse(entry.timestamp) })),
@@ -119,6 +123,7 @@ export function conditionsOf(filter: Omit<Filter, "text" | "over">): Conditions 
   return {
     ...conditions,
     id: filter.id && (filter.id.length < ID_LENGTH ? `${filter.id}*` : filter.id),
+    pool: filter.pool,
     status: filter.status?.join(",") || undefined,
     parent: filter.parent ?? (filter.tasks || filter.id ? undefined : "null"),
     timestamp_gt: time(filter.after),

@@ -4226,6 +4226,7 @@ export interface components {
             user: string;
             /** @description Ref of the rule that started the execution. */
             rule: string | null;
+            pool?: string | null;
             parent: string | null;
             task: components["schemas"]["ExecutionTask"] | null;
             /** @description Every status that the execution has had, oldest first. */
@@ -5829,6 +5830,8 @@ export interface components {
              * @description Number of rules that failed.
              */
             failed: number;
+            is_suppressed: boolean;
+            is_deferred: boolean;
         };
         /** @description The trigger instance that a rule matched, with secrets masked. */
         TriggerInstanceSnapshot: {
@@ -8071,6 +8074,8 @@ export interface operations {
                 rule?: string;
                 /** @description Name of the runner type. */
                 runner?: string;
+                /** @description Name of the runner pool. */
+                pool?: string;
                 /** @description Name of the trigger. */
                 trigger?: string;
                 /** @description Name of the trigger type. */
@@ -8217,6 +8222,8 @@ export interface operations {
                         rule?: string | null;
                         /** @description Name of the runner type. */
                         runner?: string | null;
+                        /** @description Name of the runner pool. */
+                        pool?: string | null;
                         /** @description Name of the trigger. */
                         trigger?: string | null;
                         /** @description Name of the trigger type. */
@@ -8295,6 +8302,8 @@ export interface operations {
                         rule?: string | null;
                         /** @description Name of the runner type. */
                         runner?: string | null;
+                        /** @description Name of the runner pool. */
+                        pool?: string | null;
                         /** @description Name of the trigger. */
                         trigger?: string | null;
                         /** @description Name of the trigger type. */
@@ -8430,6 +8439,8 @@ export interface operations {
                 rule?: string;
                 /** @description Name of the runner type. */
                 runner?: string;
+                /** @description Name of the runner pool. */
+                pool?: string;
                 /** @description Name of the trigger. */
                 trigger?: string;
                 /** @description Name of the trigger type. */

@@ -59,12 +59,13 @@ export async function list(
   filter: Filter,
   { limit, after, signal }: ListOptions & { limit: number },
 ): Promise<Page> {
-  const { text, over, longestFirst, id } = filter;
+  const { text, over, longestFirst, id, pool } = filter;
   if (
     text ||
     over ||
     longestFirst ||
     id ||
+    pool ||
     Object.keys(conditionsOf(filter)).some(name => name.startsWith("not."))
   ) {
     throw new ApiError(400, "Upgrade this node to use these filters.");

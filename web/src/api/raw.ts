@@ -80,6 +80,7 @@ export function rowOfExecution(raw: RawExecution): Row {
     ended: raw.end_timestamp ? Date.parse(raw.end_timestamp) : null,
     user: raw.context?.user ?? "",
     rule: raw.rule?.ref ?? null,
+    pool: raw.pool ?? undefined,
     parent: raw.parent ?? null,
     task: taskOf(raw),
     phases: (raw.log ?? []).map(entry => ({ status: entry.status, at: Date.parse(entry.timestamp) })),

@@ -1,9 +1,13 @@
+import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { isStalled, type Pool } from "../api/pools.ts";
+import { statusText } from "../executions/search.ts";
 import { useCan } from "../permissions.ts";
 import { Lasting } from "../time/Time.tsx";
 import { Failure } from "../ui/Notice.tsx";
 import { useLivePools } from "./queries.ts";
+
+const UNFINISHED = statusText(["waiting", "active"]);
 
 /** The runner pools, each with its queue and its nodes. */
 export function Pools(): ReactNode {
@@ -37,7 +41,13 @@ export function Pools(): ReactNode {
             {pools.data.map(pool => (
               <tr key={pool.name}>
                 <td>
-                  <b>{pool.name}</b>
+                  <Link
+                    to="/executions"
+                    search={{ pool: pool.name, tasks: "yes", status: UNFINISHED }}
+                    title="View waiting and running executions"
+                  >
+                    <b>{pool.name}</b>
+                  </Link>
                 </td>
                 <td data-label="Status">
                   <PoolStatus pool={pool} />

@@ -20,6 +20,9 @@ export function WorkCounts({ work }: { work: Work }): ReactNode {
           </li>
         ))}
       </ul>
+      {found.includes("pending") && found.includes("paused") && (
+        <p className="quiet-text">A workflow counts as paused while its task needs approval.</p>
+      )}
       {work.oldest && (
         <p>
           Waiting longest:{" "}

@@ -3,7 +3,7 @@ import type { EventRow } from "../api/events.ts";
 const count = (number: number, one: string, many: string): string => `${number} ${number === 1 ? one : many}`;
 
 /** Returns in words what rules made of an event. */
-export function outcomeOf({ status, fired, failed }: EventRow): string {
+export function outcomeOf({ status, fired, failed, is_suppressed, is_deferred }: EventRow): string {
   if (status === "processing_failed") return "Not evaluated: a rule has an unknown operator";
   if (status !== "processed") return "Waiting for the rules engine";
   if (fired === null || failed === null) return "";
@@ -11,5 +11,7 @@ export function outcomeOf({ status, fired, failed }: EventRow): string {
     ...(fired > 0 ? [count(fired, "execution", "executions")] : []),
     ...(failed > 0 ? [count(failed, "failure", "failures")] : []),
   ];
-  return parts.join(", ") || "No rules fired";
+  if (parts.length > 0) return parts.join(", ") + (is_suppressed ? ", some suppressed" : "");
+  if (is_deferred) return is_suppressed ? "Deferred, suppressed" : "Deferred";
+  return is_suppressed ? "Suppressed" : "No rules fired";
 }

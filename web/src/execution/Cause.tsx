@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { getWait, type Row, type Wait } from "../api/executions.ts";
 import type { RawExecution } from "../api/raw.ts";
+import { canHideRejection, useRejection } from "../executions/useRejection.ts";
 import { runnerWaitText } from "../executions/waits.ts";
 import { Answer } from "../inquiries/Answer.tsx";
 import { useSession } from "../session.ts";
@@ -29,6 +30,7 @@ interface Props {
 /** Says why an execution failed or waits, with what helps beside it. */
 export function Cause(props: Props): ReactNode {
   if (isFailed(props.row.status)) return <Failed {...props} />;
+  if (canHideRejection(props.row)) return <Rejection row={props.row} />;
   const waiting = ["waiting", "asking"].includes(groupOf(props.row.status));
   const decisive = props.path.at(-1);
   const shown = waiting && decisive?.status === "pending" ? decisive.id : undefined;
@@ -59,6 +61,19 @@ function Failed({ raw, row, path }: Props): ReactNode {
         <RerunFrom raw={raw} path={path} isMain />
         <SinceSuccess raw={raw} row={row} />
       </div>
+    </section>
+  );
+}
+
+function Rejection({ row }: { row: Row }): ReactNode {
+  const approval = useRejection(row);
+  if (!approval) return null;
+  return (
+    <section className="cause" data-group="asking" aria-label="Rejection">
+      <h2>
+        Task <Path path={[approval]} /> wasn't approved
+      </h2>
+      <p className="cause-text">{approval.error}</p>
     </section>
   );
 }

@@ -28,6 +28,6 @@ export function useDecisive(row: Row): Decisive {
   return {
     path: (hasDecisive && data) || NO_PATH,
     isKnown: !hasDecisive || !isPending,
-    isFormer: isPlaceholderData,
+    isFormer: hasDecisive && isPlaceholderData,
   };
 }

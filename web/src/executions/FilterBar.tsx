@@ -4,6 +4,7 @@ import { type KeyboardEvent, memo, type ReactNode, useId, useRef, useState } fro
 import type { Histogram } from "../api/executions.ts";
 import { getFilterValues } from "../api/executions.ts";
 import { useCan } from "../permissions.ts";
+import { poolsQuery } from "../pools/usePools.ts";
 import { useSession } from "../session.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
 import { GROUPS, STATUSES } from "../status/status.ts";
@@ -154,11 +155,13 @@ function Conditions({
     enabled: isOpen && canList === true,
     staleTime: 60_000,
   });
+  const { data: pools = [] } = useQuery({ ...poolsQuery, enabled: useCan("pool_list") === true && isOpen });
+  const pool = pools.length > 1 ? pools.map(({ name }) => name) : [];
   useKeys([{ key: "/", does: "Filter", run: () => input.current?.focus() }]);
 
   const { user } = useSession();
   const chosen = chipsOf(search);
-  const known = typed === "" ? values.data : { status: STATUSES, ...values.data };
+  const known = typed === "" ? values.data : { status: STATUSES, pool, ...values.data };
   const suggestions = isOpen ? suggest(typed, known ?? {}) : [];
   const apply = (conditions: ListSearch): void => {
     // The address has the name, as a link shows others the same.

@@ -14,6 +14,7 @@ import { groupOf, isCompleted } from "../status/status.ts";
 import { Elapsed, Time } from "../time/Time.tsx";
 import { CellFilter } from "./CellFilter.tsx";
 import type { Column, ColumnName } from "./columns.ts";
+import { canHideRejection, useRejection } from "./useRejection.ts";
 import { WaitReason } from "./WaitReason.tsx";
 
 interface CellsProps {
@@ -88,6 +89,7 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
           {row.action}
         </Link>
         {isUsed && <CellFilter field="action" value={row.action} />}
+        {canHideRejection(row) && <RejectionMark row={row} />}
         {row.task && <small>{row.task.name} </small>}
         <span title={row.about}>{row.about}</span>
       </td>
@@ -97,6 +99,11 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
     </>
   );
 });
+
+function RejectionMark({ row }: { row: Row }): ReactNode {
+  const approval = useRejection(row);
+  return approval && <mark title={approval.error ?? undefined}>Not approved</mark>;
+}
 
 function Cell({ name, row, isUsed }: { name: ColumnName; row: Row; isUsed: boolean }): ReactNode {
   switch (name) {

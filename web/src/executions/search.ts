@@ -1,4 +1,5 @@
 import type { Filter, Row } from "../api/executions.ts";
+import { DEFAULT_POOL } from "../api/pools.ts";
 import { GROUPS, type Group, isStatus, STATUSES, type Status } from "../status/status.ts";
 import { clock, date, parseSpan } from "../time/format.ts";
 
@@ -12,6 +13,7 @@ export interface ListSearch {
   user?: string;
   rule?: string;
   trigger?: string;
+  pool?: string;
   parent?: string;
   /** Text in parameters or error. */
   text?: string;
@@ -40,6 +42,7 @@ export const FIELDS = {
   user: "User",
   rule: "Rule",
   trigger: "Trigger",
+  pool: "Pool",
   parent: "Parent",
   text: "Contains",
   over: "Longer than",
@@ -113,6 +116,7 @@ export function toFilter(search: ListSearch, now: number): Filter {
     user: search.user,
     rule: search.rule,
     trigger: search.trigger,
+    pool: search.pool,
     parent: search.parent,
     tasks: search.tasks === "yes",
     text: search.text,
@@ -187,6 +191,7 @@ export function matches(filter: Filter, row: Row): boolean {
     (!filter.status || filter.status.includes(row.status)) &&
     fits(filter.user, user => row.user === user) &&
     fits(filter.rule, rule => row.rule === rule || row.rule?.split(".")[1] === rule) &&
+    (!filter.pool || filter.pool === (row.pool ?? DEFAULT_POOL)) &&
     // Events don't name the trigger's type.
     !filter.trigger &&
     (filter.parent ? row.parent === filter.parent : withTasks || row.parent === null) &&

@@ -1,27 +1,15 @@
 import { getWaits, type Wait } from "../api/executions.ts";
 import { DEFAULT_POOL } from "../api/pools.ts";
+import { batched } from "./batch.ts";
 
-/** Most executions that the server takes in one request. */
-const MAX_IDS = 100;
 /** Rows that appear together ask within this time, in milliseconds. */
 const COLLECT_TIME = 20;
 
-let open: { ids: string[]; answer: Promise<Record<string, Wait>> } | undefined;
-
-function collect(): NonNullable<typeof open> {
-  const ids: string[] = [];
-  const answer = new Promise(resolve => setTimeout(resolve, COLLECT_TIME)).then(() => {
-    if (open?.ids === ids) open = undefined;
-    return getWaits(ids);
-  });
-  return { ids, answer };
-}
+const readWaits = batched(getWaits, COLLECT_TIME);
 
 /** Returns why an execution doesn't go on. The rows of a list share one request. */
 export async function findWait(id: string): Promise<Wait | null> {
-  if (!open || open.ids.length === MAX_IDS) open = collect();
-  open.ids.push(id);
-  return (await open.answer)[id] ?? null;
+  return (await readWaits(id))[id] ?? null;
 }
 
 /** Describes the wait for a free runner. */

@@ -14,7 +14,9 @@ const LAST_DAY = { since: "1d" };
 const TOTALS: [name: string, groups: Group[]][] = [
   ["Succeeded", ["done"]],
   ["Failed", ["failed"]],
-  ["In progress", ["active", "waiting", "asking"]],
+  ["Running", ["active"]],
+  ["Waiting", ["waiting"]],
+  ["Paused or needs approval", ["asking"]],
   ["Canceled", ["stopped"]],
 ];
 
@@ -40,7 +42,7 @@ export function Activity(): ReactNode {
       {sums?.size === 0 ? (
         <p className="quiet-text">No executions in the last 24 hours.</p>
       ) : (
-        <Chart search={LAST_DAY} histogram={histogram.data} />
+        <Chart search={LAST_DAY} histogram={histogram.data} hasScale />
       )}
     </>
   );

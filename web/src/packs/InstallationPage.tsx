@@ -2,18 +2,27 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
 import { faultOf } from "../api/fault.ts";
+import { rollbackOf } from "../api/packs.ts";
 import { namedParameters } from "../api/raw.ts";
 import { useLog } from "../execution/log/useLog.ts";
 import { executionQuery, resultQuery } from "../execution/queries.ts";
 import { useRunEvents } from "../execution/useRunEvents.ts";
+import { useCan } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { isCompleted, isFailed } from "../status/status.ts";
 import { withoutAnsi } from "../ui/ansi.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { Configuration } from "./Configuration.tsx";
-import { installedPacks, installWarnings, titleOf } from "./installed.ts";
+import {
+  installedPacks,
+  installWarnings,
+  type ReplacedRevision,
+  replacedRevisions,
+  titleOf,
+} from "./installed.ts";
 import { PackNodes } from "./PackNodes.tsx";
+import { PlanButton } from "./PlanButton.tsx";
 import { reloadPack } from "./queries.ts";
 import "./packs.css";
 
@@ -62,6 +71,9 @@ export function InstallationPage(): ReactNode {
           {warning}
         </p>
       ))}
+      {replacedRevisions(result.data).map(replaced => (
+        <Undo key={`${id} ${replaced.pack}`} {...replaced} />
+      ))}
       <Progress id={id} />
       {packs.map(pack => (
         <section key={pack} aria-label={pack} className="installed">
@@ -79,6 +91,24 @@ export function InstallationPage(): ReactNode {
           <Configuration pack={pack} />
         </section>
       ))}
+    </div>
+  );
+}
+
+const MAX_NAMED_FILES = 5;
+
+function Undo({ pack, revision, edits }: ReplacedRevision): ReactNode {
+  const canInstall = useCan("pack_install");
+  const more = edits.length > MAX_NAMED_FILES ? ` and ${edits.length - MAX_NAMED_FILES} more` : "";
+  return (
+    <div className="buttons">
+      <p>
+        Replaced the previous revision of {pack}
+        {edits.length > 0 && `, including edits to ${edits.slice(0, MAX_NAMED_FILES).join(", ")}${more}`}.
+      </p>
+      {canInstall && (
+        <PlanButton action="Roll back" label="Undo" pack={pack} installation={rollbackOf(pack, revision)} />
+      )}
     </div>
   );
 }

@@ -8,6 +8,8 @@ import { useInstallation } from "./useInstallation.ts";
 
 interface Props {
   action: "Update" | "Roll back";
+  /** Text of the button, if it isn't the action. */
+  label?: string;
   pack: string;
   installation: Installation;
   /** Shown above the plan. */
@@ -16,16 +18,17 @@ interface Props {
 
 /** Shows what an update or a rollback would change, and then applies it. */
 export function PlanButton(props: Props): ReactNode {
+  const { label = props.action } = props;
   const [isOpen, setOpen] = useState(false);
   return (
     <>
       <button
         type="button"
         className="button"
-        aria-label={`${props.action} ${props.pack}`}
+        aria-label={`${label} ${props.pack}`}
         onClick={() => setOpen(true)}
       >
-        {props.action}
+        {label}
       </button>
       {isOpen && <PlanDialog {...props} onClose={() => setOpen(false)} />}
     </>

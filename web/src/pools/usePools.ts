@@ -1,13 +1,14 @@
-import { useQuery } from "@tanstack/react-query";
+import { queryOptions, useQuery } from "@tanstack/react-query";
 import { every } from "../api/every.ts";
 import { DEFAULT_POOL, listPools, type Pool } from "../api/pools.ts";
 import { useCan, usePermissions } from "../permissions.ts";
 
+export const poolsQuery = queryOptions({ queryKey: ["pools"], queryFn: ({ signal }) => listPools(signal) });
+
 /** Reads the pools if the user may list them, and again every `interval` milliseconds. */
 export const usePools = (interval?: number) =>
   useQuery({
-    queryKey: ["pools"],
-    queryFn: ({ signal }) => listPools(signal),
+    ...poolsQuery,
     refetchInterval: interval ? every(interval) : false,
     enabled: useCan("pool_list") === true,
   });

@@ -13,6 +13,8 @@ interface Props {
   trials: UseQueryResult<Trials>;
   /** The trials are those of what was in the editor before. */
   isBehind: boolean;
+  /** The form shows the error of the trials at its field. */
+  isErrorShown: boolean;
   limit: number;
   onLimit: (limit: number) => void;
 }
@@ -22,7 +24,7 @@ const LIMITS = [50, 200, 1000];
 const PAGE = 50;
 
 /** What the rule, as it is in the editor, would do with the latest events. */
-export function DryRun({ rule, trials, isBehind, limit, onLimit }: Props): ReactNode {
+export function DryRun({ rule, trials, isBehind, isErrorShown, limit, onLimit }: Props): ReactNode {
   const found = trials.data?.trials ?? [];
   return (
     <section className="dry-run" aria-label="Recent events" aria-busy={isBehind}>
@@ -39,7 +41,8 @@ export function DryRun({ rule, trials, isBehind, limit, onLimit }: Props): React
       </header>
       {rule.trigger.type === "" && <p>Select a trigger to test the rule against recent events.</p>}
       {trials.isLoading && <Skeleton />}
-      {trials.error && <Fault error={trials.error} retry={trials.refetch} />}
+      {isErrorShown && <p>Fix the error above to test the rule against recent events.</p>}
+      {trials.error && !isErrorShown && <Fault error={trials.error} retry={trials.refetch} />}
       {!trials.error && trials.data && found.length === 0 && (
         <p>
           No events for this trigger yet.{" "}

@@ -20,6 +20,7 @@ import { DecisionTable } from "./DecisionTable.tsx";
 import { DeleteButton } from "./DeleteButton.tsx";
 import { DryRun, Outlook } from "./DryRun.tsx";
 import { missingIn, valuesInFile, writtenPart } from "./draft.ts";
+import { flowErrorsOf } from "./flow/errors.ts";
 import { FlowFields } from "./flow/FlowFields.tsx";
 import { type Draft, forgetDraft, keepDraft, keptDraft } from "./keptDraft.ts";
 import { isSame } from "./merge.ts";
@@ -84,7 +85,12 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
   };
   const isChanged = !isSame(writtenPart(rule), writtenPart(base.rule));
   const hasConflict = isOvertaken(saving.error);
-  const missing = fault ?? missingIn(rule);
+  // The form shows errors of flow control at their fields, until the rule is changed.
+  const atField = (error: Error | null) => (isText ? null : flowErrorsOf(error));
+  const flowErrors =
+    (saving.variables?.rule === rule ? atField(saving.error) : null) ??
+    (isBehind ? null : atField(trials.error));
+  const missing = fault ?? missingIn(rule) ?? (flowErrors && "Fix the error under “Flow control”.");
   const refusals = useMemo(() => refusalsOf(trials.data?.trials ?? []), [trials.data]);
   const canSave = !saving.isPending && missing === null && isAllowed === true && (isChanged || !ref);
   // The second click of a double click would send a version that is old by then.
@@ -173,7 +179,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
         />
       )}
       {hasConflict && <Conflict draft={draft} onChoose={replace} />}
-      {saving.error && !hasConflict && <p role="alert">{saving.error.message}</p>}
+      {saving.error && !hasConflict && !atField(saving.error) && <p role="alert">{saving.error.message}</p>}
       {isText ? (
         <YamlText key={epoch} rule={rule} onChange={setRule} onFault={setFault} />
       ) : (
@@ -195,11 +201,18 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
             />
           </section>
           <Then action={rule.action} onChange={action => change({ action })} paths={paths} />
-          <FlowFields rule={rule} onChange={change} paths={paths} />
+          <FlowFields errors={flowErrors} rule={rule} onChange={change} paths={paths} />
         </div>
       )}
       {ref && <DecisionTable rule={ref} />}
-      <DryRun rule={rule} trials={trials} isBehind={isBehind} limit={limit} onLimit={setLimit} />
+      <DryRun
+        rule={rule}
+        trials={trials}
+        isBehind={isBehind}
+        limit={limit}
+        onLimit={setLimit}
+        isErrorShown={atField(trials.error) !== null}
+      />
     </form>
   );
 }

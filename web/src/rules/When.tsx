@@ -81,7 +81,11 @@ function Webhook({ url }: { url: string }): ReactNode {
   const address = webhookAddress(url);
   return (
     <div className="webhook">
-      <code>{address}</code>
+      <code>
+        {[...address.matchAll(/[^/]+\/*/g)].map(part => (
+          <span key={part.index}>{part[0]}</span>
+        ))}
+      </code>
       <CopyButton text={address} name="Copy URL" />
       <CopyButton text={curlCommand("POST", address, {})} name="Copy as curl command" word="curl" />
     </div>

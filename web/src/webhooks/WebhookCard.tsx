@@ -5,12 +5,12 @@ import { listEvents } from "../api/events.ts";
 import { every } from "../api/every.ts";
 import type { WebhookSender } from "../api/generated.ts";
 import { type Webhook, webhookAddress, webhookUrlOf } from "../api/webhooks.ts";
+import { outcomeOf } from "../events/outcome.ts";
 import { useCan } from "../permissions.ts";
 import { useRules } from "../rules/queries.ts";
 import { Time } from "../time/Time.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Failure, NotAllowed, Skeleton } from "../ui/Notice.tsx";
-import { DeliveryOutcome } from "./DeliveryOutcome.tsx";
 
 const SENDERS: Record<WebhookSender, string> = {
   github: "GitHub",
@@ -95,9 +95,7 @@ function Deliveries({ trigger }: { trigger: string }): ReactNode {
                   <Time at={Date.parse(event.occurrence_time)} />
                 </Link>
               </td>
-              <td data-label="Outcome">
-                <DeliveryOutcome event={event} />
-              </td>
+              <td data-label="Outcome">{outcomeOf(event)}</td>
               <td data-label="Payload" title={event.about}>
                 {event.about}
               </td>

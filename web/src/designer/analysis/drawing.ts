@@ -1,5 +1,5 @@
 import { isFields } from "../../ui/values.ts";
-import { type ConditionSummary, delimit, summarize } from "../text/conditions.ts";
+import { type ConditionSummary, delimit, type Outcome, portsOf, summarize } from "../text/conditions.ts";
 import { type Language, MISTRAL_COMMANDS } from "../text/otherLanguages.ts";
 import { COMMANDS, type Edge, edgeId, edgesOf } from "../text/workflow.ts";
 import type { TaskDetail } from "./analyze.ts";
@@ -20,6 +20,8 @@ export interface GraphNode {
   kind: "task" | "command" | "missing";
   action: string | null;
   badges: Badge[];
+  /** Names of its ports; only tasks have any. */
+  ports?: Record<Outcome, string>;
   /** The workflow starts with it. */
   isStart: boolean;
   /** Names of what it leads to. */
@@ -69,7 +71,16 @@ function nodeOf(task: TaskDetail, language: Language): GraphNode {
   const { name, action, data } = task;
   const shown = /^(<%|\{\{)/.test(action ?? "") ? String(data.action ?? action) : action;
   const isStart = language === "orquesta";
-  return { id: name, name, kind: "task", action: shown, badges: badgesOf(task), isStart, next: [] };
+  return {
+    id: name,
+    name,
+    kind: "task",
+    action: shown,
+    badges: badgesOf(task),
+    ports: portsOf(data),
+    isStart,
+    next: [],
+  };
 }
 
 /** Retries that the command `retry` makes. */

@@ -2,16 +2,10 @@ import { memo, type ReactNode, use } from "react";
 import type { Problem } from "../analysis/analyze.ts";
 import { type PlacedNode, PORTS } from "../analysis/layout.ts";
 import { DesignerIcon } from "../icons.tsx";
-import { OUTCOMES, type Outcome } from "../text/conditions.ts";
+import { OUTCOMES } from "../text/conditions.ts";
 import type { GraphEditing } from "../useGraphEditing.ts";
 import { ActionIcon } from "./ActionIcon.tsx";
 import { DragContext } from "./DragLayer.tsx";
-
-const PORT_NAMES: Record<Outcome, string> = {
-  success: "On success",
-  failure: "On failure",
-  always: "Always",
-};
 
 interface Props {
   node: PlacedNode;
@@ -27,7 +21,7 @@ interface Props {
 /** A task with the ports at which its transitions begin, or a command. */
 export const NodeView = memo(function NodeView(props: Props): ReactNode {
   const { node, problems, isSelected, isTabStop, canEdit, editing, onSelect } = props;
-  const { name, kind, action } = node;
+  const { name, kind, action, ports } = node;
   const startDrag = use(DragContext);
   const severity = problems && (problems.every(problem => problem.isWarning) ? "warning" : "error");
   return (
@@ -73,7 +67,7 @@ export const NodeView = memo(function NodeView(props: Props): ReactNode {
         {node.next.length > 0 && <span className="offscreen">leads to {node.next.join(", ")}</span>}
       </button>
       {canEdit &&
-        kind === "task" &&
+        ports &&
         OUTCOMES.map(outcome => (
           <button
             key={outcome}
@@ -82,8 +76,8 @@ export const NodeView = memo(function NodeView(props: Props): ReactNode {
             style={{ left: node.width * PORTS[outcome] }}
             data-port={outcome}
             data-outcome={outcome}
-            data-label={PORT_NAMES[outcome]}
-            aria-label={`${PORT_NAMES[outcome]}: add task after ${name}`}
+            data-label={ports[outcome]}
+            aria-label={`${ports[outcome]}: add task after ${name}`}
             tabIndex={-1}
             onPointerDown={press => startDrag(press, { kind: "port", task: name, outcome })}
             onClick={() => editing.chooseAction({ kind: "after", task: name, outcome })}

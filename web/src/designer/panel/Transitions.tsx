@@ -32,7 +32,7 @@ export function Transitions(props: FormProps): ReactNode {
         >
           <Icon name="plus" /> Add next task
         </button>
-        <button type="button" className="button quiet" onClick={add}>
+        <button type="button" className="button" onClick={add}>
           Add transition
         </button>
       </div>

@@ -91,6 +91,14 @@ export function conditionsOf(task: unknown, dialect: Dialect): Condition[] {
   ];
 }
 
+/** Returns the labels that new transitions from a task's ports get. */
+export function portsOf(task: unknown): Record<Outcome, string> {
+  const conditions = conditionsOf(task, "yaql");
+  const label = (outcome: Outcome): string =>
+    conditions.find(found => found.outcome === outcome)?.label ?? outcome;
+  return { success: label("success"), failure: label("failure"), always: label("always") };
+}
+
 /** Returns the `when` of a new transition. */
 export function defaultWhen(task: unknown, outcome: Outcome, dialect: Dialect): string | null {
   const expression = conditionsOf(task, dialect).find(found => found.outcome === outcome)?.expression;

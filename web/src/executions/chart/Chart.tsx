@@ -6,27 +6,34 @@ import { clock, date } from "../../time/format.ts";
 import { useZone } from "../../time/zone.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import { type ListSearch, statusesOf } from "../search.ts";
-import { type Bar, barsOf, pathsOf, placesOf, withRoom, zoomTo } from "./bars.ts";
+import { type Bar, barsOf, pathsOf, peakOf, placesOf, withRoom, zoomTo } from "./bars.ts";
 import "./chart.css";
 
 interface Props {
   search: ListSearch;
   /** `undefined` until it is known. */
   histogram: Histogram | undefined;
+  hasScale?: boolean;
 }
 
 /** How many executions of the list began when. A click or a drag shows a part of the time. */
-export const Chart = memo(function Chart({ search, histogram }: Props): ReactNode {
+export const Chart = memo(function Chart({ search, histogram, hasScale }: Props): ReactNode {
   // The space is there before the answer, so that the rows below don't move.
   return (
     <div className="chart" data-empty={!histogram && !!(search.text || search.over)}>
       {/* Before the first execution there was none, but before a chosen time there may be others. */}
-      {histogram && <Bars histogram={search.since ? histogram : withRoom(histogram)} search={search} />}
+      {histogram && (
+        <Bars
+          histogram={search.since ? histogram : withRoom(histogram)}
+          search={search}
+          hasScale={hasScale}
+        />
+      )}
     </div>
   );
 });
 
-function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch }): ReactNode {
+function Bars({ histogram, search, hasScale }: Props & { histogram: Histogram }): ReactNode {
   const navigate = useNavigate();
   const zone = useZone();
   const [pointed, setPointed] = useState<number | null>(null);
@@ -50,6 +57,12 @@ function Bars({ histogram, search }: { histogram: Histogram; search: ListSearch 
   const shown = bars.find(bar => bar.place === pointed);
   return (
     <>
+      {hasScale && (
+        <div className="chart-scale" title="Executions per bar">
+          <span>{peakOf(bars).toLocaleString("en")}</span>
+          <span>0</span>
+        </div>
+      )}
       <svg
         role="img"
         aria-label={`Executions over time: ${wordsFor(bars) || "none"}`}

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Histogram } from "../../api/executions.ts";
-import { barsOf, pathsOf, placesOf, sumGroups, withRoom, zoomTo } from "./bars.ts";
+import { barsOf, pathsOf, peakOf, placesOf, sumGroups, withRoom, zoomTo } from "./bars.ts";
 
 const histogram: Histogram = {
   start: "2026-12-24T10:00:00Z",
@@ -15,6 +15,7 @@ const histogram: Histogram = {
 it("places bars by their time, with failures on the ground", () => {
   const [first, second] = barsOf(histogram, []);
   expect(placesOf(histogram)).toBe(10);
+  expect(peakOf(barsOf(histogram, []))).toBe(100);
   expect([first?.place, second?.place]).toEqual([0, 5]);
   expect(first?.parts).toEqual([
     { group: "failed", count: 1, from: 0, height: 0.05 },

@@ -74,6 +74,11 @@ export function barsOf(histogram: Histogram, statuses: Status[]): Bar[] {
   return bars.filter(bar => bar.parts.length > 0);
 }
 
+/** Returns the number of executions in the highest bar. */
+export function peakOf(bars: Bar[]): number {
+  return Math.max(1, ...bars.map(({ parts }) => parts.reduce((sum, { count }) => sum + count, 0)));
+}
+
 /** Width of a bar, as a share of its place. */
 const WIDTH = 0.84;
 

@@ -1,8 +1,9 @@
-import { type ReactNode, useId, useState } from "react";
+import { type ReactNode, useEffect, useId, useState } from "react";
 import type { FlowControl } from "../../api/rules.ts";
 import { TextField } from "../../ui/TextField.tsx";
 import { CriteriaRows } from "../criteria/CriteriaRows.tsx";
 import { expressionFor } from "../criteria/paths.ts";
+import type { FlowErrors } from "./errors.ts";
 import { hasFlowControl } from "./settings.ts";
 import { ThrottleFields } from "./ThrottleFields.tsx";
 
@@ -11,6 +12,7 @@ interface Props {
   onChange: (changed: FlowControl) => void;
   /** Places of values in an event. */
   paths: Map<string, unknown>;
+  errors: FlowErrors | null;
 }
 
 const WHILE_RUNNING = [
@@ -21,8 +23,12 @@ const WHILE_RUNNING = [
 
 /** The settings for lists, repeats and storms of events. They are collapsed if the rule has none. */
 export function FlowFields(props: Props): ReactNode {
-  const { rule, onChange, paths } = props;
+  const { rule, onChange, paths, errors } = props;
   const [isOpen, setOpen] = useState(() => hasFlowControl(rule));
+  const hasErrors = errors !== null;
+  useEffect(() => {
+    if (hasErrors) setOpen(true);
+  }, [hasErrors]);
   return (
     <details className="flow-control" open={isOpen} onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>Flow control</summary>
@@ -40,6 +46,7 @@ export function FlowFields(props: Props): ReactNode {
               paths={paths}
               root={rule.for_each ? "item" : "trigger"}
             />
+            {errors?.cancel_when && <p role="alert">{errors.cancel_when}</p>}
           </section>
           <Limits {...props} />
         </div>
@@ -48,7 +55,7 @@ export function FlowFields(props: Props): ReactNode {
   );
 }
 
-function Grouping({ rule, onChange, paths }: Props): ReactNode {
+function Grouping({ rule, onChange, paths, errors }: Props): ReactNode {
   const id = useId();
   const lists = [...paths.keys()].filter(
     path => path.startsWith("trigger") && Array.isArray(paths.get(path)),
@@ -58,6 +65,7 @@ function Grouping({ rule, onChange, paths }: Props): ReactNode {
       <h2>Split and group</h2>
       <TextField
         label="For each item of"
+        error={errors?.for_each}
         list={`${id}-lists`}
         placeholder="A list in the event"
         value={rule.for_each ?? ""}
@@ -70,6 +78,7 @@ function Grouping({ rule, onChange, paths }: Props): ReactNode {
       </datalist>
       <TextField
         label="Key"
+        error={errors?.key}
         list={`${id}-keys`}
         placeholder="The same for all events"
         value={rule.key ?? ""}
@@ -85,7 +94,7 @@ function Grouping({ rule, onChange, paths }: Props): ReactNode {
   );
 }
 
-function Limits({ rule: { throttle, while_running, max_rate }, onChange }: Props): ReactNode {
+function Limits({ rule: { throttle, while_running, max_rate }, onChange, errors }: Props): ReactNode {
   const setRate = (executions: string): void =>
     onChange({
       max_rate: executions ? { within: "1m", ...max_rate, executions: Number(executions) } : undefined,
@@ -94,6 +103,7 @@ function Limits({ rule: { throttle, while_running, max_rate }, onChange }: Props
     <section className="step" aria-label="Limit">
       <h2>Limit</h2>
       <ThrottleFields throttle={throttle ?? {}} onChange={throttle => onChange({ throttle })} />
+      {errors?.throttle && <p role="alert">{errors.throttle}</p>}
       <label className="field">
         <span>While an execution is running</span>
         <select
@@ -126,6 +136,7 @@ function Limits({ rule: { throttle, while_running, max_rate }, onChange }: Props
           onChange={within => onChange({ max_rate: { ...max_rate, within } })}
         />
       )}
+      {errors?.max_rate && <p role="alert">{errors.max_rate}</p>}
     </section>
   );
 }
