@@ -11,10 +11,12 @@
         # The filter `default` would look for the newest one even if another is named, and fail if there is none.
         squall_restored_backup: "{{ (backup if backup is defined else (squall_backup_dir ~ '/*Z') | squall.squall.newest) | realpath }}"
 
-    - name: Check that it has the data of such an installation
+    - name: Recognize the dumps of a cluster of release 0.1
+      ansible.builtin.set_fact:
+        squall_restores_dumps: "{{ groups['mongodb'] | default([]) | length > 0 and (squall_restored_backup ~ '/resources.dump') is exists }}"
+
+    - name: Check that it has data for this installation
       ansible.builtin.assert:
-        that: (squall_restored_backup ~ '/' ~ squall_restored_data) is exists
-        fail_msg: "{{ squall_restored_backup }} has no file {{ squall_restored_data }}"
+        that: squall_restores_dumps or (squall_restored_backup ~ '/squall-backup.tar.gz') is exists
+        fail_msg: "{{ squall_restored_backup }} has no file squall-backup.tar.gz"
         quiet: true
-      vars:
-        squall_restored_data: "{{ 'resources.dump' if groups['mongodb'] | default([]) else 'squall-backup.tar.gz' }}"

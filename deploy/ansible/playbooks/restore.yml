@@ -4,7 +4,65 @@
 - name: Find the backup
   ansible.builtin.import_playbook: find_backup.yml
 
-- name: Stop the nodes
+- name: Restore a cluster from an archive
+  hosts: "{{ 'squall' if groups['mongodb'] | default([]) | length > 0 else [] }}"
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    squall_restore_command: >-
+      squall restore {{ squall_restore_dir.path }}/squall-backup.tar.gz
+      --key {{ squall_restore_dir.path }}/datastore-key.json
+  tasks:
+    - name: Restore the archive
+      when: not squall_restores_dumps
+      block:
+        - name: Create a private directory
+          ansible.builtin.tempfile:
+            path: /var/tmp
+            prefix: squall-restore-
+            state: directory
+          register: squall_restore_dir
+
+        - name: Copy the archive and its key
+          ansible.builtin.copy:
+            src: "{{ squall_restored_backup }}/{{ item }}"
+            dest: "{{ squall_restore_dir.path }}/"
+            mode: "0600"
+          loop: [squall-backup.tar.gz, datastore-key.json]
+
+        - name: Check the archive while the nodes still run
+          ansible.builtin.command: "{{ squall_restore_command }} --dry-run"
+          changed_when: false
+
+        - name: Stop the node
+          ansible.builtin.systemd_service:
+            name: squall
+            state: stopped
+
+        - name: Replace the databases, and the files of the first node
+          ansible.builtin.command: "{{ squall_restore_command }}"
+          when: inventory_hostname == ansible_play_hosts_all[0]
+          register: squall_restore_result
+          changed_when: true
+
+        - name: Show what the archive lacks
+          ansible.builtin.debug:
+            var: squall_restore_result.stderr_lines
+          when: "'warning:' in squall_restore_result.stderr | default('')"
+
+        - name: Replace the files of the other nodes
+          ansible.builtin.command: "{{ squall_restore_command }} --files-only"
+          when: inventory_hostname != ansible_play_hosts_all[0]
+          changed_when: true
+      always:
+        - name: Delete the archive and the key on the node
+          ansible.builtin.file:
+            path: "{{ squall_restore_dir.path }}"
+            state: absent
+          when: squall_restore_dir.path is defined
+
+- name: Stop the nodes for any other restore
   hosts: squall
   become: true
   gather_facts: false
@@ -44,67 +102,9 @@
         path: /var/tmp/squall-backup.tar.gz
         state: absent
 
-- name: Restore the workflows of a cluster
-  hosts: postgresql[0]
-  become: true
-  gather_facts: false
-  roles:
-    - squall.squall.settings
-  tasks:
-    - name: Copy the dump
-      ansible.builtin.copy:
-        src: "{{ hostvars[groups['squall'][0]].squall_restored_backup }}/workflows.dump"
-        dest: /var/tmp/workflows.dump
-        owner: postgres
-        mode: "0600"
-
-    - name: Replace the database
-      ansible.builtin.command: >-
-        runuser -u postgres -- pg_restore --port {{ postgresql_port }} --clean --if-exists
-        --dbname {{ postgresql_database }} /var/tmp/workflows.dump
-      changed_when: true
-
-    - name: Delete the dump on the host
-      ansible.builtin.file:
-        path: /var/tmp/workflows.dump
-        state: absent
-
-- name: Restore the resources of a cluster
-  hosts: mongodb[0]
-  become: true
-  gather_facts: false
-  roles:
-    - squall.squall.settings
-  environment:
-    PATH: /opt/mongodb/bin:/usr/sbin:/usr/bin:/sbin:/bin
-  tasks:
-    - name: Write the password for mongorestore
-      squall.squall.files:
-        files:
-          - path: /run/mongodump.yml
-            content: "password: {{ mongodb_admin_password | to_json }}\n"
-            mode: "0600"
-      no_log: true
-
-    - name: Copy the dump
-      ansible.builtin.copy:
-        src: "{{ hostvars[groups['squall'][0]].squall_restored_backup }}/resources.dump"
-        dest: /var/tmp/resources.dump
-        mode: "0600"
-
-    # The replica set's name leads to its primary.
-    - name: Replace the database
-      ansible.builtin.command: >-
-        mongorestore --config /run/mongodump.yml --username admin --authenticationDatabase admin
-        --host {{ mongodb_replica_set }}/{{ squall_addresses[inventory_hostname] }}:{{ mongodb_port }}
-        --drop --gzip --archive=/var/tmp/resources.dump
-      changed_when: true
-
-    - name: Delete the dump and the password on the host
-      ansible.builtin.file:
-        path: "{{ item }}"
-        state: absent
-      loop: [/var/tmp/resources.dump, /run/mongodump.yml]
+- name: Restore a cluster from dumps
+  ansible.builtin.import_playbook: restore_dumps.yml
+  when: hostvars[groups['squall'][0]].squall_restores_dumps
 
 - name: Start the nodes
   hosts: squall
@@ -114,16 +114,6 @@
   roles:
     - squall.squall.settings
   tasks:
-    - name: Put back the users and the key of the datastore's secrets
-      ansible.builtin.copy:
-        src: "{{ item }}"
-        dest: /var/lib/squall/
-        mode: "0600"
-      with_fileglob:
-        - "{{ squall_restored_backup }}/htpasswd"
-        - "{{ squall_restored_backup }}/admin-password"
-        - "{{ squall_restored_backup }}/datastore-key.json"
-
     - name: Put back the key of remote actions and the overrides of packs
       ansible.builtin.unarchive:
         src: "{{ squall_restored_files }}"
@@ -132,13 +122,6 @@
       when: squall_restored_files is exists
       vars:
         squall_restored_files: "{{ squall_restored_backup }}/nodes/{{ inventory_hostname }}.tar.gz"
-
-    # The group of the nodes has agreed on a key, too. A new group takes the one above.
-    - name: Let the nodes bootstrap a new group
-      ansible.builtin.file:
-        path: /var/lib/squall/raft
-        state: absent
-      when: groups['mongodb'] | default([]) | length > 0
 
     - name: Start the node
       squall.squall.node_restart:

@@ -1,0 +1,82 @@
+---
+# Part of `backup`, for clusters of release 0.1, whose `squall backup` only works on a single node.
+- name: Back up the workflows of a cluster
+  hosts: postgresql[0]
+  become: true
+  gather_facts: false
+  roles:
+    - squall.squall.settings
+  tasks:
+    # Before MongoDB: a workflow that is older than its executions catches up with them.
+    - name: Dump the database
+      ansible.builtin.shell: |
+        set -eu
+        umask 077
+        runuser -u postgres -- pg_dump --port {{ postgresql_port }} --format=custom {{ postgresql_database }} > /var/tmp/workflows.dump
+        chown "${SUDO_USER:-root}" /var/tmp/workflows.dump
+      changed_when: true
+
+    - name: Fetch the dump
+      ansible.builtin.fetch:
+        src: /var/tmp/workflows.dump
+        dest: "{{ hostvars[groups['squall'][0]].squall_new_backup }}.incomplete/"
+        flat: true
+      become: false
+
+    - name: Delete the dump on the host
+      ansible.builtin.file:
+        path: /var/tmp/workflows.dump
+        state: absent
+
+- name: Back up the resources of a cluster
+  hosts: mongodb[0]
+  become: true
+  gather_facts: false
+  roles:
+    - squall.squall.settings
+  environment:
+    PATH: /opt/mongodb/bin:/usr/sbin:/usr/bin:/sbin:/bin
+  tasks:
+    - name: Write the password for mongodump
+      squall.squall.files:
+        files:
+          - path: /run/mongodump.yml
+            content: "password: {{ mongodb_admin_password | to_json }}\n"
+            mode: "0600"
+      no_log: true
+
+    - name: Dump the database
+      ansible.builtin.shell: |
+        set -eu
+        umask 077
+        mongodump --config /run/mongodump.yml --port {{ mongodb_port }} --username admin \
+          --authenticationDatabase admin --db {{ mongodb_database }} --gzip --archive=/var/tmp/resources.dump
+        chown "${SUDO_USER:-root}" /var/tmp/resources.dump
+      changed_when: true
+
+    - name: Fetch the dump
+      ansible.builtin.fetch:
+        src: /var/tmp/resources.dump
+        dest: "{{ hostvars[groups['squall'][0]].squall_new_backup }}.incomplete/"
+        flat: true
+      become: false
+
+    - name: Delete the dump and the password on the host
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop: [/var/tmp/resources.dump, /run/mongodump.yml]
+
+- name: Back up the users and the key of a cluster
+  hosts: squall[0]
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Fetch the files that all nodes of a cluster share, the users and the key of the datastore's secrets
+      ansible.builtin.fetch:
+        src: /var/lib/squall/{{ item }}
+        dest: "{{ squall_new_backup }}.incomplete/"
+        flat: true
+        # An administrator may have deleted the first password.
+        fail_on_missing: "{{ item != 'admin-password' }}"
+      loop: [htpasswd, admin-password, datastore-key.json]
