@@ -191,40 +191,6 @@ async fn lists_read_long_executions_a_few_at_a_time() -> Result<()> {
     assert_peak_is_bounded(&node)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn views_of_enforcements_show_large_events_one_by_one() -> Result<()> {
-    const RULES: usize = 40;
-    let node = Node::start().await?;
-    let api = node.admin().await?;
-    for number in 0..RULES {
-        let rule = json!({
-            "name": format!("r{number}"), "enabled": true, "action": {"ref": "core.noop"},
-            "trigger": {"type": "core.st2.webhook", "parameters": {"url": "large"}},
-        });
-        api.post("/v1/rules", &rule).await?;
-    }
-    // The copies of the large event take 1.3 GB if four lists show all at once.
-    for length in [1, 8_000_000, 20_000] {
-        api.post("/v1/webhooks/large", &json!({"text": "x".repeat(length)})).await?;
-    }
-    until_count(&api, "status=succeeded", 3 * RULES).await;
-    let ids = api.get("/v1/ruleenforcements?limit=-1&include_attributes=id").await?;
-    for views in
-        try_join_all((0..4).map(|_| api.get("/v1/ruleenforcements/views?limit=-1&include_attributes=id"))).await?
-    {
-        assert_eq!(views, ids);
-    }
-    let views = api.get("/v1/ruleenforcements/views?rule_ref=default.r0").await?;
-    let mut lengths = Vec::new();
-    for view in views.as_array().context("no list")? {
-        assert_eq!(view["execution"]["id"], view["execution_id"]);
-        lengths.extend(view["trigger_instance"]["payload"]["body"]["text"].as_str().map(str::len));
-    }
-    lengths.sort_unstable();
-    assert_eq!(lengths, [1, 20_000, 8_000_000]);
-    assert_peak_is_bounded(&node)
-}
-
 /// Requests an execution, again and again while the node has no memory for the request.
 async fn request_until_accepted(api: &Api, body: &Value) {
     eventually("the execution is accepted", TEST_TIMEOUT, || async {

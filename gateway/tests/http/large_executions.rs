@@ -1,8 +1,8 @@
-//! Views of many large executions read them one by one.
+//! Views of many large executions and events read them one by one.
 
 use std::time::Duration;
 
-use model::{Execution, Id};
+use model::{Execution, Id, RuleEnforcement, TriggerInstance};
 use serde_json::json;
 use store::StoreExt;
 
@@ -51,4 +51,39 @@ async fn traces_waits_and_children_are_complete() {
     let shown: Vec<&str> = children.as_array().unwrap().iter().filter_map(|child| child["id"].as_str()).collect();
     assert_eq!(shown, ids);
     assert!(children[CHILDREN - 1]["parameters"] == parameters);
+}
+
+#[tokio::test]
+async fn enforcements_with_large_events_are_complete() {
+    let server = Server::start().await;
+    server.action("acme", "noop", "noop", json!({})).await;
+    let execution = server.post("/v1/executions", json!({"action": "acme.noop"})).await.json()["id"].take();
+    let (now, mut expected) = (server.now(), Vec::new());
+    let payloads = [(json!("small"), 3), (json!("x".repeat(300_000)), 2), (json!(vec![json!({"a": 0}); 10_000]), 30)];
+    for (payload, rules) in payloads {
+        let instance = json!({
+            "id": Id::fresh(now), "trigger": "acme.seen", "payload": {"x": payload}, "occurrence_time": now,
+            "status": "processed",
+        });
+        let instance: TriggerInstance = serde_json::from_value(instance).unwrap();
+        server.insert(&instance).await;
+        for _ in 0..rules {
+            let enforcement = json!({
+                "id": Id::fresh(now), "trigger_instance_id": instance.id, "execution_id": execution,
+                "rule": {"id": Id::fresh(now), "uid": "rule:acme:r", "ref": "acme.r"}, "status": "succeeded",
+                "enforced_at": now.saturating_sub(Duration::from_secs(expected.len() as u64)),
+            });
+            expected.push(json!([enforcement["id"], instance.id, execution]));
+            server.insert(&serde_json::from_value::<RuleEnforcement>(enforcement).unwrap()).await;
+        }
+    }
+
+    let before = peak_bytes();
+    let views = server.get("/v1/ruleenforcements/views").await;
+    let growth = peak_bytes().saturating_sub(before);
+    assert!(growth < 70 << 20, "the process grew by {growth} bytes");
+    let views = views.json();
+    let views = views.as_array().unwrap().iter();
+    let shown = views.map(|view| json!([view["id"], view["trigger_instance"]["id"], view["execution"]["id"]]));
+    assert_eq!(shown.collect::<Vec<_>>(), expected);
 }
