@@ -1,9 +1,11 @@
 //! One keep-alive HTTP/1.1 connection. It takes little processor time, which it shares with the node.
 
+use std::time::{Duration, Instant};
+
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use e2e::Api;
-use http::{Method, Request, Response};
+use http::{Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{SendRequest, handshake};
@@ -14,6 +16,7 @@ use tokio::task::JoinHandle;
 
 /// Minimum number of entries that a list counts beyond a page.
 const COUNTED: u64 = 100_000;
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 pub struct Client {
     sender: SendRequest<Full<Bytes>>,
@@ -22,6 +25,8 @@ pub struct Client {
     pub access: Api,
     /// `Accept-Encoding` of calls. Responses are not decompressed.
     pub encoding: &'static str,
+    /// Time for which a request is repeated while the node answers 503.
+    pub retry_timeout: Duration,
 }
 
 impl Drop for Client {
@@ -40,11 +45,34 @@ impl Client {
             // The next request reports a broken connection.
             let _ = connection.await;
         });
-        Ok(Self { sender, driver, authority, access: access.clone(), encoding: "identity" })
+        Ok(Self {
+            sender,
+            driver,
+            authority,
+            access: access.clone(),
+            encoding: "identity",
+            retry_timeout: Duration::ZERO,
+        })
     }
 
     /// Sends a request. Any status but 2xx is an error.
     async fn send(&mut self, method: Method, path: &str, body: Bytes) -> Result<Response<Incoming>> {
+        let deadline = Instant::now() + self.retry_timeout;
+        loop {
+            let answer = self.send_once(method.clone(), path, body.clone()).await?;
+            let status = answer.status();
+            if status.is_success() {
+                return Ok(answer);
+            }
+            let fault = answer.into_body().collect().await?.to_bytes();
+            if status != StatusCode::SERVICE_UNAVAILABLE || Instant::now() >= deadline {
+                bail!("{path}: {status} {}", String::from_utf8_lossy(&fault));
+            }
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+
+    async fn send_once(&mut self, method: Method, path: &str, body: Bytes) -> Result<Response<Incoming>> {
         let request = Request::builder()
             .method(method)
             .uri(path)
@@ -55,18 +83,12 @@ impl Client {
             .body(Full::new(body))?;
         // The node closes idle connections.
         if self.sender.ready().await.is_err() {
-            let encoding = self.encoding;
+            let settings = (self.encoding, self.retry_timeout);
             *self = Self::connect(&self.access).await?;
-            self.encoding = encoding;
+            (self.encoding, self.retry_timeout) = settings;
             self.sender.ready().await?;
         }
-        let answer = self.sender.send_request(request).await?;
-        let status = answer.status();
-        if !status.is_success() {
-            let body = answer.into_body().collect().await?.to_bytes();
-            bail!("{path}: {status} {}", String::from_utf8_lossy(&body));
-        }
-        Ok(answer)
+        Ok(self.sender.send_request(request).await?)
     }
 
     /// Sends a request and returns the response's body.

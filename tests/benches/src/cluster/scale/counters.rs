@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use e2e::Api;
+use e2e::{Api, eventually};
 use jepsen::link::run;
 use jepsen::test_cluster::TestCluster;
 use mongodb::bson::doc;
+
+use super::lab::RETRY_TIMEOUT;
 
 /// Counts the packets that a node sends from or to the port for other nodes.
 const PACKET_RULES: &str = "table ip scale { chain output { type filter hook output priority 0; \
@@ -43,7 +45,7 @@ pub struct Reading {
 impl Reading {
     pub async fn take(lab: &TestCluster, api: &Api) -> Result<Self> {
         let mut totals = Counts::from([(Counter::RaftEntries, raft_entries(api).await?)]);
-        let leader = lab.leader(api).await.context("the group has no leader")?;
+        let leader = eventually("a leader", RETRY_TIMEOUT, || lab.leader(api)).await;
         let (at, processes) = (Instant::now(), processes()?);
         let cpu = |pid: Option<u32>| pid.map_or(0.0, |pid| cpu_millis(&processes, pid));
         totals.extend([
@@ -85,7 +87,8 @@ impl Reading {
 }
 
 pub async fn raft_entries(api: &Api) -> Result<f64> {
-    api.get("/v1/cluster/status").await?["last_index"].as_f64().context("the status has no last index")
+    let status = eventually("the status", RETRY_TIMEOUT, || async { api.get("/v1/cluster/status").await.ok() }).await;
+    status["last_index"].as_f64().context("the status has no last index")
 }
 
 /// Counts the packets between all nodes for some time, and returns their number per second.

@@ -10,6 +10,8 @@ use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 pub const FOUNDERS: usize = 3;
 /// The nodes' addresses are in one /24 network.
 pub const MAX_NODES: usize = 240;
+/// Time for which requests are repeated. On busy cores, nodes answer 503 while their checks of the store take too long.
+pub const RETRY_TIMEOUT: Duration = Duration::from_secs(120);
 /// Timeout of a node's start or stop.
 const NODE_TIMEOUT: Duration = Duration::from_secs(300);
 

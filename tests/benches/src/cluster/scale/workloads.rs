@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::counters::{Counter, Counts, Reading, raft_entries, raft_packet_rate};
+use super::lab::RETRY_TIMEOUT;
 use crate::client::Client;
 use crate::cluster::number;
 use crate::load::{concurrently, succeeded, wait_for};
@@ -88,6 +89,7 @@ impl<'a> Driver<'a> {
         let admin = lab.admin(0).await;
         let nodes = lab.bases().iter().map(|base| admin.at(base)).collect();
         let mut client = Client::connect(&admin).await?;
+        client.retry_timeout = RETRY_TIMEOUT;
         client.post("/api/v1/packs/register", &json!({"packs": ["flows", "scale"], "types": ["actions"]})).await?;
         let mut driver = Self { lab, nodes, client, idle: Counts::new() };
         driver.settle().await?;
@@ -117,6 +119,7 @@ impl<'a> Driver<'a> {
             Workload::Listener => {
                 let load = self.executions("core.noop", count / 2);
                 let mut listener = Client::connect(&self.nodes[0]).await?;
+                listener.retry_timeout = RETRY_TIMEOUT;
                 return tokio::select! {
                     counts = self.cost(&load) => counts,
                     bytes = listener.drain("/stream/v1/stream") => bail!("the stream ended after {} bytes", bytes?),
@@ -161,6 +164,7 @@ impl<'a> Driver<'a> {
         let (connections, body) = (load.connections.min(requests), Bytes::from(load.body.to_string()));
         let sending = concurrently(&self.nodes, connections, |number, mut client| {
             let (path, body) = (load.path.clone(), body.clone());
+            client.retry_timeout = RETRY_TIMEOUT;
             async move {
                 for _ in (number..requests).step_by(connections) {
                     client.call(Method::POST, &path, body.clone()).await?;
@@ -180,7 +184,7 @@ impl<'a> Driver<'a> {
         load.body["parameters"] = json!({"cmd": "sleep 900", "timeout": 900, "cwd": "/"});
         self.send(&load, load.requests).await?;
         let (began, waiting) = (Instant::now(), format!("{EXECUTIONS}?action=scale.blocked&status=delayed&limit=1"));
-        while self.client.total(&waiting).await? != WAITERS as u64 {
+        while self.client.total(&waiting).await? < WAITERS as u64 {
             ensure!(began.elapsed() < SETTLE_TIMEOUT, "the executions don't wait for the permit");
             sleep(POLL_INTERVAL).await;
         }
