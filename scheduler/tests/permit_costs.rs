@@ -197,8 +197,7 @@ async fn assert_costs(size: usize) {
     assert_eq!(cluster.take_counts(), (300, 600, 0), "requests that wait");
 
     cluster.set_threshold(unrelated, 2).await;
-    cluster.until_all("have read their waiters", |counts| counts.execution_queries >= 2).await;
-    cluster.until_checked(blocking, 2).await;
+    cluster.until_checked(blocking, 3).await;
     assert_eq!(cluster.take_counts(), (0, 0, 0), "the edit of an unrelated policy");
 
     cluster.hold(true);

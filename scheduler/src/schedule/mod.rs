@@ -252,7 +252,7 @@ impl SchedulerState {
     async fn on_step_outcome(&mut self, outcome: Result<StepOutcome, JoinError>) {
         match outcome {
             Ok(StepOutcome::Reschedule(execution)) => self.reschedule(execution).await,
-            Ok(StepOutcome::Acquired(id, waiter)) => self.on_acquired(id, waiter),
+            Ok(StepOutcome::Acquired(id, waiter)) => self.on_acquired(id, waiter).await,
             Ok(StepOutcome::LeftInStore) => self.has_missing_waiters = true,
             Ok(StepOutcome::Checked { reports, had_lost_grants, started_at }) => {
                 self.on_checked(reports, had_lost_grants, started_at);

@@ -105,7 +105,7 @@ impl PermitRequest {
 pub(super) enum Waiter {
     /// A step acquires its permits.
     Acquiring {
-        /// Policies have changed meanwhile, so it is scheduled again afterwards.
+        /// Policies have changed meanwhile, so its limits are checked again afterwards.
         again: bool,
         /// A grant, with its key, that has overtaken the outcome of the step.
         early_grant: Option<(String, Grant)>,

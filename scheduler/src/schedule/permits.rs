@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use super::key_checks::KeyCheck;
 use super::permit_request::{PermitRequest, Waiter};
 use super::permit_steps::{WAITER_CHECK_INTERVAL, acquire_permits, compare_keys, leave_in_store, reread};
+use super::policy_changes::has_current_limits;
 use super::recent_grants::RecentGrant;
 use super::waiter_cache::CachedExecution;
 use super::{SchedulerState, StepOutcome, Stored};
@@ -63,10 +64,12 @@ impl SchedulerState {
     }
 
     /// Handles the outcome of [`acquire_permits`].
-    pub(super) fn on_acquired(&mut self, id: Id, waiter: Option<Waiter>) {
+    pub(super) async fn on_acquired(&mut self, id: Id, waiter: Option<Waiter>) {
         let was = self.waiters.remove(&id);
         let Some(waiter) = waiter else { return };
-        if matches!(was, Some(Waiter::Acquiring { again: true, .. })) {
+        if matches!(was, Some(Waiter::Acquiring { again: true, .. }))
+            && !has_current_limits(&self.services, &waiter).await
+        {
             self.tasks.spawn(reread(self.services.clone(), id));
             return;
         }

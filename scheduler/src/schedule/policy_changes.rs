@@ -71,6 +71,13 @@ impl SchedulerState {
     }
 }
 
+/// Returns `true` if a waiter is known to be queued under the current limits.
+pub(super) async fn has_current_limits(services: &Services, waiter: &Waiter) -> bool {
+    let Waiter::Queued(request, Some(cached)) = waiter else { return false };
+    let limits = limits_for(services, &cached.execution).await;
+    limits.is_ok_and(|limits| PermitRequest::new(&cached.execution, limits).limits == request.limits)
+}
+
 /// Reads these executions. Ends when nobody receives them any more.
 async fn read_waiters(
     services: Arc<Services>,
