@@ -16,12 +16,18 @@ pub fn are_valid_defaults(schemas: &Object, place: &Place, findings: &mut Findin
         if let Err(error) = references_in([&schema["default"]]) {
             findings.error(Code::InvalidExpression, place.at(name).at("default").word(OPENING), error.to_string());
             are_valid = false;
-        } else if has_text(&schema["default"], &reference::has_unknown_source) {
-            let message = "This stays text. A secret reference begins with ${secret:vault: or ${secret:file:.";
-            findings.warning(Code::IgnoredValue, place.at(name).at("default").word(OPENING), message);
         }
+        check_source(&schema["default"], &place.at(name).at("default"), findings);
     }
     are_valid
+}
+
+/// Warns of a default that looks like a reference with a misspelled source.
+pub fn check_source(default: &Value, place: &Place, findings: &mut Findings) {
+    if has_text(default, &reference::has_unknown_source) {
+        let message = "This stays text. A secret reference begins with ${secret:vault: or ${secret:file:.";
+        findings.warning(Code::IgnoredValue, place.word(OPENING), message);
+    }
 }
 
 /// Reports the references in the parameters that a rule, a task or an alias passes. A request rejects a value that
