@@ -1836,7 +1836,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /**
+         * Show the progress of deletions of old history.
+         * @description Needs: An administrator's login.
+         */
+        get: operations["get_purge"];
         put?: never;
         /**
          * Delete old history.
@@ -4226,6 +4230,7 @@ export interface components {
             user: string;
             /** @description Ref of the rule that started the execution. */
             rule: string | null;
+            /** @description The pool that runs it; absent for the default pool. */
             pool?: string | null;
             parent: string | null;
             task: components["schemas"]["ExecutionTask"] | null;
@@ -4302,6 +4307,8 @@ export interface components {
                 [key: string]: number;
             };
         };
+        /** @enum {string} */
+        HistoryKind: "executions" | "trigger-instances" | "rule-enforcements" | "tokens";
         IndexCounts: {
             /** Format: uint */
             count: number;
@@ -4834,6 +4841,15 @@ export interface components {
             /** @description Sorted by path, without compiled Python and the files of git. */
             files: components["schemas"]["ListedFile"][];
         };
+        PendingPurge: {
+            kind: components["schemas"]["HistoryKind"];
+            before: string;
+            /**
+             * Format: uint64
+             * @description Number of records from before that time that still exist.
+             */
+            remaining: number;
+        };
         PermissionDecision: {
             allowed: boolean;
             /** @description Null if no role gives the permission. */
@@ -4972,6 +4988,10 @@ export interface components {
              * @description Number of records that match.
              */
             found: number;
+        };
+        PurgeProgress: {
+            /** @description Purges that haven't ended, at most one of each kind. */
+            pending: components["schemas"]["PendingPurge"][];
         };
         /** @description A number of executions in a sliding window. */
         Rate: {
@@ -5830,7 +5850,15 @@ export interface components {
              * @description Number of rules that failed.
              */
             failed: number;
+            /**
+             * @description Flow control, a mute or a suspension kept a rule from firing for the event or some of its items.
+             * @default false
+             */
             is_suppressed: boolean;
+            /**
+             * @description A rule put the event or some of its items off. It may have fired for them since.
+             * @default false
+             */
             is_deferred: boolean;
         };
         /** @description The trigger instance that a rule matched, with secrets masked. */
@@ -6252,6 +6280,7 @@ export type FileDifference = components['schemas']['FileDifference'];
 export type FormatVersions = components['schemas']['FormatVersions'];
 export type Histogram = components['schemas']['Histogram'];
 export type HistogramBar = components['schemas']['HistogramBar'];
+export type HistoryKind = components['schemas']['HistoryKind'];
 export type IndexCounts = components['schemas']['IndexCounts'];
 export type IndexErrorKind = components['schemas']['IndexErrorKind'];
 export type IndexStatus = components['schemas']['IndexStatus'];
@@ -6300,6 +6329,7 @@ export type PackSetup = components['schemas']['PackSetup'];
 export type PackState = components['schemas']['PackState'];
 export type PackStates = components['schemas']['PackStates'];
 export type PackTree = components['schemas']['PackTree'];
+export type PendingPurge = components['schemas']['PendingPurge'];
 export type PermissionDecision = components['schemas']['PermissionDecision'];
 export type PermissionGrant = components['schemas']['PermissionGrant'];
 export type PermissionReason = components['schemas']['PermissionReason'];
@@ -6312,6 +6342,7 @@ export type PolicyType = components['schemas']['PolicyType'];
 export type PolicyWait = components['schemas']['PolicyWait'];
 export type Pool = components['schemas']['Pool'];
 export type PurgeOutcome = components['schemas']['PurgeOutcome'];
+export type PurgeProgress = components['schemas']['PurgeProgress'];
 export type Rate = components['schemas']['Rate'];
 export type RbacChanges = components['schemas']['RbacChanges'];
 export type RbacDefinitions = components['schemas']['RbacDefinitions'];
@@ -10204,6 +10235,26 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Pool"];
+                };
+            };
+        };
+    };
+    get_purge: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Show the progress of deletions of old history. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["PurgeProgress"];
                 };
             };
         };

@@ -7,7 +7,7 @@ import { Lasting } from "../time/Time.tsx";
 import { Failure } from "../ui/Notice.tsx";
 import { useLivePools } from "./queries.ts";
 
-const UNFINISHED = statusText(["waiting", "active"]);
+const QUEUED = statusText(["waiting"]);
 
 /** The runner pools, each with its queue and its nodes. */
 export function Pools(): ReactNode {
@@ -43,8 +43,8 @@ export function Pools(): ReactNode {
                 <td>
                   <Link
                     to="/executions"
-                    search={{ pool: pool.name, tasks: "yes", status: UNFINISHED }}
-                    title="View waiting and running executions"
+                    search={{ pool: pool.name, tasks: "yes", status: QUEUED }}
+                    title="View waiting executions"
                   >
                     <b>{pool.name}</b>
                   </Link>
