@@ -158,11 +158,12 @@ fn insert_secrets(at: &Place<'_>, path: &str, stored: &Value, rendered: &mut Val
     Ok(true)
 }
 
-/// Returns the `config_context` for templates of parameters. It is empty if a key of the configuration is invalid, so
-/// that templates that don't use it still work. It lacks the values that refer to other external secrets than `secrets`.
+/// Returns the `config_context` for templates of parameters. It lacks the values that refer to other external secrets
+/// than `secrets`. If a key of the configuration is invalid, it is empty, as in StackStorm. With `secrets`, that is an
+/// error instead: a template's fallback must not take the place of a secret.
 pub async fn config_context(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
     match render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: false }).await {
-        Err(DomainError::Invalid(reason)) => {
+        Err(DomainError::Invalid(reason)) if secrets.is_empty() => {
             tracing::warn!(pack, reason, "the pack's configuration is unavailable to templates");
             Ok(Object::new())
         }

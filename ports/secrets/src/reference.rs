@@ -85,7 +85,7 @@ impl FromStr for SecretReference {
     type Err = SyntaxError;
 
     fn from_str(text: &str) -> Result<Self, SyntaxError> {
-        require(text.len() <= MAX_REFERENCE_BYTES, "it is too long")?;
+        require(text.len() <= MAX_REFERENCE_BYTES, &format!("it is longer than {MAX_REFERENCE_BYTES} bytes"))?;
         require(!text.contains('{'), "a reference can't contain a template")?;
         let (source, rest) = SourceKind::split(text)?;
         let (path, key) = rest.split_once('#').map_or((rest, None), |(path, key)| (path, Some(key)));

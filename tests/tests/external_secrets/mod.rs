@@ -196,6 +196,9 @@ async fn check_mistakes(api: &Api, node: &Node, vault: &Vault) -> Result<()> {
         let reply = api.call(Method::PUT, "/v1/configs/shop", Some(&json!({"password": password}))).await?;
         assert!(reply.status == 400 && reply.text.contains("secret reference"), "{}", reply.text);
     }
+    vault.put(PATH, &json!({"password": SECOND, "port": "walnut"}))?;
+    let fallback = run_default(api, "shop", "fallback", "{{ config_context.port | default(22) }}").await?;
+    assert_failed(&fallback, r#""port" in the configuration of pack "shop" refers to a secret that isn't of type"#);
     vault.delete(PATH)?;
     assert_failed(&run(api, "shop.shell", json!({})).await?, "its latest version is deleted");
     Ok(())
