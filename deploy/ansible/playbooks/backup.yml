@@ -23,15 +23,12 @@
   hosts: squall[0]
   become: true
   gather_facts: false
+  roles:
+    - squall.squall.settings
   tasks:
-    - name: Read the node's release
-      ansible.builtin.command: squall --version
-      register: squall_release
-      changed_when: false
-
     - name: Choose the form of the backup
       ansible.builtin.set_fact:
-        squall_needs_dumps: "{{ groups['mongodb'] | default([]) | length > 0 and squall_release.stdout.split()[1] is version('0.2', '<') }}"
+        squall_needs_dumps: "{{ groups['mongodb'] | default([]) | length > 0 and not squall_backup_archive | bool }}"
 
     - name: Copy an archive and its key
       when: not squall_needs_dumps
@@ -68,7 +65,7 @@
             path: /var/tmp/squall-backup.tar.gz
             state: absent
 
-- name: Back up a cluster of release 0.1
+- name: Back up a cluster with the servers' own tools
   ansible.builtin.import_playbook: backup_dumps.yml
   when: hostvars[groups['squall'][0]].squall_needs_dumps
 

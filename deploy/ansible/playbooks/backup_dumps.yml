@@ -1,5 +1,5 @@
 ---
-# Part of `backup`, for clusters of release 0.1, whose `squall backup` only works on a single node.
+# Part of `backup`, for clusters without `squall_backup_archive`.
 - name: Back up the workflows of a cluster
   hosts: postgresql[0]
   become: true

@@ -1,5 +1,5 @@
 ---
-# Part of `restore`, for backups of clusters of release 0.1. The nodes are stopped.
+# Part of `restore`, for the dumps of a cluster. The nodes are stopped.
 - name: Restore the workflows of a cluster
   hosts: postgresql[0]
   become: true

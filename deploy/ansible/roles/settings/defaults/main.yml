@@ -7,6 +7,8 @@
 squall_secrets_dir: "{{ inventory_dir }}/secrets"
 # Directory on the controller for backups.
 squall_backup_dir: "{{ inventory_dir }}/backups"
+# Back up a cluster with `squall backup` instead of pg_dump and mongodump. Requires Squall 0.2.0.
+squall_backup_archive: false
 
 # --- Packages -------------------------------------------------------------------------------------------------------
 # present (keep what is installed), latest (upgrade in every run), or a version such as 0.2.0.
