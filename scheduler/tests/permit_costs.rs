@@ -277,3 +277,18 @@ async fn waiters_of_all_nodes_keep_their_order_when_their_policy_changes() {
         cluster.assert_run_in_order(&ids).await;
     }
 }
+
+#[tokio::test]
+async fn running_execution_counts_under_a_new_key() {
+    let cluster = Cluster::new(2, ScheduleSettings::default()).await;
+    let former = cluster.add_policy("former", "p.noop", 1).await;
+    cluster.hold(true);
+    let ids = [cluster.request(0, Status::Running).await, cluster.request(1, Status::Delayed).await];
+    cluster.bench.store.remove::<Policy>(former).await.unwrap();
+    let current = cluster.add_policy("current", "p.noop", 1).await;
+    cluster.publish(current);
+    let waits = || async { (cluster.bench.read(ids[1]).await.waits_for == [current.to_string()]).then_some(()) };
+    eventually("the second one waits for the new key", waits).await;
+    cluster.hold(false);
+    cluster.assert_run_in_order(&ids).await;
+}

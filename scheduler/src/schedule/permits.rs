@@ -109,8 +109,8 @@ impl SchedulerState {
         self.has_lost_grants |= !self.recent_grants.push(grant, Instant::now());
     }
 
-    /// Counts executions that have been running since before their policies were created. Done once for each action,
-    /// and again when policies change.
+    /// Counts executions that have been running since before their policies were created or changed. Done once for
+    /// each action, and again when policies change.
     pub(super) async fn count_running(&mut self, action: &str) -> Result<()> {
         if self.counted.contains(action) {
             return Ok(());
@@ -126,10 +126,11 @@ impl SchedulerState {
         let (query, mut after) = (Query::filter(Condition::IdIn(ids)), None);
         while let Some(page) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
             for execution in page {
-                if !execution.permits.is_empty() || execution.status.is_completed() {
+                let mut limits = limits_for(&self.services, &execution).await?;
+                limits.retain(|limit| execution.permits.iter().all(|held| held.key != limit.key));
+                if limits.is_empty() || execution.status.is_completed() {
                     continue;
                 }
-                let limits = limits_for(&self.services, &execution).await?;
                 assign_free_slots(&self.services, execution.id, &limits).await?;
                 keys.extend(limits.into_iter().map(|limit| (limit.key, limit.threshold)));
             }

@@ -58,8 +58,8 @@ pub async fn admit(
 /// Maximum number of times that [`assign_free_slots`] looks for slots before it leaves an execution uncounted.
 const MAX_SLOT_ATTEMPTS: usize = 20;
 
-/// Gives permits to an execution that has been running since before its policies were created, so that it counts. It
-/// gets the lowest free slot of each key, even above the threshold.
+/// Gives permits to an execution that has been running since before its policies were created or changed, so that it
+/// counts. It gets the lowest free slot of each key that it lacks, even above the threshold.
 pub async fn assign_free_slots(services: &Services, id: Id, limits: &[Limit]) -> Result<()> {
     for _ in 0..MAX_SLOT_ATTEMPTS {
         let mut permits = Vec::with_capacity(limits.len());
@@ -70,12 +70,16 @@ pub async fn assign_free_slots(services: &Services, id: Id, limits: &[Limit]) ->
             permits.push(GrantedPermit { key: key.clone(), slot, token: 0 });
         }
         let assigned = update(services, id, |execution, _| {
-            let is_uncounted =
-                matches!(execution.status, Status::Scheduled | Status::Running) && execution.permits.is_empty();
-            if is_uncounted {
-                execution.permits.clone_from(&permits);
+            if !matches!(execution.status, Status::Scheduled | Status::Running) {
+                return Ok(false);
             }
-            Ok(is_uncounted)
+            let before = execution.permits.len();
+            for permit in &permits {
+                if execution.permits.iter().all(|held| held.key != permit.key) {
+                    execution.permits.push(permit.clone());
+                }
+            }
+            Ok(execution.permits.len() > before)
         });
         match assigned.await {
             Err(DomainError::Conflict { .. }) => {}

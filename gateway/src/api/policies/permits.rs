@@ -1,5 +1,7 @@
 //! The executions that hold or wait for the permits of a concurrency policy.
 
+use std::collections::HashSet;
+
 use api::policies::{GetPolicyPermits, PermitExecution, PolicyPermits};
 use auth::Permission;
 use model::{Execution, Permit, Policy, Status, Timestamp};
@@ -46,7 +48,8 @@ impl Handler for GetPolicyPermits {
         let waiters = summaries(ctx.services(), delayed, if_waiting).await?;
         Response::json(&PolicyPermits {
             threshold: policy.parameters.get("threshold").and_then(Value::as_i64),
-            held: permits.len(),
+            // After a change of the attributes, an execution holds both its former and its current key.
+            held: permits.iter().map(|permit| permit.execution).collect::<HashSet<_>>().len(),
             holders,
             waiting: waiters.len(),
             waiters: waiters.into_iter().flatten().take(MAX_SHOWN_WAITERS).collect(),
