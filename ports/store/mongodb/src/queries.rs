@@ -19,6 +19,8 @@ type Stored = mongodb::Collection<Fields>;
 
 /// Number of documents in one batch of a cursor; most results fit into one.
 const CURSOR_BATCH_SIZE: u32 = 1_000;
+/// Highest offset and limit that are sent. `mongos` rejects a query if their sum overflows.
+const MAX_ROWS: u64 = i64::MAX.unsigned_abs() / 2;
 
 /// Returns a collection for reads in snapshot sessions. The driver adds their read concern only to operations that have
 /// none, and would send the client's default instead.
@@ -73,7 +75,8 @@ impl Plan {
             None => false,
         };
         let (filter, order) = (filter(query), sort_fields(query));
-        Ok(Self { filter, order, skip: query.offset, limit: query.limit, by_time, only: None, max_bytes: usize::MAX })
+        let (skip, limit) = (query.offset.min(MAX_ROWS), query.limit.map(|limit| limit.min(MAX_ROWS)));
+        Ok(Self { filter, order, skip, limit, by_time, only: None, max_bytes: usize::MAX })
     }
 
     async fn run(&self, stored: &Stored, session: &mut ClientSession) -> Result<Vec<Fields>, Error> {
