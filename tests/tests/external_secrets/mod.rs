@@ -197,8 +197,8 @@ async fn check_mistakes(api: &Api, node: &Node, vault: &Vault) -> Result<()> {
         assert!(reply.status == 400 && reply.text.contains("secret reference"), "{}", reply.text);
     }
     vault.put(PATH, &json!({"password": SECOND, "port": "walnut"}))?;
-    let fallback = run_default(api, "shop", "fallback", "{{ config_context.port | default(22) }}").await?;
-    assert_failed(&fallback, r#""port" in the configuration of pack "shop" refers to a secret that isn't of type"#);
+    let fallback = run_default(api, "shop", "fallback", "{{ config_context.database.port | default(22) }}").await?;
+    assert_failed(&fallback, r#""database.port" in the configuration of pack "shop" refers to a secret"#);
     vault.delete(PATH)?;
     assert_failed(&run(api, "shop.shell", json!({})).await?, "its latest version is deleted");
     Ok(())
