@@ -16,8 +16,19 @@ use e2e::Api;
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 
 /// Measurements that `cluster` runs by default.
-pub const ALL: [&str; 11] =
-    ["latency", "backlog", "fairness", "workflows", "packs", "failover", "ticks", "sensors", "rolling", "purge", "scale"];
+pub const ALL: [&str; 11] = [
+    "latency",
+    "backlog",
+    "fairness",
+    "workflows",
+    "packs",
+    "failover",
+    "ticks",
+    "sensors",
+    "rolling",
+    "purge",
+    "scale",
+];
 
 /// Reads a number from the environment, for shorter or longer runs.
 fn number(name: &str, default: usize) -> usize {
