@@ -152,7 +152,7 @@ pub struct TaskQuery {
     pub limit: u32,
 }
 
-/// What [`Reader::prefetch`](crate::Reader::prefetch) has read. The caller takes out what it uses.
+/// Rows that [`Reader::prefetch`](crate::Reader::prefetch) has read. The caller takes out what it uses.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Prefetched {
     pub document: Option<Vec<u8>>,

@@ -1,4 +1,4 @@
-//! What a change of policies means for the executions that wait.
+//! Applies a change of policies to the executions that wait.
 //!
 //! Each scheduler reviews its own waiters, and calls the coordinator only for those whose limits have changed. The
 //! waiters of a lost node get the current limits when recovery enqueues them.

@@ -1,6 +1,6 @@
 //! Violations of a schema, and the choice of the one that is reported.
 
-/// What is wrong with a value. The texts describe the schema and never quote the value, which may be a secret.
+/// The kind of a violation. The texts describe the schema and never quote the value, which may be a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ViolationKind {
     /// A required field is absent.

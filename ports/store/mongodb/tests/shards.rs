@@ -1,4 +1,4 @@
-//! What is special about a sharded cluster. `make test-shards` starts one and runs these tests.
+//! Tests that need a sharded cluster. `make test-shards` starts one and runs them.
 
 use futures::TryStreamExt as _;
 use mongodb::bson::{Document, doc};
