@@ -197,7 +197,10 @@ async fn check_mistakes(api: &Api, node: &Node, vault: &Vault) -> Result<()> {
         assert!(reply.status == 400 && reply.text.contains("secret reference"), "{}", reply.text);
     }
     vault.put(PATH, &json!({"password": SECOND, "port": "walnut"}))?;
-    let fallback = run_default(api, "shop", "fallback", "{{ config_context.database.port | default(22) }}").await?;
+    let cmd = json!({"default": "echo {{ config_context.database.port | default(22) }}"});
+    let action = json!({"pack": "shop", "name": "port", "runner_type": "local-shell-cmd", "parameters": {"cmd": cmd}});
+    api.post("/v1/actions", &action).await?;
+    let fallback = run(api, "shop.port", json!({})).await?;
     assert_failed(&fallback, r#""database.port" in the configuration of pack "shop" refers to a secret"#);
     vault.delete(PATH)?;
     assert_failed(&run(api, "shop.shell", json!({})).await?, "its latest version is deleted");
