@@ -170,11 +170,14 @@ pub(crate) fn charge_beyond(guaranteed: usize, bytes: usize) -> Result<(), Limit
 
 /// Keeps `bytes` of the node's memory for the current budget until it ends. Later charges use them first.
 pub(crate) fn set_aside(bytes: usize) -> Result<(), LimitExceeded> {
+    with_current(|account, _| account.keep(0, bytes)).unwrap_or(Ok(()))
+}
+
+/// Takes the node's memory for stored data that the current work is about to parse. The data was accepted before, so it
+/// leaves the work's own limit whole, and all of it together counts at most half of that limit.
+pub fn occupy(bytes: usize) -> Result<(), LimitExceeded> {
     let outcome = with_current(|account, _| {
-        let used = account.used;
-        account.add(0, bytes.saturating_sub(used))?;
-        (account.used, account.set_aside) = (used, account.set_aside.max(bytes));
-        Ok(())
+        account.keep(GUARANTEED_BYTES, account.set_aside.saturating_add(bytes).min(limits().work_memory / 2))
     });
     outcome.unwrap_or(Ok(()))
 }
@@ -185,6 +188,13 @@ pub(crate) fn drawn() -> usize {
 }
 
 impl Account {
+    fn keep(&mut self, guaranteed: usize, bytes: usize) -> Result<(), LimitExceeded> {
+        let used = self.used;
+        self.add(guaranteed, bytes.saturating_sub(used))?;
+        (self.used, self.set_aside) = (used, self.set_aside.max(bytes));
+        Ok(())
+    }
+
     fn add(&mut self, guaranteed: usize, bytes: usize) -> Result<(), LimitExceeded> {
         let used = self.used.saturating_add(bytes);
         if used > limits().work_memory {

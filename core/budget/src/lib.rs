@@ -14,7 +14,7 @@ mod overdraft;
 mod waiting;
 mod workers;
 
-pub use account::{Budget, Mark, charge, check_time, mark, observe, remaining, transient, unit, within};
+pub use account::{Budget, Mark, charge, check_time, mark, observe, occupy, remaining, transient, unit, within};
 pub use limits::{LimitExceeded, Limits, configure, limits, node_usage};
 pub use waiting::{compute, compute_blocking, hold, load, load_with_headroom, reserve};
 pub use workers::uninterruptible;

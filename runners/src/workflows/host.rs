@@ -32,7 +32,7 @@ use workflow_state::WorkflowState;
 use super::control::control_request;
 use super::interim_result::InterimResult;
 use super::nesting::trim_result;
-use super::parents::Parents;
+use super::parents::{Parent, Parents};
 use super::task_context::task_context;
 use super::{domain_error, reconcile, recursion};
 
@@ -66,7 +66,7 @@ impl NodeHost {
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
     async fn request(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome, HostError> {
         let parent = self.parents.read_for_step(&*self.services.store, order.parent, order.at).await;
-        let Some(parent) = parent.map_err(failed)? else {
+        let Some(Parent { execution: parent, memory: _memory }) = parent.map_err(failed)? else {
             return Ok(LaunchOutcome::Refused("The workflow's execution no longer exists.".to_owned()));
         };
         if is_stopping(parent.status) && self.execution(order.id).await?.is_none() {
@@ -381,7 +381,7 @@ impl WorkflowHost for NodeHost {
     async fn report(&self, _: Id, report: &StatusReport) -> Result<(), HostError> {
         let Some(status) = shown(report.status) else { return Ok(()) };
         let execution = self.parents.read(&*self.services.store, report.execution).await;
-        let Some(execution) = execution.map_err(failed)? else { return Ok(()) };
+        let Some(Parent { execution, memory: _memory }) = execution.map_err(failed)? else { return Ok(()) };
         if status.is_completed() {
             self.parents.forget(execution.id);
             let execution = Arc::unwrap_or_clone(execution);

@@ -2,20 +2,39 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
+use budget::LimitExceeded;
 use domain::executions::StoredExecution;
-use domain::jobs::JobDocument as _;
+use domain::jobs::{self, JobDocument as _};
 use model::{Execution, Id, Resource as _, Timestamp};
 use parking_lot::Mutex;
 use quick_cache::sync::Cache;
 use store::{Document, Store, StoreError};
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore};
 
 const MAX_PARSED: usize = 1_024;
 /// Maximum size of a document together with its parsed data.
 const MAX_PARSED_BYTES: usize = 12 << 10;
+/// Memory in MiB up to which an execution doesn't wait for others.
+const MAX_SMALL_MIB: usize = 2;
+/// Shorter than the reservation of a launch, after which it is tried again.
+const MEMORY_TIMEOUT: Duration = Duration::from_secs(5);
 
-type SharedRead = OnceCell<Option<StoredExecution>>;
+type SharedRead = OnceCell<Option<Parent>>;
+
+/// The execution of a workflow.
+#[derive(Debug, Clone)]
+pub(super) struct Parent {
+    pub execution: StoredExecution,
+    /// To be kept while a large execution or its copies are in use.
+    pub memory: Option<Arc<OwnedSemaphorePermit>>,
+}
+
+/// Returns the memory that large executions share, in MiB.
+fn shared_mib() -> usize {
+    (budget::limits().node_memory / 4) >> 20
+}
 
 #[derive(Debug)]
 pub(super) struct Parents {
@@ -23,11 +42,13 @@ pub(super) struct Parents {
     reads: Mutex<HashMap<(Id, Timestamp), Weak<SharedRead>>>,
     /// Documents as they were last read. They rarely change between two tasks.
     parsed: Cache<Id, Arc<(Document, StoredExecution)>>,
+    /// Apart from the budgets: a launch runs inside other work, and would wait for the memory that this work holds.
+    memory: Arc<Semaphore>,
 }
 
 impl Parents {
     pub fn new() -> Self {
-        Self { reads: Mutex::default(), parsed: Cache::new(MAX_PARSED) }
+        Self { reads: Mutex::default(), parsed: Cache::new(MAX_PARSED), memory: Arc::new(Semaphore::new(shared_mib())) }
     }
 
     /// Like [`Self::read`]. A step may launch thousands of items, so those that are launched at the same time share the
@@ -37,7 +58,7 @@ impl Parents {
         store: &dyn Store,
         id: Id,
         step: Timestamp,
-    ) -> Result<Option<StoredExecution>, StoreError> {
+    ) -> Result<Option<Parent>, StoreError> {
         let read = {
             let mut reads = self.reads.lock();
             reads.get(&(id, step)).and_then(Weak::upgrade).unwrap_or_else(|| {
@@ -51,16 +72,29 @@ impl Parents {
     }
 
     /// Reads an execution, and parses it if it has changed.
-    pub async fn read(&self, store: &dyn Store, id: Id) -> Result<Option<StoredExecution>, StoreError> {
+    pub async fn read(&self, store: &dyn Store, id: Id) -> Result<Option<Parent>, StoreError> {
         let Some(document) = store.get(Execution::COLLECTION, id).await? else { return Ok(None) };
         if let Some(known) = self.parsed.get(&id).filter(|known| known.0 == document) {
-            return Ok(Some(Arc::clone(&known.1)));
+            return Ok(Some(Parent { execution: Arc::clone(&known.1), memory: None }));
         }
-        let execution = Arc::new(document.to_resource::<Execution>()?);
+        let memory = self.acquire_memory(&document).await?.map(Arc::new);
+        let execution = Arc::new(jobs::parse::<Execution>(&document)?);
         if document.body.len() + execution.doc.footprint() <= MAX_PARSED_BYTES {
             self.parsed.insert(id, Arc::new((document, Arc::clone(&execution))));
         }
-        Ok(Some(execution))
+        Ok(Some(Parent { execution, memory }))
+    }
+
+    async fn acquire_memory(&self, document: &Document) -> Result<Option<OwnedSemaphorePermit>, StoreError> {
+        let mib = jobs::memory_for(document, Execution::COPIES) >> 20;
+        if mib <= MAX_SMALL_MIB {
+            return Ok(None);
+        }
+        let permits = u32::try_from(mib.min(shared_mib())).unwrap_or(u32::MAX);
+        match tokio::time::timeout(MEMORY_TIMEOUT, Arc::clone(&self.memory).acquire_many_owned(permits)).await {
+            Ok(Ok(permit)) => Ok(Some(permit)),
+            _ => Err(StoreError::Unavailable(LimitExceeded::Node.to_string())),
+        }
     }
 
     pub fn forget(&self, id: Id) {

@@ -27,6 +27,15 @@ impl Alarm {
         self.added.notify_one();
     }
 
+    /// Sets a time, unless the alarm rings by then anyway. Returns `true` if it was set.
+    pub fn set_unless_earlier(&self, due: Timestamp) -> bool {
+        let is_first = self.times.lock().first().is_none_or(|first| *first > due);
+        if is_first {
+            self.set(due);
+        }
+        is_first
+    }
+
     /// Waits until the next timer is due.
     pub async fn ring(&self, clock: &dyn Clock) {
         loop {

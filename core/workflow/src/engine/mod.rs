@@ -69,6 +69,8 @@ use crate::orquesta::{Env, Program};
 
 const MAX_STEP_MESSAGES: u32 = 100;
 const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
+/// Time after which a step for which the node had no memory is tried again.
+const MEMORY_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone)]
 pub struct Options {
@@ -245,7 +247,16 @@ impl Engine {
                 return Ok(has_worked);
             };
             let id = transaction.state().id;
-            let Some(has_more) = self.process_claimed(transaction).await? else {
+            let processed = match self.process_claimed(transaction).await {
+                Err(error @ EngineError::Limit(LimitExceeded::Node)) => {
+                    if self.alarm.set_unless_earlier(self.clock.now().saturating_add(MEMORY_RETRY_DELAY)) {
+                        tracing::info!(workflow = %id, %error, "waiting for memory");
+                    }
+                    None
+                }
+                processed => processed?,
+            };
+            let Some(has_more) = processed else {
                 // Others may be waiting behind it.
                 if workflow.is_some() || !skipped.insert(id) {
                     return Ok(has_worked);
@@ -311,6 +322,11 @@ impl Engine {
                 Err(error) if error.is_unreadable() && unreadable_state::is_grace_period_over(&*transaction, now) => {
                     break (None, unreadable_state::fail_waiting_executions(&*transaction, &error, now)?);
                 }
+                Err(error @ EngineError::Limit(LimitExceeded::Node)) => {
+                    // Dropping it would wake the engine to try again at once.
+                    transaction.release().await;
+                    return Err(error);
+                }
                 step => break step?,
             }
         };
@@ -345,7 +361,7 @@ impl Engine {
         let (mut cached, room) = (self.cache.take(head), budget::remaining());
         let (mut instance, size) = loop {
             let (mut instance, size) = match cached.take() {
-                Some(cached) => cached,
+                Some((instance, size)) => budget::occupy(size).map(|()| (instance, size))?,
                 None => instance::load(transaction, head).await?,
             };
             // Results may be large, so they are read again rather than copied.
@@ -390,7 +406,8 @@ impl Engine {
             if let MessageBody::Status { status, result: result @ None, .. } = &mut body
                 && status.is_completed()
             {
-                *result = Some(self.host.result(message.source).await?);
+                let fetched = result.insert(self.host.result(message.source).await?);
+                budget::occupy(budget::json::footprint(fetched))?;
             }
             read.push((message.source, body));
         }

@@ -199,12 +199,19 @@ impl<'a> Loader<'a> {
         self.size.load(Ordering::Relaxed)
     }
 
+    /// Counts a body that is about to be parsed. Fails while the node has no memory for it.
+    fn count(&self, body: &[u8]) -> Result<()> {
+        let bytes = parsed_size(body);
+        self.size.fetch_add(bytes, Ordering::Relaxed);
+        Ok(budget::occupy(bytes)?)
+    }
+
     pub fn corrupt(&self, reason: impl Into<String>) -> EngineError {
         StateError::Corrupt { workflow: self.workflow, reason: reason.into() }.into()
     }
 
     pub fn parse<T: DeserializeOwned>(&self, body: &str) -> Result<T> {
-        self.size.fetch_add(parsed_size(body.as_bytes()), Ordering::Relaxed);
+        self.count(body.as_bytes())?;
         stored_json::parse(body.as_bytes()).map_err(|error| self.corrupt(error.to_string()))
     }
 
@@ -217,7 +224,7 @@ impl<'a> Loader<'a> {
             bytes = self.state.document(self.workflow, key).await?;
         }
         let Some(bytes) = bytes else { return Ok(None) };
-        self.size.fetch_add(parsed_size(&bytes), Ordering::Relaxed);
+        self.count(&bytes)?;
         stored_json::parse(&bytes).map(Some).map_err(|error| self.corrupt(error.to_string()))
     }
 

@@ -4,6 +4,7 @@ mod control;
 mod failures;
 mod ids;
 mod imported;
+mod memory;
 mod mistral;
 mod progress;
 mod statements;
