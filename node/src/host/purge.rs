@@ -84,6 +84,9 @@ async fn purge_unreadable(arguments: &PurgeArguments, collection: &str, id: Id) 
 async fn purge_history(arguments: &PurgeArguments) -> Result<()> {
     let age = arguments.older_than.as_ref().map(|age| SystemClock.now().saturating_sub(age.0));
     let before = arguments.before.or(age).context("give --older-than or --before")?;
+    if before > SystemClock.now() {
+        print(&format!("warning: {before} is in the future, so this includes the newest records"))?;
+    }
     let kind = arguments.kind.context("specify the kind of records")?;
     let name = kind.to_possible_value().context("no such kind")?;
     let (name, history) = (name.get_name(), OldHistory { kind: kind.into(), before, dry_run: arguments.dry_run });
