@@ -193,4 +193,17 @@ mod tests {
         assert_eq!(to.count_all::<KeyValue>(&Query::all()).await.unwrap(), 0);
         assert_eq!(to.blob_ids(None, 10).await.unwrap(), [deep]);
     }
+
+    #[tokio::test]
+    async fn certificates_that_were_revoked_after_the_backup_stay_revoked() {
+        let (from, to) = (SqliteStore::temporary().await.unwrap(), SqliteStore::temporary().await.unwrap());
+        for (store, node) in [(&from, "archived"), (&from, "both"), (&to, "both"), (&to, "later")] {
+            store.insert_or_ignore(&Revocation::new(node, 1)).await.unwrap();
+        }
+        replace(&from, &to, "", &Progress::new(CancellationToken::new())).await.unwrap();
+        let revoked = to.find_all::<Revocation>(&Query::all()).await.unwrap();
+        let mut nodes: Vec<&str> = revoked.iter().map(|revocation| revocation.node.as_str()).collect();
+        nodes.sort_unstable();
+        assert_eq!(nodes, ["archived", "both", "later"]);
+    }
 }
