@@ -154,6 +154,8 @@ pub async fn at_once_as_in_some_order(factory: &impl Factory) {
         let outcomes: Vec<_> = join_all(batches.iter().map(|batch| store.commit(batch.clone())))
             .await
             .into_iter()
+            // A timeout is not a rejection, so no order would explain it.
+            .inspect(|outcome| assert!(!outcome.as_ref().is_err_and(store::StoreError::is_retryable), "{outcome:?}"))
             .map(Result::ok)
             .collect();
         let there = all(&*store).await;
