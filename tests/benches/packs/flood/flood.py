@@ -1,4 +1,5 @@
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from st2reactor.sensor.base import Sensor
 
@@ -9,8 +10,9 @@ class Flood(Sensor):
     def run(self):
         while not (count := self.sensor_service.get_value("flood", local=False)):
             time.sleep(0.1)
-        for number in range(int(count)):
-            self.sensor_service.dispatch("flood.event", {"number": number})
+        # Each call waits for its commit, so one thread is too slow to flood a cluster.
+        with ThreadPoolExecutor(16) as threads:
+            list(threads.map(lambda n: self.sensor_service.dispatch("flood.event", {"number": n}), range(int(count))))
         while True:
             time.sleep(60)
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::CLIENTS;
 use crate::client::Client;
-use crate::load::throughput;
+use crate::load::{request_for, succeeded, throughput, wait_for};
 
 /// Time for which executions are requested before each purge.
 const FILL_TIME: Duration = Duration::from_secs(8);
@@ -29,13 +29,16 @@ pub async fn run(nodes: &[Api]) -> Result<()> {
         let (began, mut created) = (Instant::now(), 0);
         let load = async {
             loop {
-                created += throughput(&mut client, nodes, connections, &request, LOAD_STEP).await?.requested;
+                created += request_for(nodes, connections, &request, LOAD_STEP).await?;
                 if count(&mut client, purge.before).await? == 0 {
-                    return anyhow::Ok(created as f64 * executions_each / began.elapsed().as_secs_f64());
+                    // Only the new executions are left.
+                    let completed = succeeded(&mut client, action).await?;
+                    return anyhow::Ok(completed as f64 * executions_each / began.elapsed().as_secs_f64());
                 }
             }
         };
         let (busy, meanwhile) = tokio::try_join!(purge.rate(&nodes[0]), load)?;
+        wait_for(&mut client, action, created, POLL_INTERVAL).await?;
         throughput(&mut client, nodes, connections, &request, FILL_TIME).await?;
         purge = Purge::start(&nodes[0]).await?;
         let idle = purge.rate(&nodes[0]).await?;
