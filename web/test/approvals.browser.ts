@@ -151,6 +151,19 @@ it("marks a workflow that succeeded after a rejection in a nested workflow", asy
   expect(await rows.nth(1).textContent()).not.toContain("Not approved");
   await checkAccessibility(page);
   await picture(page, "rejected-in-list");
+
+  const lookup = /\/api\/v1\/executions.*core\.approve/;
+  await page.route(lookup, route => route.fulfill({ status: 500, json: { faultstring: "Database error" } }));
+  await page.reload();
+  await rows.first().getByText("Couldn't check approvals").waitFor();
+  await rows.first().getByRole("link").click();
+  await page.reload();
+  const alert = page.getByRole("alert").filter({ hasText: "Couldn't check approvals" });
+  await alert.getByText("Database error").waitFor();
+  await picture(page, "rejection-unknown");
+  await page.unroute(lookup);
+  await alert.getByRole("button", { name: "Try again" }).click();
+  await page.getByRole("region", { name: "Rejection" }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });

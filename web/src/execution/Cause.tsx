@@ -66,7 +66,20 @@ function Failed({ raw, row, path }: Props): ReactNode {
 }
 
 function Rejection({ row }: { row: Row }): ReactNode {
-  const approval = useRejection(row);
+  const { data: approval, error, refetch } = useRejection(row);
+  if (error) {
+    return (
+      <section className="cause" data-group="asking" role="alert">
+        <h2>Couldn't check approvals</h2>
+        <p className="cause-text">{error.message}</p>
+        <div className="cause-end">
+          <button type="button" className="button" onClick={() => void refetch()}>
+            Try again
+          </button>
+        </div>
+      </section>
+    );
+  }
   if (!approval) return null;
   return (
     <section className="cause" data-group="asking" aria-label="Rejection">

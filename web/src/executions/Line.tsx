@@ -101,7 +101,8 @@ const Cells = memo(function Cells(props: CellsProps & { isUsed: boolean }): Reac
 });
 
 function RejectionMark({ row }: { row: Row }): ReactNode {
-  const approval = useRejection(row);
+  const { data: approval, error } = useRejection(row);
+  if (error) return <mark title={error.message}>Couldn't check approvals</mark>;
   return approval && <mark title={approval.error ?? undefined}>Not approved</mark>;
 }
 

@@ -1,4 +1,4 @@
-import { useQuery } from "@tanstack/react-query";
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { type Filter, listExecutions, type Row, readRows } from "../api/executions.ts";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
@@ -53,15 +53,14 @@ export function canHideRejection(row: Row): boolean {
   return row.isWorkflow && row.status === "succeeded";
 }
 
-/** Returns the approval that wasn't granted in a completed workflow, or in one below it. */
-export function useRejection(workflow: Row): Row | null {
+/** Looks up the approval that wasn't granted in a completed workflow, or in one below it. */
+export function useRejection(workflow: Row): UseQueryResult<Row | null> {
   const { isOlder } = useSession();
-  const { data = null } = useQuery({
+  return useQuery({
     queryKey: ["rejection", workflow.id],
     queryFn: async () => (await findRejections(workflow)).get(workflow.id) ?? null,
     enabled: useCan("execution_list") === true && !isOlder,
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: CACHE_TTL,
   });
-  return data;
 }
