@@ -5,6 +5,7 @@ import { parseAuditSearch } from "./audit/search.ts";
 import { ClusterPage } from "./cluster/ClusterPage.tsx";
 import { DatastorePage } from "./datastore/DatastorePage.tsx";
 import { parseDatastoreSearch } from "./datastore/search.ts";
+import { prepareWorker } from "./designer/analysis/startWorker.ts";
 import { parseDesignerSearch } from "./designer/search.ts";
 import { EventPage } from "./events/EventPage.tsx";
 import { EventsPage } from "./events/EventsPage.tsx";
@@ -291,7 +292,10 @@ const designerRoute = createRoute({
   path: "/workflows/$ref",
   validateSearch: parseDesignerSearch,
   // The editor is as large as all other pages together.
-  component: lazyRouteComponent(() => import("./designer/DesignerPage.tsx"), "DesignerPage"),
+  component: lazyRouteComponent(() => {
+    prepareWorker();
+    return import("./designer/DesignerPage.tsx");
+  }, "DesignerPage"),
 });
 
 /** Reads a query as plain texts: `?status=failed,timeout&since=6h`. */

@@ -233,6 +233,11 @@ it("takes what is typed while the graph isn't ready", async () => {
   await page.evaluate(() => (globalThis as unknown as { startWorkers: () => void }).startWorkers());
   await node(page, "t499").waitFor();
   await node(page, "unknown").waitFor();
+  // Edges are drawn as they come into view.
+  const edge = page.getByRole("button", { name: "Success: t249 to t250" });
+  expect(await edge.count()).toBe(0);
+  await node(page, "t250").click();
+  await edge.waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });

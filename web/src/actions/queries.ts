@@ -1,5 +1,5 @@
-import { queryOptions, useQuery } from "@tanstack/react-query";
-import { type Action, getAction, listActions } from "../api/actions.ts";
+import { queryOptions, useQuery, useQueryClient } from "@tanstack/react-query";
+import { type Action, type ActionSummary, getAction, listActions } from "../api/actions.ts";
 import { getEntryPoint } from "../api/definition.ts";
 import { countByAction } from "../api/executions.ts";
 import { useCan, useCanView } from "../permissions.ts";
@@ -15,6 +15,15 @@ export const actionsQuery = queryOptions({
 
 /** All actions, for pages that need them beside their own content. */
 export const useActions = () => useQuery({ ...actionsQuery, enabled: useCan("action_list") === true });
+
+/** Returns a function that reads all actions on first use, for pages that may never need them. There can be thousands. */
+export function useLoadActions(): () => Promise<ActionSummary[]> {
+  const client = useQueryClient();
+  const canList = useCan("action_list");
+  // The event stream tells when they change.
+  return async () =>
+    canList ? client.fetchQuery({ ...actionsQuery, staleTime: Number.POSITIVE_INFINITY }) : [];
+}
 
 const DAY = 24 * 60 * 60 * 1000;
 

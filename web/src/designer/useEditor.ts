@@ -2,7 +2,7 @@ import { isolateHistory } from "@codemirror/commands";
 import { EditorView, type ViewUpdate } from "@codemirror/view";
 import { useQueryClient } from "@tanstack/react-query";
 import { type RefObject, useCallback, useEffect, useRef, useState } from "react";
-import { actionQuery, useActions } from "../actions/queries.ts";
+import { actionQuery, useLoadActions } from "../actions/queries.ts";
 import type { Analysis } from "./analysis/analyze.ts";
 import { changesOf } from "./editor/document.ts";
 import { createEditor } from "./editor/editor.ts";
@@ -43,11 +43,11 @@ export function useEditor(options: Options): Editor {
   const client = useQueryClient();
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
-  const actions = useActions().data ?? [];
-  const latest = useRef({ ...options, actions });
+  const loadActions = useLoadActions();
+  const latest = useRef({ ...options, loadActions });
   const [refusal, setRefusal] = useState<string | null>(null);
   useEffect(() => {
-    latest.current = { ...options, actions };
+    latest.current = { ...options, loadActions };
   });
   useEffect(() => {
     if (!host.current) return;

@@ -18,6 +18,7 @@ export interface PlacedNode extends GraphNode, Point {
 export interface PlacedEdge extends GraphEdge {
   /** An SVG path. */
   path: string;
+  start: Point;
   end: Point;
   labelAt: Point;
 }
@@ -201,6 +202,7 @@ function drawCurve({ edge, source, start, via, end }: Route, labels: Label[][]):
   return {
     ...edge,
     path: `M${at(start.x, source.y + source.height)}V${start.y}${curves.join("")}`,
+    start,
     end,
     labelAt,
   };
@@ -223,7 +225,7 @@ function drawLoop({ edge, source, target, start, end }: Route, lanes: number[]):
   const path =
     `M${at(start.x, source.y + source.height)}V${start.y}q0,${r} ${r},${r}H${x - r}q${r},0 ${r},${-r}` +
     `V${end.y}q0,${-r} ${-r},${-r}H${end.x + r}q${-r},0 ${-r},${r}`;
-  return { ...edge, path, end, labelAt: { x, y: (start.y + end.y) / 2 } };
+  return { ...edge, path, start, end, labelAt: { x, y: (start.y + end.y) / 2 } };
 }
 
 function at(x: number, y: number): string {

@@ -2,6 +2,7 @@ import type { Text } from "@codemirror/state";
 import { replaceEqualDeep } from "@tanstack/react-query";
 import { startTransition, useCallback, useEffect, useRef, useState } from "react";
 import type { Analysis, Problem } from "./analyze.ts";
+import { startWorker } from "./startWorker.ts";
 import type { Answer, Question } from "./worker.ts";
 
 export interface Analyses {
@@ -53,7 +54,7 @@ export function useAnalysis(): [Analyses, (text: Text) => void] {
     worker.current.postMessage({ text: text.toString() } satisfies Question);
   }, []);
   useEffect(() => {
-    const current = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
+    const current = startWorker();
     current.onmessage = ({ data }: MessageEvent<Answer>) => {
       const text = running.current;
       running.current = null;

@@ -3,6 +3,7 @@ import { useEffect, useState } from "react";
 import { inspectWorkflow } from "../../api/workflows.ts";
 import type { Place } from "../text/workflow.ts";
 import type { Analysis, Problem } from "./analyze.ts";
+import { startWorker } from "./startWorker.ts";
 import type { Question } from "./worker.ts";
 
 /** Time without a change after which the server inspects the text. */
@@ -57,7 +58,7 @@ export function useInspection(text: Text | null, analysis: Analysis | null): Ins
 
 function findPlaces(text: string, paths: (string | null)[], signal: AbortSignal): Promise<Place[]> {
   return new Promise(resolve => {
-    const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
+    const worker = startWorker();
     const end = (places: Place[]): void => {
       worker.terminate();
       resolve(places);

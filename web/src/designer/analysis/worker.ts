@@ -2,6 +2,7 @@ import { Source } from "../text/source.ts";
 import { type Place, placeOf } from "../text/workflow.ts";
 import { type Analysis, analyze, type Problem } from "./analyze.ts";
 import type { Drawing } from "./drawing.ts";
+import { SPARE, sampleWorkflow } from "./warmUp.ts";
 
 /** A text to analyse, or parts of it to find. */
 export interface Question {
@@ -21,6 +22,8 @@ let drawn: Drawing | undefined;
 
 /** Reads texts beside the page, so that typing never waits. */
 addEventListener("message", ({ data }: MessageEvent<Question>) => postMessage(answer(data)));
+
+if (self.name === SPARE) analyze(sampleWorkflow());
 
 function answer({ text, paths }: Question): Answer | Place[] {
   if (!paths) return describe(text);

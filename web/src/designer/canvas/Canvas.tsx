@@ -10,6 +10,7 @@ import type { Outcome } from "../text/conditions.ts";
 import type { GraphEditing } from "../useGraphEditing.ts";
 import { EdgeLabel, EdgeLine } from "./EdgeView.tsx";
 import { NodeView } from "./NodeView.tsx";
+import { useNearbyRange } from "./useNearbyRange.ts";
 import { useViewport } from "./useViewport.ts";
 import "./canvas.css";
 
@@ -52,6 +53,12 @@ export const Canvas = memo(function Canvas({
   const problemsOf = useMemo(() => groupByTask(problems), [problems]);
   const selected = nodes.find(node => node.id === task);
   const selectedEdge = edges.find(found => found.id === edge);
+  // Distant edges would slow down every frame. All nodes stay, for the keyboard and for screen readers.
+  const [top, bottom] = useNearbyRange(element, zoom);
+  const nearby = edges.filter(
+    ({ id, start, end }) =>
+      id === edge || (Math.max(start.y, end.y) >= top && Math.min(start.y, end.y) <= bottom),
+  );
   const tabStop = selected ?? nodes[0];
   const cardOf = useStable((id: string = "") =>
     element.current?.querySelector<HTMLElement>(`[data-node="${CSS.escape(id)}"] .canvas-card`),
@@ -144,7 +151,7 @@ export const Canvas = memo(function Canvas({
         <div style={{ width: width * zoom, height: height * zoom }}>
           <div className="canvas" style={{ width, height, scale: String(zoom) }}>
             <svg width={width} height={height} aria-hidden="true">
-              {edges.map(edge => (
+              {nearby.map(edge => (
                 <EdgeLine key={edge.id} edge={edge} isSelected={edge === selectedEdge} />
               ))}
             </svg>
@@ -163,7 +170,7 @@ export const Canvas = memo(function Canvas({
               ))}
             </ul>
             <ul aria-label="Transitions">
-              {edges.map(edge => (
+              {nearby.map(edge => (
                 <EdgeLabel
                   key={edge.id}
                   edge={edge}

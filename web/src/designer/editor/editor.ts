@@ -1,6 +1,6 @@
 import { autocompletion, type CompletionContext, type CompletionResult } from "@codemirror/autocomplete";
 import { indentWithTab } from "@codemirror/commands";
-import { yaml } from "@codemirror/lang-yaml";
+import { yamlLanguage } from "@codemirror/lang-yaml";
 import { lintGutter } from "@codemirror/lint";
 import { EditorState, Prec, type Text } from "@codemirror/state";
 import { EditorView, keymap, tooltips, type ViewUpdate } from "@codemirror/view";
@@ -18,6 +18,12 @@ interface Options {
   /** Returns what fits at a place in the text. */
   suggest: (text: Text, at: number) => Promise<Suggestions | null>;
 }
+
+/**
+ * A keystroke parses about `bufferLength` characters again, and the default of 1,024 can take longer than a frame.
+ * With 64, the parser sometimes reuses nodes that no longer fit.
+ */
+const language = yamlLanguage.configure({ bufferLength: 256 });
 
 /** Creates an editor whose `sliceDoc()` returns the text with the line ends that it came with. */
 export function createEditor(host: HTMLElement, options: Options): EditorView {
@@ -50,7 +56,7 @@ export function createEditor(host: HTMLElement, options: Options): EditorView {
         basicSetup,
         keymap.of([indentWithTab]),
         autocompletion({ override: [complete] }),
-        yaml(),
+        language,
         lintGutter(),
         look,
       ],

@@ -16,7 +16,7 @@ tasks:
 `;
 
 const known: Known = {
-  actions: [
+  loadActions: async () => [
     { ref: "core.local", pack: "core", name: "local", enabled: true, runner_type: "local-shell-cmd" },
   ],
   analysis: analyze(TEXT).analysis,

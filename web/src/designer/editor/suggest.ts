@@ -7,7 +7,7 @@ import type { LoadSamples } from "../expressions/useSamples.ts";
 import { COMMANDS } from "../text/workflow.ts";
 
 export interface Known {
-  actions: ActionSummary[];
+  loadActions: () => Promise<ActionSummary[]>;
   analysis: Analysis | null;
   loadSamples: LoadSamples;
   /** Returns the names of an action's parameters, each with what it is for. */
@@ -53,7 +53,8 @@ export async function suggest(text: Text, at: number, known: Known): Promise<Sug
 
   const action = match(/^\s*action:\s*["']?([\w.-]*)$/);
   if (action !== undefined) {
-    const options = known.actions.map(({ ref, description }) => ({ label: ref, detail: description ?? "" }));
+    const actions = await known.loadActions();
+    const options = actions.map(({ ref, description }) => ({ label: ref, detail: description ?? "" }));
     return { typed: action.length, options };
   }
   const [nearest] = keysAround(text, at);

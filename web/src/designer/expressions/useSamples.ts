@@ -1,5 +1,5 @@
 import { queryOptions, useQueryClient } from "@tanstack/react-query";
-import { useActions } from "../../actions/queries.ts";
+import { useLoadActions } from "../../actions/queries.ts";
 import { orMissing } from "../../api/missing.ts";
 import { evaluateExpressions } from "../../api/workflows.ts";
 import { useStable } from "../../ui/useStable.ts";
@@ -49,8 +49,10 @@ export type LoadSamples = (task: TaskDetail | undefined) => Promise<Samples>;
 
 export function useSamples(run: string | undefined): LoadSamples {
   const client = useQueryClient();
-  const actions = useActions().data;
+  const loadActions = useLoadActions();
   return useStable(async (task: TaskDetail | undefined) => {
+    // Only the fields of the result depend on the list. The panel of actions reports why it can't be read.
+    const actions = await loadActions().catch(() => null);
     const shape = resultShapeOf(task, actions?.find(action => action.ref === task?.action)?.runner_type);
     if (!run) return { result: shape };
     const list = expressionsIn(task && optionOf(task.data, ["with", "items"])).slice(0, 1);

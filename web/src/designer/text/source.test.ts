@@ -8,6 +8,13 @@ it("reads an alias as the latest anchor of its name before it", () => {
   expect(source.data(source.get(["d", "n"]))).toBe(2);
 });
 
+it("reports duplicate keys", () => {
+  expect(new Source("a: 1\n'a': 2\n").errors).toMatchObject([
+    { message: "Map keys must be unique", from: 5 },
+  ]);
+  expect(new Source("a: 1\n[b]: 2\n[c]: 3\n").errors).toEqual([]);
+});
+
 it("refuses aliases that multiply each other", () => {
   const levels = [1, 2, 3, 4].map(level => `l${level}: &l${level} [${`*l${level - 1},`.repeat(9)}]`);
   const source = new Source(["l0: &l0 [x]", ...levels].join("\n"));

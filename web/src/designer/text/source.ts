@@ -29,6 +29,11 @@ const INLINE = { ...WRITING, collectionStyle: "flow", flowCollectionPadding: fal
 /** The library's defaults for reading data. The limit refuses aliases that multiply each other. */
 const AS_DATA = { keep: true, mapAsMap: false, mapKeyWarned: false, maxAliasCount: 100 };
 
+/** The library compares all pairs of keys in a mapping, so the cheapest test comes first. */
+function isSameKey(a: Node, b: Node): boolean {
+  return (a as Scalar).value === (b as Scalar).value && isScalar(a) && isScalar(b);
+}
+
 /**
  * A YAML text with its syntax tree. Methods that change the text return the smallest change, which leaves comments,
  * order, quotes and everything else as they are. They throw `EditRefused` where the text's form doesn't allow it.
@@ -43,7 +48,7 @@ export class Source {
   private readonly linked: Node[] = [];
 
   constructor(readonly text: string) {
-    this.document = parseDocument(text, { ...READING, logLevel: "silent" });
+    this.document = parseDocument(text, { ...READING, logLevel: "silent", uniqueKeys: isSameKey });
     const step = /^[^\s#-].*:[ \t]*(?:#.*)?\n(?:\s*(?:#.*)?\n)*?( +)[^\s#-]/m.exec(text)?.[1]?.length;
     this.style = { indent: Math.min(step ?? 2, 8), indentSeq: !/^( *)[^\s#-].*:[ \t]*\n\1- /m.test(text) };
     if (text.includes("&")) this.findAliases();
@@ -95,14 +100,17 @@ export class Source {
   entries(node: unknown): [name: string, entry: Entry][] {
     const map = this.resolve(node);
     if (!isMap(map)) return [];
-    const own = map.items.filter(entry => nameOf(entry) !== "<<");
-    const names = new Set(own.map(nameOf));
+    const own = map.items
+      .map((entry): [string, Entry] => [nameOf(entry), entry])
+      .filter(([name]) => name !== "<<");
+    if (own.length === map.items.length) return own;
+    const names = new Set(own.map(([name]) => name));
     const others = map.items.filter(entry => nameOf(entry) === "<<").map(entry => this.resolve(entry.value));
     const merged = others
       .flatMap(from => (isSeq(from) ? from.items : [from]))
       .flatMap(from => this.entries(from))
       .filter(([name]) => !names.has(name));
-    return [...own.map((entry): [string, Entry] => [nameOf(entry), entry]), ...merged];
+    return [...own, ...merged];
   }
 
   /** Returns the data in a node; a text that isn't one for YAML, such as a date, stays as it is written. */

@@ -212,15 +212,16 @@ function findPositions(
     const half = (offset[row.at(-1) ?? 0] ?? 0) / 2;
     for (const node of row) x[node] = (offset[node] ?? 0) - half;
   }
+  const around = above.map((nodes, node) => nodes.concat(below[node] ?? []));
   for (let round = 0; round < POSITION_ROUNDS; round++) {
     const isDown = round % 2 === 0;
     // The last rounds look both ways.
     const isLast = round >= POSITION_ROUNDS - 4;
+    const neighbours = isLast ? around : isDown ? above : below;
     for (let step = 0; step < rows.length; step++) {
       const row = rows[isDown ? step : rows.length - 1 - step] ?? [];
       const wanted = row.map(node => {
-        const [first = [], second = []] = isDown ? [above[node], below[node]] : [below[node], above[node]];
-        const near = isLast ? [...first, ...second] : first;
+        const near = neighbours[node] ?? [];
         const sum = near.reduce((sum, other) => sum + (x[other] ?? 0), 0);
         return (near.length > 0 ? sum / near.length : (x[node] ?? 0)) - (offset[node] ?? 0);
       });
@@ -235,6 +236,7 @@ function findPositions(
 
 /** Returns the ascending numbers that are the nearest to the given ones: neighbours in the wrong order get their mean. */
 function ascending(values: number[]): number[] {
+  if (values.length < 2) return values;
   const blocks: { sum: number; count: number }[] = [];
   for (const value of values) {
     let block = { sum: value, count: 1 };
