@@ -10,9 +10,11 @@ import { RouterProvider } from "@tanstack/react-router";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { ApiError, whenUnauthorized } from "./api/request.ts";
+import { prefetchResult } from "./execution/prefetchResult.ts";
+import { parseRunSearch } from "./execution/search.ts";
 import { oldAddress } from "./frame/oldAddress.ts";
 import { createAppRouter } from "./router.tsx";
-import { endSession } from "./session.ts";
+import { endSession, sessionQuery } from "./session.ts";
 
 const moved = oldAddress(location.hash);
 if (moved) history.replaceState(null, "", moved);
@@ -33,6 +35,12 @@ const client = new QueryClient({
   },
 });
 whenUnauthorized(() => endSession(client));
+
+// The server answers these while the page is rendered for the first time.
+void client.prefetchQuery(sessionQuery);
+const execution = /^\/executions\/(\w+)$/.exec(location.pathname)?.[1];
+const { show, task } = parseRunSearch(Object.fromEntries(new URLSearchParams(location.search)));
+if (execution && show === "result") void prefetchResult(client, task ?? execution);
 
 const app = document.getElementById("app");
 if (app) {

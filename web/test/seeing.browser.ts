@@ -96,6 +96,11 @@ it("shows a result as a table and as text, and finds a value in it", async () =>
   await page.getByText('"host": "web1"').waitFor();
   await page.getByLabel("Search keys and values").fill("DB1");
   await page.getByText("result().stdout[1].host").waitFor();
+  // The result is requested before the page knows whether anybody is signed in.
+  await context.clearCookies();
+  await page.reload();
+  await signIn(page);
+  await page.getByRole("button", { name: "Table" }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });

@@ -208,14 +208,16 @@ export function getExecution(id: string, signal?: AbortSignal): Promise<RawExecu
 /** Largest result that is shown; longer ones are downloaded. */
 export const LARGEST_RESULT = 14 * 1024 * 1024;
 
-/** Returns the result; `undefined` if there is none, or if it is longer than `LARGEST_RESULT`. */
-export async function getResult(id: string, signal?: AbortSignal): Promise<unknown> {
-  const { result } = await request("GET /api/v1/executions/{id}", {
+/** Returns the status and the result, which is absent if it is longer than `LARGEST_RESULT`. */
+export function getResult(
+  id: string,
+  signal?: AbortSignal,
+): Promise<Pick<api.Execution, "status" | "result">> {
+  return request("GET /api/v1/executions/{id}", {
     path: { id },
-    query: { include_attributes: ["result"], max_result_size: LARGEST_RESULT },
+    query: { include_attributes: ["status", "result"], max_result_size: LARGEST_RESULT },
     signal,
   });
-  return result;
 }
 
 export function resultAddress(id: string): string {

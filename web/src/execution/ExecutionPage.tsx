@@ -1,4 +1,4 @@
-import { keepPreviousData, usePrefetchQuery, useQuery, useQueryClient } from "@tanstack/react-query";
+import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
@@ -9,7 +9,7 @@ import { useBackKey } from "../ui/useBackKey.ts";
 import { Cause } from "./Cause.tsx";
 import { Detail } from "./Detail.tsx";
 import { Head } from "./Head.tsx";
-import { executionQuery, findPath, resultQuery } from "./queries.ts";
+import { executionQuery, findPath } from "./queries.ts";
 import { Tasks } from "./Tasks.tsx";
 import { NO_PATH, useDecisive } from "./useDecisive.ts";
 import { useRunEvents } from "./useRunEvents.ts";
@@ -53,7 +53,6 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
 
   return (
     <div className="run" data-is-workflow={row.isWorkflow} data-is-over={isCompleted(row.status)}>
-      {search.show === "result" && isReady && selected === raw.id && <PrefetchResult raw={raw} />}
       <Head raw={raw} row={row} awaitsResponse={explained.at(-1)?.status === "pending"} />
       {isReady && !decisive.isFormer && <Cause raw={raw} row={row} path={explained} />}
       <div className="run-body">
@@ -80,10 +79,4 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
       </div>
     </div>
   );
-}
-
-/** Requests the result before the page is drawn, because the server needs time for a large one. */
-function PrefetchResult({ raw }: { raw: RawExecution }): ReactNode {
-  usePrefetchQuery(resultQuery(raw.id, raw.status));
-  return null;
 }

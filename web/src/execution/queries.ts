@@ -14,7 +14,7 @@ export const resultQuery = (id: string, status: string) =>
   queryOptions({
     queryKey: ["result", id, status],
     // An absent result is `null` here, as `undefined` would mean that nothing was read.
-    queryFn: async ({ signal }) => (await getResult(id, signal)) ?? null,
+    queryFn: async ({ signal }) => (await getResult(id, signal)).result ?? null,
   });
 
 /** Levels of workflows that are read together: most failures are not deeper. */

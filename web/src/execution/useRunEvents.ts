@@ -1,14 +1,21 @@
-import { useQueryClient } from "@tanstack/react-query";
+import { type Query, useQueryClient } from "@tanstack/react-query";
 import { useCallback, useEffect, useRef } from "react";
 import type { Row } from "../api/executions.ts";
 import type { Workflow, WorkflowTask } from "../api/workflow.ts";
 import type { Message } from "../live/connection.ts";
 import { useLive } from "../live/live.ts";
+import { isCompleted, type Status } from "../status/status.ts";
 
 /** Queries about executions, by the first part of their keys. */
 const KINDS = ["execution", "workflow", "decisive", "result", "items"];
 /** The state of a workflow is read again at most this often: a thousand items change it many times a second. */
 const REFRESH_INTERVAL = 1000;
+
+/** The result of a completed execution is final, and may be many megabytes. */
+function mayHaveChanged({ queryKey: [kind, , status], state }: Query): boolean {
+  const isFinal = kind === "result" && !state.error && isCompleted(status as Status);
+  return KINDS.includes(String(kind)) && !isFinal;
+}
 
 /** Keeps an execution and everything below it up to date while its page is shown. */
 export function useRunEvents(root: string): void {
@@ -30,7 +37,7 @@ export function useRunEvents(root: string): void {
   const onMessage = useCallback(
     (message: Message) => {
       if (message.kind === "lost") {
-        void client.invalidateQueries({ predicate: query => KINDS.includes(String(query.queryKey[0])) });
+        void client.invalidateQueries({ predicate: mayHaveChanged });
       }
       if (message.kind !== "rows") return;
       const byParent = new Map<string, Row[]>();
