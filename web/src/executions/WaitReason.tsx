@@ -16,15 +16,15 @@ const INTERVAL = 5000;
 /** Says in a row of the list what an execution waits for. */
 export function WaitReason({ row }: { row: Row }): ReactNode {
   const { isOlder } = useSession();
-  return !isOlder && ["waiting", "asking"].includes(groupOf(row.status)) && <Reason row={row} />;
+  const isWaiting = !isOlder && ["waiting", "asking"].includes(groupOf(row.status));
+  const now = useNow(isWaiting);
+  return isWaiting && now - row.started > SHORT_WAIT && <Reason row={row} />;
 }
 
 function Reason({ row }: { row: Row }): ReactNode {
-  const now = useNow(true);
   const { data } = useQuery({
     queryKey: ["row's wait", row.id, row.status],
     queryFn: () => findWait(row.id),
-    enabled: now - row.started > SHORT_WAIT,
     refetchInterval: INTERVAL,
     retry: false,
   });

@@ -13,3 +13,9 @@ it("gives the elements to new rows if none stays, unless one has the focus", () 
   expect(keysOf(["c", "d", "e"])).toEqual([1, 2, 3]);
   expect(keysOf(["c", "d"], false)).toEqual([3, 4]);
 });
+
+it("reuses all elements if few rows stay", () => {
+  const first = assignKeys(new Map(), ["a", "b", "c"], true);
+  expect([...assignKeys(first, ["x", "y", "a"], true).values()]).toEqual([1, 2, 3]);
+  expect([...assignKeys(first, ["x", "y", "a"], false).values()]).toEqual([4, 5, 1]);
+});

@@ -4,13 +4,14 @@ import { type RefObject, useLayoutEffect, useRef } from "react";
 export type ElementKeys = ReadonlyMap<string, number>;
 
 /**
- * Returns the keys for rows. A row keeps its element. If no row stays, as in a busy list, the new ones take over the
+ * Returns the keys for rows. A row keeps its element. If most rows are new, as in a busy list, all take over the
  * elements in their order if `mayReuse`: changing texts costs the browser half as much as building rows.
  */
 export function assignKeys(before: ElementKeys, ids: string[], mayReuse: boolean): ElementKeys {
-  const free = mayReuse && !ids.some(id => before.has(id)) ? [...before.values()] : [];
+  const isReplaced = mayReuse && ids.filter(id => before.has(id)).length < ids.length / 2;
+  const keys = isReplaced ? [...before.values()] : ids.map(id => before.get(id));
   let last = Math.max(0, ...before.values());
-  return new Map(ids.map((id, place) => [id, before.get(id) ?? free[place] ?? ++last]));
+  return new Map(ids.map((id, place) => [id, keys[place] ?? ++last]));
 }
 
 /** Returns React's keys for the rows that are rendered in `body`. The element with the focus never gets another row. */
