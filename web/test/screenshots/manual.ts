@@ -69,7 +69,7 @@ it("takes the pictures of the manual", async () => {
   await openWhole(page, "/");
   await page.screenshot({
     path: join(DOCS, "images/overview.png"),
-    clip: { ...BANNER, height: 660 },
+    clip: { ...BANNER, height: 708 },
     animations: "disabled",
   });
   await page.setViewportSize({ ...VIEWPORT, height: 1320 });
