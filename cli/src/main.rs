@@ -21,6 +21,7 @@ mod commands;
 mod completion;
 mod config;
 mod context;
+mod definition_advice;
 mod error;
 mod executions;
 mod export_test;
@@ -46,6 +47,7 @@ mod tail;
 mod terminal;
 mod trace;
 mod triggers;
+mod wait_reason;
 mod waiting;
 mod workflows;
 

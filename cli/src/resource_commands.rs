@@ -1,6 +1,5 @@
 //! Commands that work alike for all resources of the table: `list`, `get`, `create` and so on.
 
-use api::actions::GetAction;
 use api::list::ListQuery;
 use api_client::{AnyRequest, Response};
 use chrono::Utc;
@@ -14,7 +13,7 @@ use crate::error::{Error, Result, if_found};
 use crate::output::{Format, execution, table, trace, value};
 use crate::resources::{ListArguments, Resource, Verb};
 use crate::rules;
-use crate::terminal::{print_advice, print_line, print_line_to_stderr, shows_advice};
+use crate::terminal::{print_advice, print_line, print_line_to_stderr};
 
 /// Attributes that are shown first for a resource that was created or changed.
 pub const CHANGED: &[&str] = &["id", "name", "pack", "description"];
@@ -216,22 +215,8 @@ async fn create(context: &Context, resource: &Resource) -> Result<()> {
         let reference = value::text(&answer, "ref");
         print_advice(&format!("The rule is disabled, as its file doesn't enable it: st2 rule enable {reference}"));
     }
-    warn_of_missing_action(context, resource, &answer).await;
+    crate::definition_advice::warn(context, resource, &answer).await;
     Ok(())
-}
-
-/// Tells a person if a rule or policy is for an action that doesn't exist. The server accepts that, because the pack of
-/// the action may be installed later.
-async fn warn_of_missing_action(context: &Context, resource: &Resource, document: &Value) {
-    let action = match resource.name {
-        "rule" => value::at(document, "action.ref"),
-        "policy" => document.get("resource_ref"),
-        _ => None,
-    };
-    let Some(action) = action.and_then(Value::as_str).filter(|_| shows_advice()) else { return };
-    if let Ok(None) = context.client.find(GetAction { reference: action.to_owned() }).await {
-        print_advice(&format!("warning: there is no action {action}, so this {} has no effect yet", resource.name));
-    }
 }
 
 /// Fetches the resource that is to be changed.
@@ -266,7 +251,7 @@ async fn update(context: &Context, resource: &Resource) -> Result<()> {
     let update = resource.endpoints.update.ok_or_else(|| read_only(resource))?;
     let answer = context.client.document(update(key).with_document(&body)).await?;
     context.show(&answer, CHANGED, false);
-    warn_of_missing_action(context, resource, &answer).await;
+    crate::definition_advice::warn(context, resource, &answer).await;
     Ok(())
 }
 

@@ -177,7 +177,7 @@ async fn follow(context: &Context, started: Value, waits: bool) -> Result<()> {
 /// Prints the output, waits for the completion, or only prints how to get the result.
 async fn report(context: &Context, started: Value, waits: bool) -> Result<()> {
     let id = value::text(&started, "id").to_owned();
-    crate::pools::warn_if_unserved(context, &started).await;
+    crate::wait_reason::explain(context, &started).await;
     let tailed = context.matches.has("tail");
     let waits = waits && !context.matches.has("async");
     if tailed {

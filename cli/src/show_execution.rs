@@ -32,7 +32,7 @@ pub fn options() -> Vec<Arg> {
 
 /// Prints an execution in the way that the options request.
 pub async fn show(context: &Context, document: &Value, defaults: &[&str], elapsed: &str) -> Result<()> {
-    crate::pools::warn_if_unserved(context, document).await;
+    crate::wait_reason::explain(context, document).await;
     let matches = &context.matches;
     let style = &context.style;
     if let Some(key) = matches.one("key") {

@@ -55,7 +55,11 @@ pub async fn reconcile(services: &Services, key: &str, limit: u32) -> Result<Rec
     held.retain(|request, slot| !taken.contains(slot) && request.parse::<Id>().is_ok_and(|id| granted.contains(&id)));
     held.extend(stored);
     let holders: Vec<PermitHolder> = held.into_iter().map(|(request, slot)| PermitHolder { request, slot }).collect();
-    tracing::warn!(key, holders = holders.len(), "the coordinator has lost permits; restoring them");
+    tracing::warn!(
+        key,
+        holders = holders.len(),
+        "restoring permits: the policy is new, or the coordinator has lost them"
+    );
     services.coordinator.restore(key, limit, &holders).await?;
     Ok(ReconcileReport { may_lack_waiters: true, granted })
 }
