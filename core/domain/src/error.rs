@@ -36,6 +36,11 @@ pub enum DomainError {
 }
 
 impl DomainError {
+    /// Rejects the input with the message of the error that a check has found in it.
+    pub fn invalid(error: impl std::error::Error) -> Self {
+        Self::Invalid(error.to_string())
+    }
+
     pub(crate) fn unknown_id(id: Id) -> Self {
         Self::NotFound(format!("Unable to identify resource with id \"{id}\"."))
     }

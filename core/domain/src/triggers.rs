@@ -199,7 +199,7 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     if system && parameters.contains_key(model::timer::CatchUp::PARAMETER) {
         services.require_upgraded_nodes("catch_up")?;
     }
-    model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::Invalid)
+    model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
 }
 
 /// Returns `true` if the lower-case name of a header suggests that its value is a credential.

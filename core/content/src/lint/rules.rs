@@ -89,7 +89,7 @@ fn check_trigger_parameters(rule: &Metadata, trigger: &TriggerType, findings: &m
     if let Err(error) = validate(&schema, &given) {
         report_violation(&error, &place, findings);
     } else if let Err(error) = model::timer::check(reference, parameters) {
-        findings.error(Code::InvalidParameter, place, error);
+        findings.error(Code::InvalidParameter, place, error.to_string());
     } else if let Some(warning) = model::timer::warning(reference, parameters) {
         findings.warning(Code::IgnoredValue, place, warning);
     }

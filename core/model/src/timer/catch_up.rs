@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::error::TimerError;
 use crate::resource::Object;
 
 /// The ticks that still fire of those that are older than the catch-up window.
@@ -19,16 +20,13 @@ impl CatchUp {
     pub const PARAMETER: &str = "catch_up";
 
     /// Reads the setting from a timer trigger's parameters.
-    ///
-    /// # Errors
-    /// A message that names the parameter and its values.
-    pub fn from_parameters(parameters: &Object) -> Result<Self, String> {
+    pub fn from_parameters(parameters: &Object) -> Result<Self, TimerError> {
         match parameters.get(Self::PARAMETER) {
             None | Some(Value::Null) => Ok(Self::Coalesce),
             Some(value) if value == "all" => Ok(Self::All),
             Some(value) if value == "latest" => Ok(Self::Latest),
             Some(value) if value == "none" => Ok(Self::None),
-            Some(other) => Err(format!("catch_up {other} is not one of all, latest, none")),
+            Some(other) => Err(TimerError::UnknownCatchUp(other.clone())),
         }
     }
 }

@@ -4,6 +4,7 @@ use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, Timelike, Utc};
 use chrono_tz::Tz;
 use serde_json::Value;
 
+use super::error::CronError;
 use super::field::{Field, KINDS};
 use super::zone::{self, first_change, is_second_pass, offset};
 use crate::resource::Object;
@@ -41,21 +42,20 @@ impl Cron {
     ///
     /// Omitted fields before the last given field match everything; those after it match only their minimum, except
     /// week and day of week, which match everything. Without any field, the timer fires every second.
-    pub(super) fn parse(parameters: &Object, zone: Tz) -> Result<Self, String> {
+    pub(super) fn parse(parameters: &Object, zone: Tz) -> Result<Self, CronError> {
         let given: Vec<Option<String>> = KINDS.iter().map(|kind| text_of(parameters.get(kind.name))).collect();
         let last_given = given.iter().rposition(Option::is_some);
-        let mut fields = Vec::with_capacity(KINDS.len());
+        let mut fields = KINDS.map(Field::any);
         for (index, (kind, given)) in KINDS.into_iter().zip(given).enumerate() {
-            fields.push(match given {
-                Some(text) => Field::parse(kind, &text)?,
+            match given {
+                Some(text) => fields[index] = Field::parse(kind, &text)?,
                 None if last_given.is_some_and(|last| index > last) && !matches!(kind.name, "week" | "day_of_week") => {
-                    Field::least(kind)
+                    fields[index] = Field::least(kind);
                 }
-                None => Field::any(kind),
-            });
+                None => {}
+            }
         }
-        let [year, month, day, week, weekday, hour, minute, second] =
-            <[Field; 8]>::try_from(fields).map_err(|_| "a cron timer has eight fields".to_owned())?;
+        let [year, month, day, week, weekday, hour, minute, second] = fields;
         Ok(Self { year, month, day, week, weekday, hour, minute, second, zone, repeats_fixed_hours: false })
     }
 

@@ -4,15 +4,16 @@ use chrono::{NaiveDate, TimeZone};
 use chrono_tz::{OffsetName, Tz};
 use pycompat::dates::PartialDate;
 
+use super::error::TimerError;
 use super::zone;
 use crate::time::Timestamp;
 
 /// Parses ISO 8601 and other common formats. A text without an offset is local time in `zone`.
-pub(super) fn parse(text: &str, zone: Tz) -> Result<Timestamp, String> {
+pub(super) fn parse(text: &str, zone: Tz) -> Result<Timestamp, TimerError> {
     let date = PartialDate::parse(text);
     let date = date.filter(|date| date.year.is_some() && date.month.is_some() && date.day.is_some());
     let Some((local, offset)) = date.and_then(|date| Some((date.local(NaiveDate::default())?, date.offset))) else {
-        return Err(format!("date \"{text}\" can't be read; write it as 2026-01-31T12:00:00+00:00"));
+        return Err(TimerError::InvalidDate(text.to_owned()));
     };
     let utc = local.and_utc();
     let seconds = match offset {

@@ -1,5 +1,7 @@
 //! A cron field, compiled to the set of values that match.
 
+use super::error::CronError;
+
 /// A unit that a field counts, with its range and the names of its values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct CronField {
@@ -84,7 +86,7 @@ impl Field {
     }
 
     /// Compiles the comma-separated expressions of a field.
-    pub(super) fn parse(kind: CronField, text: &str) -> Result<Self, String> {
+    pub(super) fn parse(kind: CronField, text: &str) -> Result<Self, CronError> {
         let mut field = Self { spans: Vec::new(), positions: Vec::new(), last_day: false, has_star: false };
         for expression in text.split(',') {
             field.add(kind, expression.trim())?;
@@ -92,7 +94,7 @@ impl Field {
         Ok(field)
     }
 
-    fn add(&mut self, kind: CronField, expression: &str) -> Result<(), String> {
+    fn add(&mut self, kind: CronField, expression: &str) -> Result<(), CronError> {
         let lower = expression.to_ascii_lowercase();
         if let Some(rest) = lower.strip_prefix('*') {
             let step = if rest.is_empty() { Some(1) } else { rest.strip_prefix('/').and_then(number) };
@@ -111,7 +113,7 @@ impl Field {
     }
 
     /// Adds `last` or `<nth> <weekday>`.
-    fn add_day(&mut self, kind: CronField, expression: &str, lower: &str) -> Result<(), String> {
+    fn add_day(&mut self, kind: CronField, expression: &str, lower: &str) -> Result<(), CronError> {
         if lower == "last" {
             self.last_day = true;
             return Ok(());
@@ -121,14 +123,14 @@ impl Field {
             return Err(unrecognized(kind, expression));
         };
         let nth = index_of(position, &POSITIONS).ok_or_else(|| unrecognized(kind, expression))?;
-        let weekday = index_of(weekday, WEEKDAYS).ok_or_else(|| format!("Invalid weekday name \"{weekday}\""))?;
+        let weekday = index_of(weekday, WEEKDAYS).ok_or_else(|| CronError::UnknownWeekday(weekday.to_owned()))?;
         self.positions.push(NthWeekday { nth, weekday });
         Ok(())
     }
 }
 
 /// Parses `a`, `a-b`, `a-b/n` or `a/n`.
-fn range(kind: CronField, expression: &str, text: &str) -> Result<StepRange, String> {
+fn range(kind: CronField, expression: &str, text: &str) -> Result<StepRange, CronError> {
     let read = |text: &str| number(text).ok_or_else(|| unrecognized(kind, expression));
     let (values, step) = text.split_once('/').map_or((text, None), |(values, step)| (values, Some(step)));
     let step = step.map(read).transpose()?;
@@ -137,19 +139,15 @@ fn range(kind: CronField, expression: &str, text: &str) -> Result<StepRange, Str
     let first = read(first)?;
     let last = last.or_else(|| step.is_none().then_some(first));
     if last.is_some_and(|last| first > last) {
-        return Err("The minimum value in a range must not be higher than the maximum".to_owned());
+        return Err(CronError::ReversedRange);
     }
-    let invalid = |what: String| Err(format!("Error validating expression '{expression}': {what}"));
     if first < kind.min {
-        return invalid(format!("the first value ({first}) is lower than the minimum value ({})", kind.min));
+        return Err(CronError::BelowMinimum { expression: expression.to_owned(), value: first, min: kind.min });
     }
-    let (which, highest) = last.map_or(("first", first), |last| ("last", last));
+    let (end, highest) = last.map_or(("first", first), |last| ("last", last));
     if highest > kind.max {
-        let first_day = if kind.names == WEEKDAYS { "; 0 is Monday" } else { "" };
-        let maximum = kind.max;
-        return invalid(format!(
-            "the {which} value ({highest}) is higher than the maximum value ({maximum}){first_day}"
-        ));
+        let (expression, is_weekday) = (expression.to_owned(), kind.names == WEEKDAYS);
+        return Err(CronError::AboveMaximum { expression, end, value: highest, max: kind.max, is_weekday });
     }
     let last = last.unwrap_or(kind.max);
     if let Some(step) = step {
@@ -159,7 +157,7 @@ fn range(kind: CronField, expression: &str, text: &str) -> Result<StepRange, Str
 }
 
 /// Parses the names `x` or `x-y`. As in StackStorm, a step after them is accepted but has no effect.
-fn named(kind: CronField, expression: &str, text: &str) -> Result<StepRange, String> {
+fn named(kind: CronField, expression: &str, text: &str) -> Result<StepRange, CronError> {
     let names = match text.split_once('/') {
         Some((names, step)) if number(step).is_some() => names,
         Some(_) => return Err(unrecognized(kind, expression)),
@@ -169,36 +167,28 @@ fn named(kind: CronField, expression: &str, text: &str) -> Result<StepRange, Str
     let value = |name: &str| {
         index_of(name, kind.names).ok_or_else(|| match kind.names {
             [] => unrecognized(kind, expression),
-            names => format!("{}: its names are {}", unrecognized(kind, expression), names.join(", ")),
+            names => CronError::UnknownName { field: kind.name, expression: expression.to_owned(), names },
         })
     };
     let (first, last) = (value(first)? + kind.min, value(last)? + kind.min);
     if first > last {
-        return Err("The minimum value in a range must not be higher than the maximum".to_owned());
+        return Err(CronError::ReversedRange);
     }
     Ok(StepRange { first, last, step: 1 })
 }
 
-fn check_step(expression: &str, step: u32, span: u32) -> Result<(), String> {
+fn check_step(expression: &str, step: u32, span: u32) -> Result<(), CronError> {
     if step == 0 {
-        return Err("Increment must be higher than 0".to_owned());
+        return Err(CronError::ZeroStep);
     }
     if step > 1 && step > span {
-        return Err(format!(
-            "Error validating expression '{expression}': the step value ({step}) is higher than the total range of the \
-             expression ({span})"
-        ));
+        return Err(CronError::StepTooLarge { expression: expression.to_owned(), step, span });
     }
     Ok(())
 }
 
-fn unrecognized(kind: CronField, expression: &str) -> String {
-    // A line of a crontab has five fields.
-    let advice = match expression.split_whitespace().count() {
-        5 => ": write minute, hour, day, month and day_of_week as separate parameters",
-        _ => "",
-    };
-    format!("Unrecognized expression \"{expression}\" for field \"{}\"{advice}", kind.name)
+fn unrecognized(kind: CronField, expression: &str) -> CronError {
+    CronError::Unrecognized { field: kind.name, expression: expression.to_owned() }
 }
 
 fn number(text: &str) -> Option<u32> {

@@ -8,6 +8,7 @@ mod catch_up;
 mod cron;
 mod cursor;
 mod date;
+mod error;
 mod field;
 mod zone;
 
@@ -18,6 +19,7 @@ use serde_json::Value;
 pub use catch_up::CatchUp;
 pub use cron::Cron;
 pub use cursor::TimerCursor;
+pub use error::{CronError, TimerError};
 pub use zone::local as local_zone;
 
 use crate::resource::Object;
@@ -45,10 +47,7 @@ pub enum Schedule {
 }
 
 /// Checks the parameters of a timer trigger; accepts triggers of other types.
-///
-/// # Errors
-/// The message that the API returns with status 400.
-pub fn check(type_ref: &str, parameters: &Object) -> Result<(), String> {
+pub fn check(type_ref: &str, parameters: &Object) -> Result<(), TimerError> {
     if !TYPES.contains(&type_ref) {
         return Ok(());
     }
@@ -65,19 +64,16 @@ pub fn warning(type_ref: &str, parameters: &Object) -> Option<String> {
 
 impl Schedule {
     /// Compiles a timer trigger's parameters. Intervals count from `created_at`.
-    ///
-    /// # Errors
-    /// A message that names the parameter and the problem.
-    pub fn parse(type_ref: &str, parameters: &Object, created_at: Timestamp) -> Result<Self, String> {
+    pub fn parse(type_ref: &str, parameters: &Object, created_at: Timestamp) -> Result<Self, TimerError> {
         let zone = zone::from_parameters(parameters)?;
         match type_ref {
             INTERVAL => Ok(Self::Interval { anchor: created_at, every: interval(parameters)? }),
             DATE => match parameters.get("date") {
                 Some(Value::String(text)) => date::parse(text, zone).map(Self::Date),
-                _ => Err("a date timer needs the parameter \"date\"".to_owned()),
+                _ => Err(TimerError::MissingDate),
             },
-            CRON => Cron::parse(parameters, zone).map(|cron| Self::Cron(Box::new(cron))),
-            other => Err(format!("\"{other}\" is not a timer")),
+            CRON => Ok(Self::Cron(Box::new(Cron::parse(parameters, zone)?))),
+            other => Err(TimerError::NotATimer(other.to_owned())),
         }
     }
 
@@ -139,23 +135,23 @@ impl Schedule {
 }
 
 /// Parses `unit` and `delta`. Rejects a delta below 1, with which StackStorm hangs.
-fn interval(parameters: &Object) -> Result<Duration, String> {
+fn interval(parameters: &Object) -> Result<Duration, TimerError> {
     let unit = match parameters.get("unit").and_then(Value::as_str) {
         Some("weeks") => 7 * 24 * 3600,
         Some("days") => 24 * 3600,
         Some("hours") => 3600,
         Some("minutes") => 60,
         Some("seconds") => 1,
-        Some(other) => return Err(format!("unit \"{other}\" is not one of weeks, days, hours, minutes, seconds")),
-        None => return Err("an interval timer needs the parameter \"unit\"".to_owned()),
+        Some(other) => return Err(TimerError::UnknownUnit(other.to_owned())),
+        None => return Err(TimerError::MissingUnit),
     };
     let Some(delta) = parameters.get("delta").and_then(Value::as_i64) else {
-        return Err("an interval timer needs the integer parameter \"delta\"".to_owned());
+        return Err(TimerError::MissingDelta);
     };
     // A century is more than any timer needs, and keeps the arithmetic from overflowing.
     match u64::try_from(delta).ok().and_then(|delta| delta.checked_mul(unit)) {
         Some(seconds) if (1..=100 * 366 * 24 * 3600).contains(&seconds) => Ok(Duration::from_secs(seconds)),
-        _ => Err(format!("delta {delta} is out of range: an interval is at least 1 second and at most 100 years")),
+        _ => Err(TimerError::DeltaOutOfRange(delta)),
     }
 }
 

@@ -89,7 +89,7 @@ fn rare_days_are_found_years_later() {
 
 #[test]
 fn bad_parameters_are_named() {
-    let error = |parameters: Value| check(CRON, &to_object(&parameters)).unwrap_err();
+    let error = |parameters: Value| check(CRON, &to_object(&parameters)).unwrap_err().to_string();
     for (parameters, advice) in [
         (json!({"day_of_week": "monday"}), "names are mon, tue, wed, thu, fri, sat, sun"),
         (json!({"day_of_week": "7"}), "0 is Monday"),
@@ -126,7 +126,7 @@ fn bad_parameters_are_named() {
         (json!({"unit": "weeks", "delta": i64::MAX}), "delta"),
         (json!({"unit": "weeks", "delta": 1, "timezone": "Mars/Base"}), "timezone"),
     ] {
-        assert!(check(INTERVAL, &to_object(&bad)).unwrap_err().contains(word), "{bad}");
+        assert!(check(INTERVAL, &to_object(&bad)).unwrap_err().to_string().contains(word), "{bad}");
     }
     assert!(check(DATE, &to_object(&json!({"date": "soon"}))).is_err());
     assert_eq!(check("core.st2.webhook", &Object::new()), Ok(()));

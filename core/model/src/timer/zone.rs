@@ -6,6 +6,7 @@ use chrono::{DateTime, NaiveDateTime, Offset, TimeZone, Utc};
 use chrono_tz::Tz;
 use serde_json::Value;
 
+use super::error::TimerError;
 use crate::resource::Object;
 
 /// Step of the search for changes, in seconds: no time zone changes its offset twice within it. The closest changes are
@@ -17,13 +18,11 @@ const LAST_CHANGE: i64 = 4_133_980_800;
 pub(super) const MAX_OFFSET_CHANGE_SECONDS: i64 = 26 * 3600;
 
 /// Returns the time zone named by the parameters, or the host's.
-pub(super) fn from_parameters(parameters: &Object) -> Result<Tz, String> {
+pub(super) fn from_parameters(parameters: &Object) -> Result<Tz, TimerError> {
     match parameters.get("timezone") {
         None | Some(Value::Null) => Ok(local()),
-        Some(Value::String(name)) => name.parse().map_err(|_| {
-            format!("timezone \"{name}\" is not an IANA time zone name such as \"Europe/Berlin\" or \"UTC\"")
-        }),
-        Some(other) => Err(format!("timezone {other} is not a string")),
+        Some(Value::String(name)) => name.parse().map_err(|_| TimerError::UnknownZone(name.clone())),
+        Some(other) => Err(TimerError::ZoneNotAString(other.clone())),
     }
 }
 

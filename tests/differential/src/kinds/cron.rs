@@ -54,7 +54,7 @@ impl Kind for Cron {
         // The library, called again after each time, fires in both passes of an hour that the clocks repeat.
         match Schedule::parse(CRON, &case.parameters, Timestamp::default()) {
             Ok(schedule) => timers::next_times(&schedule.repeating_fixed_hours(), case.after, END, case.count),
-            Err(error) => Outcome::Error(error),
+            Err(error) => Outcome::Error(error.to_string()),
         }
     }
 

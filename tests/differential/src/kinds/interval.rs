@@ -37,7 +37,7 @@ impl Kind for Interval {
     fn answer(case: &Case) -> Outcome {
         match Schedule::parse(INTERVAL, &case.parameters, Timestamp::from_micros(case.created * 1_000_000)) {
             Ok(schedule) => timers::next_times(&schedule, case.after, i64::MAX, case.count),
-            Err(error) => Outcome::Error(error),
+            Err(error) => Outcome::Error(error.to_string()),
         }
     }
 
