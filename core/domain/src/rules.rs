@@ -141,7 +141,7 @@ fn lost_race(error: &StoreError) -> bool {
 
 /// Checks operators and patterns of a rule's criteria.
 pub fn check_criteria(rule: &Rule) -> Result<()> {
-    CompiledCriteria::compile(&rule.criteria).map(drop).map_err(|error| DomainError::Invalid(error.0))
+    CompiledCriteria::compile(&rule.criteria).map(drop).map_err(DomainError::invalid)
 }
 
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {

@@ -26,6 +26,6 @@ pub mod textwrap;
 pub mod yaml;
 
 pub use escapes::escaped_char;
-pub use numbers::{compare_numbers, integer_to_json, parse_float, parse_int, to_float};
+pub use numbers::{FloatError, compare_numbers, integer_to_json, parse_float, parse_int, to_float};
 pub use repr::{float_repr, is_truthy, str_repr, to_repr, to_str, type_name, write_str_repr};
 pub use text_cache::TextCache;

@@ -1,5 +1,6 @@
 //! Python literals in texts, such as the output of programs.
 
+use budget::LimitExceeded;
 use budget::json::{FIELD_BYTES, OBJECT_BYTES, ParseError, VALUE_BYTES};
 use serde_json::{Map, Number, Value};
 
@@ -8,32 +9,43 @@ use crate::{escaped_char, integer_to_json, parse_float, parse_int};
 
 const MAX_DEPTH: usize = 100;
 
-/// Parses like `ast.literal_eval`: tuples and sets become lists, bytes and keys text. The error is Python's message.
-pub fn parse(text: &str) -> Result<Value, String> {
+/// Reason why a text is no literal, with Python's message.
+#[derive(Debug, PartialEq, thiserror::Error)]
+pub enum LiteralError {
+    #[error("invalid syntax (<unknown>, line 0)")]
+    Empty,
+    #[error("malformed node or string: {0}")]
+    Malformed(String),
+    #[error(transparent)]
+    Limit(#[from] LimitExceeded),
+}
+
+/// Parses like `ast.literal_eval`: tuples and sets become lists, bytes and keys text.
+pub fn parse(text: &str) -> Result<Value, LiteralError> {
     parse_words(text, false)
 }
 
 /// Charges the memory that the value in a text may take. Brackets and commas in strings count too.
-fn charge(text: &str) -> Result<(), String> {
+fn charge(text: &str) -> Result<(), LimitExceeded> {
     let cost = |byte| match byte {
         b'{' => VALUE_BYTES + OBJECT_BYTES,
         b'[' | b'(' | b',' => VALUE_BYTES,
         b':' => FIELD_BYTES,
         _ => 1,
     };
-    budget::charge(text.bytes().map(cost).sum()).map_err(|limit| limit.to_string())
+    budget::charge(text.bytes().map(cost).sum())
 }
 
-/// Parses what programs print: JSON, a Python literal, or a mixture. The error is Python's message for the literal.
-pub fn parse_printed(text: &str) -> Result<Value, String> {
+/// Parses what programs print: JSON, a Python literal, or a mixture. The error is that of the literal.
+pub fn parse_printed(text: &str) -> Result<Value, LiteralError> {
     parse_json_or_words(text, true)
 }
 
-fn parse_json_or_words(text: &str, has_json_words: bool) -> Result<Value, String> {
+fn parse_json_or_words(text: &str, has_json_words: bool) -> Result<Value, LiteralError> {
     let before = budget::mark();
     match budget::json::parse(text) {
         Ok(value) => Ok(value),
-        Err(ParseError::Limit(limit)) => Err(limit.to_string()),
+        Err(ParseError::Limit(limit)) => Err(limit.into()),
         Err(ParseError::Syntax(_)) => {
             before.refund();
             parse_words(text, has_json_words)
@@ -41,18 +53,18 @@ fn parse_json_or_words(text: &str, has_json_words: bool) -> Result<Value, String
     }
 }
 
-fn parse_words(text: &str, has_json_words: bool) -> Result<Value, String> {
+fn parse_words(text: &str, has_json_words: bool) -> Result<Value, LiteralError> {
     charge(text)?;
     let mut parser = Parser { rest: text.trim(), depth: 0, has_json_words };
     match parser.document().filter(|_| parser.rest.is_empty()) {
         Some(value) => Ok(value),
-        None if text.trim().is_empty() => Err("invalid syntax (<unknown>, line 0)".to_owned()),
-        None => Err(format!("malformed node or string: {text}")),
+        None if text.trim().is_empty() => Err(LiteralError::Empty),
+        None => Err(LiteralError::Malformed(text.to_owned())),
     }
 }
 
-/// Parses JSON, or else a Python literal. The error is Python's message for the literal.
-pub fn parse_any(text: &str) -> Result<Value, String> {
+/// Parses JSON, or else a Python literal. The error is that of the literal.
+pub fn parse_any(text: &str) -> Result<Value, LiteralError> {
     parse_json_or_words(text, false)
 }
 

@@ -43,15 +43,22 @@ pub fn parse_float(text: &str) -> Option<f64> {
     text.replace('_', "").parse().ok()
 }
 
-/// Converts like Python's `float(value)`. The error is Python's message.
-pub fn to_float(value: &Value) -> Result<f64, String> {
+/// Reason why a value can't be converted to a float, with Python's message.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum FloatError {
+    #[error("could not convert string to float: {}", str_repr(.0))]
+    NotANumber(String),
+    #[error("float() argument must be a string or a real number, not '{0}'")]
+    WrongType(&'static str),
+}
+
+/// Converts like Python's `float(value)`.
+pub fn to_float(value: &Value) -> Result<f64, FloatError> {
     match value {
         Value::Bool(flag) => Ok(f64::from(u8::from(*flag))),
         Value::Number(number) => Ok(number.as_f64().unwrap_or(f64::NAN)),
-        Value::String(text) => {
-            parse_float(text).ok_or_else(|| format!("could not convert string to float: {}", str_repr(text)))
-        }
-        other => Err(format!("float() argument must be a string or a real number, not '{}'", type_name(other))),
+        Value::String(text) => parse_float(text).ok_or_else(|| FloatError::NotANumber(text.clone())),
+        other => Err(FloatError::WrongType(type_name(other))),
     }
 }
 

@@ -6,6 +6,7 @@
 //! [`CriterionError`], for which the caller stores a failed rule enforcement. [`CompiledCriteria::explain`] tells people
 //! what each criterion decides.
 
+mod error;
 mod input;
 mod operators;
 mod pattern;
@@ -18,7 +19,8 @@ use std::borrow::Cow;
 use model::Object;
 use serde_json::Value;
 
-use crate::jsonpath::JsonPath;
+use crate::jsonpath::{JsonPath, PathError};
+pub use error::{MatchError, OperatorError};
 pub use input::MatchInput;
 use operators::Operator;
 pub use operators::names as operator_names;
@@ -29,9 +31,18 @@ use text_pattern::TextPattern;
 pub use text_pattern::wildcard_regex;
 
 /// Error for criteria that can't be stored; the text is the API's answer.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct CriteriaError(pub String);
+#[derive(Debug, thiserror::Error)]
+pub enum CriteriaError {
+    #[error("Operator not specified for field: {key}")]
+    MissingOperator { key: String },
+    #[error(
+        "For field: {key}, operator {operator} not in list of allowed operators: {}",
+        pycompat::to_repr(&Value::from_iter(operators::names()))
+    )]
+    UnknownOperator { key: String, operator: String },
+    #[error("For field: {key}, no pattern specified for operator {operator}")]
+    MissingPattern { key: String, operator: String },
+}
 
 /// The criteria of one rule.
 #[derive(Debug)]
@@ -57,8 +68,8 @@ pub struct CriterionVerdict {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CriterionError {
     Pattern { key: String, pattern: String, error: String },
-    Key { key: String, error: String },
-    Operator { error: String },
+    Key { key: String, error: PathError },
+    Operator { error: OperatorError },
 }
 
 impl CriterionError {
@@ -80,19 +91,13 @@ impl CriterionError {
     }
 }
 
-/// Error for an unknown operator, which occurs only if criteria were stored without validation. No rule is then enforced
-/// for the trigger instance.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("Unknown operator: {0}")]
-pub struct MatchError(pub String);
-
 /// One field, operator and pattern.
 #[derive(Debug)]
 struct Criterion {
     key: String,
-    path: Result<JsonPath, String>,
+    path: Result<JsonPath, PathError>,
     /// `None` if the criterion has no operator; it then never matches.
-    operator: Option<Result<Operator, String>>,
+    operator: Option<Result<Operator, MatchError>>,
     pattern: Pattern,
     /// Compiled pattern for operators that match regular expressions or wildcards, unless it is a template.
     text_pattern: Option<TextPattern>,
@@ -107,20 +112,13 @@ impl CompiledCriteria {
         for (key, criterion) in criteria {
             let given = |name: &str| criterion.get(name).filter(|value| !value.is_null());
             let Some(operator) = given("type") else {
-                return Err(CriteriaError(format!("Operator not specified for field: {key}")));
+                return Err(CriteriaError::MissingOperator { key: key.clone() });
             };
             if operator.as_str().and_then(operators::find).is_none() {
-                let allowed = pycompat::to_repr(&operators::names().collect::<Value>());
-                return Err(CriteriaError(format!(
-                    "For field: {key}, operator {} not in list of allowed operators: {allowed}",
-                    pycompat::to_str(operator)
-                )));
+                return Err(CriteriaError::UnknownOperator { key: key.clone(), operator: pycompat::to_str(operator) });
             }
             if given("pattern").is_none() {
-                return Err(CriteriaError(format!(
-                    "For field: {key}, no pattern specified for operator {}",
-                    pycompat::to_str(operator)
-                )));
+                return Err(CriteriaError::MissingPattern { key: key.clone(), operator: pycompat::to_str(operator) });
             }
         }
         Ok(Self::from_stored(criteria))
@@ -176,7 +174,7 @@ impl Criterion {
         let operator = criterion.get("type").filter(|given| !given.is_null());
         let operator = operator.map(|name| {
             let name = pycompat::to_str(name).to_lowercase();
-            operators::find(&name).ok_or(name)
+            operators::find(&name).ok_or(MatchError(name))
         });
         let pattern = criterion.get("pattern").unwrap_or(&Value::Null);
         let (pattern, search) = match operator {
@@ -193,7 +191,7 @@ impl Criterion {
             _ => None,
         };
         // A suffix from `#` on only distinguishes criteria for the same field.
-        let path = JsonPath::parse(key.split('#').next().unwrap_or_default()).map_err(|error| error.to_string());
+        let path = JsonPath::parse(key.split('#').next().unwrap_or_default());
         Self { key: key.to_owned(), path, operator, pattern, text_pattern, search }
     }
 
@@ -227,7 +225,7 @@ impl Criterion {
         };
         let found = input.find(path);
         let value = found.as_deref().unwrap_or(&Value::Null);
-        let operator = operator.as_ref().map_err(|name| MatchError(name.clone()))?;
+        let operator = operator.as_ref().map_err(MatchError::clone)?;
         let result = match (operator, &self.text_pattern, &self.search) {
             (_, Some(pattern), _) => pattern.matches(value),
             (_, _, Some(search)) => search.evaluate(value, input, failures),

@@ -8,7 +8,8 @@ use pycompat::dates::PartialDate;
 use pycompat::{compare_numbers, to_float, type_name};
 use serde_json::Value;
 
-use super::text_pattern::{OperatorResult, TextOperator};
+use super::error::{OperatorError, OperatorResult};
+use super::text_pattern::TextOperator;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Operator {
@@ -42,8 +43,8 @@ const OPERATORS: &[(&str, Operator)] = &[
     ("istartswith", Compare(|value, pattern, _| Ok(lower(value)?.starts_with(&lower(pattern)?)))),
     ("endswith", Compare(|value, pattern, _| affix("endswith", value, pattern, |text, end| text.ends_with(end)))),
     ("iendswith", Compare(|value, pattern, _| Ok(lower(value)?.ends_with(&lower(pattern)?)))),
-    ("lt lessthan", Compare(|value, pattern, _| Ok(order(value, pattern, "<")? == Some(Less)))),
-    ("gt greaterthan", Compare(|value, pattern, _| Ok(order(value, pattern, ">")? == Some(Greater)))),
+    ("lt lessthan", Compare(|value, pattern, _| Ok(order(value, pattern, '<')? == Some(Less)))),
+    ("gt greaterthan", Compare(|value, pattern, _| Ok(order(value, pattern, '>')? == Some(Greater)))),
     ("td_lt timediff_lt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? < to_float(pattern)?))),
     ("td_gt timediff_gt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? > to_float(pattern)?))),
     ("exists", CompareNullable(|value, _| !value.is_null())),
@@ -62,20 +63,19 @@ pub(super) fn find(name: &str) -> Option<Operator> {
     OPERATORS.iter().find(|(names, _)| names.split(' ').any(|known| known == name)).map(|(_, operator)| *operator)
 }
 
-fn no_method(value: &Value, method: &str) -> String {
-    format!("'{}' object has no attribute '{method}'", type_name(value))
+fn no_method(value: &Value, method: &'static str) -> OperatorError {
+    OperatorError::NoMethod { found: type_name(value), method }
 }
 
-fn lower(value: &Value) -> Result<String, String> {
+fn lower(value: &Value) -> Result<String, OperatorError> {
     value.as_str().map(str::to_lowercase).ok_or_else(|| no_method(value, "lower"))
 }
 
 /// Calls `startswith` or `endswith`.
-fn affix(method: &str, value: &Value, pattern: &Value, has_affix: fn(&str, &str) -> bool) -> OperatorResult {
+fn affix(method: &'static str, value: &Value, pattern: &Value, has_affix: fn(&str, &str) -> bool) -> OperatorResult {
     let text = value.as_str().ok_or_else(|| no_method(value, method))?;
-    let pattern = pattern
-        .as_str()
-        .ok_or_else(|| format!("{method} first arg must be str or a tuple of str, not {}", type_name(pattern)))?;
+    let pattern =
+        pattern.as_str().ok_or_else(|| OperatorError::AffixNotAString { method, found: type_name(pattern) })?;
     Ok(has_affix(text, pattern))
 }
 
@@ -103,7 +103,7 @@ fn equal(a: &Value, b: &Value) -> bool {
 }
 
 /// Python's `<` and `>`: numbers, texts, lists by their first difference.
-fn order(a: &Value, b: &Value, sign: &str) -> Result<Option<Ordering>, String> {
+fn order(a: &Value, b: &Value, sign: char) -> Result<Option<Ordering>, OperatorError> {
     if let (Some(a), Some(b)) = (numeric(a), numeric(b)) {
         return Ok(compare_numbers(&a, &b));
     }
@@ -113,7 +113,7 @@ fn order(a: &Value, b: &Value, sign: &str) -> Result<Option<Ordering>, String> {
             Some((a, b)) => order(a, b, sign),
             None => Ok(Some(a.len().cmp(&b.len()))),
         },
-        _ => Err(format!("'{sign}' not supported between instances of '{}' and '{}'", type_name(a), type_name(b))),
+        _ => Err(OperatorError::Unordered { sign, left: type_name(a), right: type_name(b) }),
     }
 }
 
@@ -121,30 +121,26 @@ fn order(a: &Value, b: &Value, sign: &str) -> Result<Option<Ordering>, String> {
 fn is_in(element: &Value, container: &Value) -> OperatorResult {
     match (container, element) {
         (Value::String(text), Value::String(part)) => Ok(text.contains(part)),
-        (Value::String(_), other) => {
-            Err(format!("'in <string>' requires string as left operand, not {}", type_name(other)))
-        }
+        (Value::String(_), other) => Err(OperatorError::SubstringNotAString(type_name(other))),
         (Value::Array(items), _) => Ok(items.iter().any(|item| equal(item, element))),
         (Value::Object(fields), Value::String(name)) => Ok(fields.contains_key(name)),
-        (Value::Object(_), Value::Array(_) | Value::Object(_)) => {
-            Err(format!("unhashable type: '{}'", type_name(element)))
-        }
+        (Value::Object(_), Value::Array(_) | Value::Object(_)) => Err(OperatorError::Unhashable(type_name(element))),
         (Value::Object(_), _) => Ok(false),
-        (other, _) => Err(format!("argument of type '{}' is not iterable", type_name(other))),
+        (other, _) => Err(OperatorError::NotAContainer(type_name(other))),
     }
 }
 
-fn seconds_since(value: &Value, now: Timestamp) -> Result<f64, String> {
+fn seconds_since(value: &Value, now: Timestamp) -> Result<f64, OperatorError> {
     let text = match value {
         Value::String(text) => text,
-        Value::Null => return Err("None".to_owned()),
-        other => return Err(format!("Parser must be a string or character stream, not {}", type_name(other))),
+        Value::Null => return Err(OperatorError::MissingDate),
+        other => return Err(OperatorError::DateNotAString(type_name(other))),
     };
     let instant = || {
         let date = PartialDate::parse(text)?;
         let local = date.local(now.to_datetime().date_naive())?;
         local.checked_sub_offset(date.offset.unwrap_or(Utc.fix()))
     };
-    let then = instant().ok_or_else(|| format!("Unknown string format: {text}"))?;
+    let then = instant().ok_or_else(|| OperatorError::InvalidDate(text.clone()))?;
     Ok((now.as_micros() - then.and_utc().timestamp_micros()) as f64 / 1e6)
 }

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
+use super::error::{OperatorError, OperatorResult};
 use super::input::MatchInput;
-use super::text_pattern::OperatorResult;
 use super::{Criterion, CriterionError};
 
 /// Maximum nesting depth of searches.
@@ -23,8 +23,8 @@ struct Condition {
 
 #[derive(Debug)]
 pub(super) struct Search {
-    condition: Result<Condition, String>,
-    children: Result<Vec<Criterion>, String>,
+    condition: Result<Condition, OperatorError>,
+    children: Result<Vec<Criterion>, OperatorError>,
 }
 
 impl Search {
@@ -34,15 +34,14 @@ impl Search {
             Some("any") => Ok(Condition { all_elements: false, all_criteria: true }),
             Some("all2any") => Ok(Condition { all_elements: true, all_criteria: false }),
             Some("any2any") => Ok(Condition { all_elements: false, all_criteria: false }),
-            _ => Err(format!(
-                "The search condition {} is not recognized, must be one of: all, any, all2any, any2any",
-                condition.map_or_else(|| "None".to_owned(), pycompat::to_repr)
+            _ => Err(OperatorError::UnknownSearchCondition(
+                condition.map_or_else(|| "None".to_owned(), pycompat::to_repr),
             )),
         };
         let children = match pattern {
             Value::Object(children) if depth < MAX_DEPTH => Ok(Criterion::all(children, depth + 1)),
-            Value::Object(_) => Err(format!("searches are nested deeper than {MAX_DEPTH} levels")),
-            other => Err(format!("'{}' object has no attribute 'items'", pycompat::type_name(other))),
+            Value::Object(_) => Err(OperatorError::SearchTooDeep { limit: MAX_DEPTH }),
+            other => Err(OperatorError::NoMethod { found: pycompat::type_name(other), method: "items" }),
         };
         Self { condition, children }
     }
@@ -62,16 +61,16 @@ impl Search {
             Value::Array(items) => &mut items.iter().map(Cow::Borrowed),
             Value::Object(_) => &mut std::iter::once(Cow::Borrowed(value)),
             Value::String(text) => &mut text.chars().map(|c| Cow::Owned(c.to_string().into())),
-            other => return Err(format!("'{}' object is not iterable", pycompat::type_name(other))),
+            other => return Err(OperatorError::NotSearchable(pycompat::type_name(other))),
         };
         let (mut all, mut any) = (true, false);
         for element in elements {
-            budget::check_time().map_err(|limit| limit.to_string())?;
+            budget::check_time()?;
             let inner = MatchInput::with_variable("item", &element, input.keys, input.now);
             let (mut every, mut some) = (true, false);
             // No early exit: each child may record a failure for each element.
             for child in children {
-                let matched = child.evaluate(&inner, failures).map_err(|error| error.to_string())?;
+                let matched = child.evaluate(&inner, failures)?;
                 every &= matched;
                 some |= matched;
             }

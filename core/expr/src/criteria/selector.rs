@@ -95,7 +95,7 @@ impl Selector {
             if cancel_when == criteria {
                 return Err(("cancel_when", "it is the same as criteria, so the rule could never fire".to_owned()));
             }
-            CompiledCriteria::compile(cancel_when).map_err(|error| ("cancel_when", error.0))?;
+            CompiledCriteria::compile(cancel_when).map_err(|error| ("cancel_when", error.to_string()))?;
         }
         let is_known = |path: &str| starts_at(path, "trigger") || flow.for_each.is_some() && starts_at(path, "item");
         for (field, criteria) in [("criteria", Some(criteria)), ("cancel_when", flow.cancel_when.as_ref())] {

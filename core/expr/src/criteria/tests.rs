@@ -175,7 +175,9 @@ fn failure_texts() {
 
 #[test]
 fn validation() {
-    let check = |criteria: Value| CompiledCriteria::compile(criteria.as_object().unwrap()).map(|_| ()).map_err(|e| e.0);
+    let check = |criteria: Value| {
+        CompiledCriteria::compile(criteria.as_object().unwrap()).map(|_| ()).map_err(|e| e.to_string())
+    };
     assert_eq!(check(json!({"anything at all": {"type": "exists", "pattern": true}})), Ok(()));
     assert_eq!(check(json!({"k": {"pattern": 1}})), Err("Operator not specified for field: k".to_owned()));
     assert_eq!(

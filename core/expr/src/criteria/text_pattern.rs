@@ -4,8 +4,7 @@ use pycompat::regex::{Flags, LazyRegex};
 use pycompat::type_name;
 use serde_json::Value;
 
-/// Result of an operator, or the message of the error that Python raises.
-pub(super) type OperatorResult = Result<bool, String>;
+use super::error::{OperatorError, OperatorResult};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum TextOperator {
@@ -36,7 +35,7 @@ impl TextPattern {
     }
 
     pub(super) fn matches(&self, value: &Value) -> OperatorResult {
-        let not_a_path = |found: &str| Err(format!("expected str, bytes or os.PathLike object, not {found}"));
+        let not_a_path = |found: &'static str| Err(OperatorError::WildcardOperandNotAString(found));
         let found = match (&self.regex, value) {
             // A pattern of null never matches.
             (Err("NoneType"), _) => return Ok(false),
@@ -48,14 +47,14 @@ impl TextPattern {
                 return not_a_path(pattern);
             }
             (_, other) if self.operator == TextOperator::MatchWildcard => return not_a_path(type_name(other)),
-            (Err(_), _) => return Err("first argument must be string or compiled pattern".to_owned()),
+            (Err(_), _) => return Err(OperatorError::RegexNotAString),
             // As in Python, an invalid pattern is reported before a value of the wrong type.
             (Ok(regex), other) => match regex.compile() {
-                Ok(_) => return Err(format!("expected string or bytes-like object, got '{}'", type_name(other))),
+                Ok(_) => return Err(OperatorError::ValueNotAString(type_name(other))),
                 Err(error) => Err(error),
             },
         };
-        found.map_err(|error| error.to_string())
+        Ok(found?)
     }
 }
 

@@ -1,13 +1,30 @@
 //! Casts rendered values to the type that their schema names.
 
-use pycompat::{literal, parse_int, to_float};
+use pycompat::literal::{self, LiteralError};
+use pycompat::{FloatError, parse_int, to_float};
 use serde_json::{Number, Value};
 
 use crate::filters::MAGIC_NONE;
 
-/// Casts `value` to the schema type `kind`. Null values and unknown types are left unchanged. Errors are worded as in
-/// StackStorm.
-pub fn cast(value: Value, kind: Option<&str>) -> Result<Value, String> {
+/// Reason why a value doesn't fit a type, worded as in StackStorm. The message may quote the value.
+#[derive(Debug, PartialEq, thiserror::Error)]
+pub enum CastError {
+    #[error("Value \"{}\" must either be a string or None. Got \"{}\".", pycompat::to_str(.0), pycompat::type_name(.0))]
+    NotAString(Value),
+    #[error("invalid literal for int() with base 10: {}", pycompat::to_repr(.0))]
+    InvalidInteger(Value),
+    #[error("int too large to convert")]
+    IntegerTooLarge,
+    #[error("int() argument must be a string, a bytes-like object or a real number, not '{0}'")]
+    WrongTypeForInteger(&'static str),
+    #[error(transparent)]
+    Float(#[from] FloatError),
+    #[error(transparent)]
+    Literal(#[from] LiteralError),
+}
+
+/// Casts `value` to the schema type `kind`. Null values and unknown types are left unchanged.
+pub fn cast(value: Value, kind: Option<&str>) -> Result<Value, CastError> {
     if value.is_null() {
         return Ok(value);
     }
@@ -16,16 +33,12 @@ pub fn cast(value: Value, kind: Option<&str>) -> Result<Value, String> {
         _ => value,
     };
     match (kind, value) {
-        (Some("array" | "object"), Value::String(text)) => literal::parse_any(&text),
-        (Some("boolean"), Value::String(text)) => literal::parse(&capitalized(&text)),
+        (Some("array" | "object"), Value::String(text)) => Ok(literal::parse_any(&text)?),
+        (Some("boolean"), Value::String(text)) => Ok(literal::parse(&capitalized(&text))?),
         (Some("integer"), value) => integer(&value),
         // JSON has no infinity and no NaN; such a value stays as it was.
         (Some("number"), value) => Ok(Number::from_f64(to_float(&value)?).map_or(value, Value::Number)),
-        (Some("string"), value) if !value.is_null() && !value.is_string() => Err(format!(
-            "Value \"{}\" must either be a string or None. Got \"{}\".",
-            pycompat::to_str(&value),
-            pycompat::type_name(&value)
-        )),
+        (Some("string"), value) if !value.is_null() && !value.is_string() => Err(CastError::NotAString(value)),
         (_, value) => Ok(value),
     }
 }
@@ -37,7 +50,7 @@ fn capitalized(text: &str) -> String {
         .map_or_else(String::new, |first| first.to_uppercase().chain(chars.as_str().to_lowercase().chars()).collect())
 }
 
-fn integer(value: &Value) -> Result<Value, String> {
+fn integer(value: &Value) -> Result<Value, CastError> {
     match value {
         Value::Bool(flag) => Ok(i64::from(*flag).into()),
         Value::Number(number) if number.is_f64() => {
@@ -48,13 +61,10 @@ fn integer(value: &Value) -> Result<Value, String> {
         Value::String(text) => match parse_int(text, 10) {
             Some(integer) => match i64::try_from(integer) {
                 Ok(integer) => Ok(integer.into()),
-                Err(_) => u64::try_from(integer).map(Value::from).map_err(|_| "int too large to convert".to_owned()),
+                Err(_) => u64::try_from(integer).map(Value::from).map_err(|_| CastError::IntegerTooLarge),
             },
-            None => Err(format!("invalid literal for int() with base 10: {}", pycompat::to_repr(value))),
+            None => Err(CastError::InvalidInteger(value.clone())),
         },
-        other => Err(format!(
-            "int() argument must be a string, a bytes-like object or a real number, not '{}'",
-            pycompat::type_name(other)
-        )),
+        other => Err(CastError::WrongTypeForInteger(pycompat::type_name(other))),
     }
 }

@@ -17,7 +17,7 @@ use crate::jinja::engine::compile;
 use graph::{Graph, is_immutable};
 
 pub use crate::error::ParamError;
-pub use cast::cast;
+pub use cast::{CastError, cast};
 pub use graph::has_template;
 
 /// Parameters of an execution, split for the runner as in StackStorm.
