@@ -1,6 +1,6 @@
 //! Rendering of templates, with datastore keys that are fetched as needed.
 
-use expr::{Context, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
+use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
 use model::{Object, Scope};
 use parking_lot::Mutex;
 
@@ -26,9 +26,9 @@ impl KeySource for Fetched<'_> {
         self.keys.get(request)
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
-        let crypto = self.crypto.ok_or("no crypto key is configured")?;
-        let text = crypto.decrypt(ciphertext).map_err(|error| error.to_string())?;
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
+        let crypto = self.crypto.ok_or(DecryptError::NoKey)?;
+        let text = crypto.decrypt(ciphertext)?;
         self.decrypted.lock().add(&text);
         Ok(text)
     }

@@ -29,11 +29,27 @@ pub enum KeyLookup {
     Unknown,
 }
 
+/// Reason why a [`KeySource`] doesn't decrypt a secret.
+#[derive(Debug, thiserror::Error)]
+pub enum DecryptError {
+    #[error("no crypto key is configured")]
+    NoKey,
+    /// The ciphertext is malformed, or belongs to another key. The reason is the cipher's.
+    #[error("{reason}")]
+    InvalidCiphertext { reason: String },
+    #[error("secrets are decrypted on the server only")]
+    NotOnServer,
+    #[error("only administrators may decrypt a value that the template hasn't read from a secret key")]
+    NotViewed,
+    #[error("the datastore may have changed since the workflow ran")]
+    PastWorkflow,
+}
+
 /// Source of datastore values that were fetched before rendering.
 pub trait KeySource: Debug + Send + Sync {
     fn get(&self, request: &KeyRequest) -> KeyLookup;
     /// Decrypts a secret for the `decrypt_kv` filter.
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String>;
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError>;
     /// Returns the time of a simulated datastore, which expressions then read instead of the system's clock.
     fn simulated_time(&self) -> Option<Timestamp> {
         None
@@ -67,8 +83,8 @@ impl KeySource for FetchedKeys {
         })
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("secrets are decrypted on the server only".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NotOnServer)
     }
 }
 
@@ -101,12 +117,12 @@ impl KeySource for ViewedSecrets<'_> {
         found
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
         if self.viewed.lock().contains(ciphertext) {
             return self.keys.decrypt(ciphertext);
         }
         self.has_rejected.store(true, Ordering::Relaxed);
-        Err("only administrators may decrypt a value that the template hasn't read from a secret key".to_owned())
+        Err(DecryptError::NotViewed)
     }
 }
 
@@ -118,7 +134,7 @@ impl KeySource for EmptyKeySource {
         KeyLookup::Absent
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("no crypto key is configured".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }

@@ -23,5 +23,5 @@ mod yaql;
 
 pub use error::RenderError;
 pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_text, template_names};
-pub use keys::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
+pub use keys::{DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
 pub use pycompat::TextCache;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use expr::workflow::{CurrentTask, EvalError, NoTasks, Scope, evaluate};
-use expr::{Context, EmptyKeySource, KeyLookup, KeyRequest, KeySource, RenderError, render, render_text};
+use expr::{Context, DecryptError, EmptyKeySource, KeyLookup, KeyRequest, KeySource, RenderError, render, render_text};
 use serde_json::json;
 
 /// Datastore in which the value of each key is its name.
@@ -15,8 +15,8 @@ impl KeySource for Names {
         KeyLookup::Value { value: request.name.clone(), secret: false }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("no secrets".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

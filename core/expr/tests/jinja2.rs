@@ -2,7 +2,7 @@
 //! The templates were written for this test.
 
 use expr::workflow::{NoTasks, Scope, evaluate, evaluate_list};
-use expr::{Context, EmptyKeySource, KeyLookup, KeyRequest, KeySource, RenderError, render_text};
+use expr::{Context, DecryptError, EmptyKeySource, KeyLookup, KeyRequest, KeySource, RenderError, render_text};
 use serde_json::{Value, json};
 
 const CASES: &str = include_str!("../testdata/jinja2.json");
@@ -63,8 +63,8 @@ impl KeySource for OneKey {
         }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("no secrets".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 
@@ -89,8 +89,8 @@ impl KeySource for Chain {
         }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("no secret".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

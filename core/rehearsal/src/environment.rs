@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::test_files::TestDatastore;
-use expr::{KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Object, Scope, Timestamp};
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -87,7 +87,7 @@ impl KeySource for TestKeys<'_> {
     }
 
     /// The secrets of a test are plaintext.
-    fn decrypt(&self, ciphertext: &str) -> Result<String> {
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
         Ok(ciphertext.to_owned())
     }
 }

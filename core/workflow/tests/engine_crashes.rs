@@ -12,7 +12,7 @@ use crate::support::contract::{Factory as _, id};
 use crate::support::open;
 use crate::support::postgres::Schema;
 use async_trait::async_trait;
-use expr::KeyRequest;
+use expr::{DecryptError, KeyRequest};
 use model::{Clock as _, Id, Object, SystemClock};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -108,8 +108,8 @@ impl WorkflowHost for Files {
         Ok(DatastoreValues::new())
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("nothing is encrypted".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use expr::DecryptError;
 use model::Id;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -60,8 +61,8 @@ impl WorkflowHost for Recorder {
         Err(HostError("there is no datastore".to_owned()))
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("nothing is encrypted".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

@@ -17,7 +17,7 @@ use domain::external_secrets::check_rerun;
 use domain::masking::SecretTexts;
 use domain::pools::PoolRequest;
 use domain::{DomainError, Services, execution_view, rendering};
-use expr::{KeyLookup, KeyRequest};
+use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::UntrustedText;
 use model::{Execution, ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
@@ -448,9 +448,9 @@ impl WorkflowHost for NodeHost {
         }
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
-        let crypto = self.services.crypto.as_ref().ok_or("no crypto key is configured")?;
-        crypto.decrypt(ciphertext).map_err(|error| error.to_string())
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
+        let crypto = self.services.crypto.as_ref().ok_or(DecryptError::NoKey)?;
+        Ok(crypto.decrypt(ciphertext)?)
     }
 
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError> {

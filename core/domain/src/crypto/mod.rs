@@ -7,6 +7,7 @@ mod symmetric_key;
 
 use std::sync::Arc;
 
+use expr::DecryptError;
 use parking_lot::RwLock;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -17,6 +18,12 @@ use symmetric_key::SymmetricKey;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct CryptoError(pub String);
+
+impl From<CryptoError> for DecryptError {
+    fn from(error: CryptoError) -> Self {
+        Self::InvalidCiphertext { reason: error.0 }
+    }
+}
 
 fn error(text: &str) -> CryptoError {
     CryptoError(text.to_owned())

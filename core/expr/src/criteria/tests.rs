@@ -5,7 +5,7 @@ use model::Timestamp;
 use serde_json::json;
 
 use super::*;
-use crate::keys::{EmptyKeySource, KeyLookup, KeyRequest, KeySource};
+use crate::keys::{DecryptError, EmptyKeySource, KeyLookup, KeyRequest, KeySource};
 
 /// Operators, patterns, payload values and results, recorded from StackStorm.
 const OPERATORS: &str = include_str!("../../testdata/operators.json");
@@ -91,8 +91,8 @@ impl KeySource for Keys {
         }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("no".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

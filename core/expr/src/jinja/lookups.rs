@@ -33,7 +33,7 @@ impl Lookup {
     pub(crate) fn in_datastore(&self, keys: &dyn KeySource) -> Answer {
         let plaintext = |secret: &str| {
             let plaintext = keys.decrypt(secret);
-            plaintext.map(Value::String).map_err(|reason| RawEvalError::new("ValueError", reason))
+            plaintext.map(Value::String).map_err(|error| RawEvalError::new("ValueError", error.to_string()))
         };
         match self {
             Self::Key { request, decrypt } => match keys.get(request) {

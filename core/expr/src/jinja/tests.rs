@@ -7,7 +7,7 @@ use serde_json::json;
 use super::engine::BASE;
 use super::limits::{DEADLINE, begin_rendering};
 use super::*;
-use crate::keys::{EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest};
+use crate::keys::{DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest};
 
 #[derive(Debug, Default)]
 struct Table(HashMap<String, String>);
@@ -20,8 +20,11 @@ impl KeySource for Table {
         }
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
-        ciphertext.strip_prefix("enc:").map(str::to_owned).ok_or_else(|| "bad HMAC".to_owned())
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
+        ciphertext
+            .strip_prefix("enc:")
+            .map(str::to_owned)
+            .ok_or_else(|| DecryptError::InvalidCiphertext { reason: "bad HMAC".to_owned() })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, evaluate, validate, variables};
-use expr::{KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use serde_json::{Map, Value, json};
 
 /// Datastore of a recorded case. A secret is an object with its plaintext.
@@ -24,9 +24,9 @@ impl KeySource for Keys {
         }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
         let secret = self.0.values().find_map(|value| value.get("__encrypted")?.as_str());
-        secret.map(str::to_owned).ok_or_else(|| "no secret".to_owned())
+        secret.map(str::to_owned).ok_or(DecryptError::NoKey)
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
-use expr::{FetchedKeys, KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource};
 use futures::future::BoxFuture;
 use model::resource::Object;
 use model::{GuardOutcome, Id, Timestamp};
@@ -46,7 +46,7 @@ pub trait WorkflowHost: Send + Sync + Debug {
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError>;
 
     /// Decrypts a secret value of the datastore.
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String>;
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError>;
 
     /// Runs `future`, unless it has crashed nodes before. `work` identifies it in every attempt, and it has been waiting
     /// `since` that time.
@@ -116,7 +116,7 @@ impl KeySource for StepKeys<'_> {
         self.keys.get(request)
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
         self.host.decrypt(ciphertext)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use expr::{KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::Scope;
 use model::resource::Object;
 use serde_json::Value;
@@ -33,7 +33,7 @@ impl KeySource for Datastore {
         self.0.get(request).cloned().unwrap_or(KeyLookup::Absent)
     }
 
-    fn decrypt(&self, ciphertext: &str) -> Result<String, String> {
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
         Ok(ciphertext.to_owned())
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use expr::{KeyLookup, KeyRequest};
+use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::{Clock, GuardOutcome, Id, Object, SystemClock, Timestamp};
 use parking_lot::Mutex;
@@ -100,8 +100,8 @@ impl WorkflowHost for World {
         Ok(GuardOutcome::Done(()))
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("nothing is encrypted".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

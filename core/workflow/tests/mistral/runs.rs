@@ -4,7 +4,7 @@ use std::collections::{HashMap, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use expr::{KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Id, Object, Timestamp};
 use serde_json::{Value, json};
 use workflow::engine::message::MessageBody;
@@ -27,8 +27,8 @@ impl KeySource for Datastore {
         KeyLookup::Value { value: request.name.clone(), secret: false }
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err("nothing is encrypted".to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::NoKey)
     }
 }
 

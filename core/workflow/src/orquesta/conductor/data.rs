@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
-use expr::{KeyLookup, KeyRequest, KeySource};
+use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::resource::Object;
 use serde_json::{Value, json};
 
@@ -161,15 +161,13 @@ impl Tasks for Conductor {
 #[derive(Debug)]
 struct PastKeys;
 
-const CHANGED: &str = "the datastore may have changed since the workflow ran";
-
 impl KeySource for PastKeys {
     fn get(&self, _: &KeyRequest) -> KeyLookup {
-        KeyLookup::Refused(CHANGED.to_owned())
+        KeyLookup::Refused(DecryptError::PastWorkflow.to_string())
     }
 
-    fn decrypt(&self, _: &str) -> Result<String, String> {
-        Err(CHANGED.to_owned())
+    fn decrypt(&self, _: &str) -> Result<String, DecryptError> {
+        Err(DecryptError::PastWorkflow)
     }
 }
 
