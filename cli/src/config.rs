@@ -166,9 +166,11 @@ impl Settings {
 
 fn read(path: &Path, named: bool) -> Result<Ini> {
     match std::fs::read(path) {
-        Ok(bytes) => model::text::decode(bytes)
-            .and_then(|text| Ini::parse(&text))
-            .map_err(|error| Error::failed(format!("{}: {error}", path.display()))),
+        Ok(bytes) => {
+            let invalid = |error: &dyn std::error::Error| Error::failed(format!("{}: {error}", path.display()));
+            let text = model::text::decode(bytes).map_err(|error| invalid(&error))?;
+            Ini::parse(&text).map_err(|error| invalid(&error))
+        }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound && !named => Ok(Ini::default()),
         Err(error) => Err(Error::failed(format!("cannot read config file \"{}\": {error}", path.display()))),
     }

@@ -116,7 +116,7 @@ pub fn load_file(path: &str) -> Result<Value> {
         _ => Error::failed(format!("File \"{}\" can't be read: {error}", absolute.display())),
     })?;
     let wrong = |error: String| Error::failed(format!("{path}: {error}"));
-    let text = model::text::decode(bytes).map_err(wrong)?;
+    let text = model::text::decode(bytes).map_err(|error| wrong(error.to_string()))?;
     let extension = file.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
     match extension.as_str() {
         "json" => serde_json::from_str(&text).map_err(|error| wrong(error.to_string())),

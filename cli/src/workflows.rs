@@ -62,5 +62,5 @@ fn read(path: &str) -> Result<String> {
         std::io::ErrorKind::NotFound => Error::failed(format!("File \"{path}\" does not exist on local system.")),
         _ => unreadable(error.to_string()),
     })?;
-    model::text::decode(bytes).map_err(unreadable)
+    model::text::decode(bytes).map_err(|error| unreadable(error.to_string()))
 }

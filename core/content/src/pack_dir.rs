@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use domain::{DomainError, Result};
 use model::Object;
-use pycompat::yaml;
+use model::text::EncodingError;
+use pycompat::yaml::{self, YamlError};
 use serde_json::Value;
 use walkdir::{DirEntry, WalkDir};
 
@@ -103,33 +104,51 @@ impl PackDir {
     }
 }
 
-/// Reads a YAML file. The error doesn't name the file.
-pub fn read_yaml(path: &Path) -> Result<Value, String> {
-    yaml::load(&read_text(path)?).map_err(|error| error.to_string())
+/// Reason why a file can't be read. The message doesn't name the file.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error("the file has {size} bytes, more than the limit of {MAX_FILE_SIZE}: split it up")]
+    TooLarge { size: u64 },
+    #[error(transparent)]
+    Encoding(#[from] EncodingError),
+    #[error(transparent)]
+    Yaml(#[from] YamlError),
+    #[error("the file is empty")]
+    Empty,
+    /// `hint` names an invisible character in the file, or is empty.
+    #[error("the file contains {found}, not a mapping{hint}")]
+    NotAMapping { found: &'static str, hint: String },
 }
 
-pub(crate) fn read_text(path: &Path) -> Result<String, String> {
-    let size = path.metadata().map_err(|error| error.to_string())?.len();
+/// Reads a YAML file.
+pub fn read_yaml(path: &Path) -> Result<Value, ReadError> {
+    Ok(yaml::load(&read_text(path)?)?)
+}
+
+pub(crate) fn read_text(path: &Path) -> Result<String, ReadError> {
+    let size = path.metadata()?.len();
     if size > MAX_FILE_SIZE {
-        return Err(format!("the file has {size} bytes, more than the limit of {MAX_FILE_SIZE}: split it up"));
+        return Err(ReadError::TooLarge { size });
     }
-    model::text::decode(std::fs::read(path).map_err(|error| error.to_string())?)
+    Ok(model::text::decode(std::fs::read(path)?)?)
 }
 
 /// Like [`read_yaml`], for files that hold a mapping.
-pub fn read_object(path: &Path) -> Result<Object, String> {
+pub fn read_object(path: &Path) -> Result<Object, ReadError> {
     Ok(read_metadata(path)?.0)
 }
 
 /// Like [`read_object`], but also returns the first duplicate key, if any. The last value of such a key counts.
-pub fn read_metadata(path: &Path) -> Result<(Object, Option<String>), String> {
-    let (value, duplicate) = yaml::load_with_duplicate(&read_text(path)?).map_err(|error| error.to_string())?;
+pub fn read_metadata(path: &Path) -> Result<(Object, Option<String>), ReadError> {
+    let (value, duplicate) = yaml::load_with_duplicate(&read_text(path)?)?;
     match value {
         Value::Object(object) => Ok((object, duplicate.map(|error| error.to_string()))),
-        Value::Null => Err("the file is empty".to_owned()),
+        Value::Null => Err(ReadError::Empty),
         other => {
             let hint = pycompat::invisible::in_value(&other).map(|hint| format!(" ({hint})")).unwrap_or_default();
-            Err(format!("the file contains {}, not a mapping{hint}", kind_of(&other)))
+            Err(ReadError::NotAMapping { found: kind_of(&other), hint })
         }
     }
 }

@@ -17,8 +17,9 @@ use crate::checks;
 use crate::kind::Kind;
 use crate::overrides::Overrides;
 use crate::pack_dir::PackDir;
+use crate::pack_dir::ReadError;
 use crate::pack_resource::{PackResource, ResourceKey};
-use crate::read::{Metadata, PackFiles, read};
+use crate::read::{Metadata, MetadataError, PackFiles, read};
 use crate::register::runner_types;
 use crate::upsert::{Upsert, upsert};
 
@@ -204,7 +205,7 @@ impl<'a> PackRegistration<'a> {
     }
 
     pub fn pack(&self) -> Result<Pack> {
-        let manifest = self.files.manifest.content.clone().map_err(DomainError::Invalid)?;
+        let manifest = self.files.manifest.fields()?.clone();
         let pack = checks::pack(&manifest, &self.files.dir, self.listing.clone(), self.services.now());
         pack.map_err(|error| match self.files.manifest.explain(error) {
             DomainError::Invalid(text) | DomainError::InvalidField { text, .. } => {
@@ -227,7 +228,7 @@ impl<'a> PackRegistration<'a> {
         let invalid = |error: &dyn std::fmt::Display| DomainError::Invalid(format!("{path}: {error}"));
         let schema = match &file.content {
             Ok(schema) => schema,
-            Err(error) if error == "the file is empty" => {
+            Err(MetadataError::Unreadable(ReadError::Empty)) => {
                 return Err(DomainError::Invalid(format!("Config schema \"{path}\" is empty and invalid.")));
             }
             Err(error) => return Err(invalid(error)),
@@ -240,7 +241,7 @@ impl<'a> PackRegistration<'a> {
 
     /// Returns the resources that a file defines. Those of a sensor's file end with the sensor.
     pub fn define(&self, kind: Kind, file: &Metadata) -> Result<Vec<PackResource>> {
-        let mut content = file.content.clone().map_err(DomainError::Invalid)?;
+        let mut content = file.fields()?.clone();
         let (pack, now) = (self.name(), self.services.now());
         self.complete(&mut content, &file.path, kind)?;
         if kind != Kind::Trigger
@@ -271,7 +272,7 @@ impl<'a> PackRegistration<'a> {
 
     async fn file(&self, kind: Kind, file: &Metadata, dry: bool) -> Result<()> {
         if kind == Kind::Config {
-            return self.config(file, &file.content.clone().map_err(DomainError::Invalid)?).await;
+            return self.config(file, file.fields()?).await;
         }
         let (services, resources) = (self.services, self.define(kind, file)?);
         let Some(main) = resources.last() else { return Ok(()) };

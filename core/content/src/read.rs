@@ -9,24 +9,44 @@ use model::Object;
 
 use crate::install::error::blocking;
 use crate::kind::Kind;
-use crate::pack_dir::{PackDir, read_metadata, read_text};
+use crate::pack_dir::{PackDir, ReadError, read_metadata, read_text};
+
+/// Reason why a metadata file has no content.
+#[derive(Debug, thiserror::Error)]
+pub enum MetadataError {
+    #[error(transparent)]
+    Unreadable(#[from] ReadError),
+    #[error("the file is a link that points outside the pack")]
+    OutsidePack,
+    #[error("Pack \"{pack}\" is missing pack.yaml file")]
+    MissingManifest { pack: String },
+    #[error("Pack \"{pack}\" metadata file is empty")]
+    EmptyManifest { pack: String },
+    #[error("pack.yaml: {0}")]
+    UnreadableManifest(ReadError),
+}
 
 #[derive(Debug)]
 pub struct Metadata {
     /// Relative to the pack.
     pub path: String,
     /// Content of the file, or the reason why it can't be read.
-    pub content: Result<Object, String>,
+    pub content: Result<Object, MetadataError>,
     /// Message with the first duplicate key and its position.
     pub duplicate: Option<String>,
 }
 
 impl Metadata {
-    fn new(path: String, read: Result<(Object, Option<String>), String>) -> Self {
+    fn new(path: String, read: Result<(Object, Option<String>), MetadataError>) -> Self {
         match read {
             Ok((content, duplicate)) => Self { path, content: Ok(content), duplicate },
             Err(error) => Self { path, content: Err(error), duplicate: None },
         }
+    }
+
+    /// Returns the content. A file that can't be read is invalid input.
+    pub fn fields(&self) -> Result<&Object> {
+        self.content.as_ref().map_err(DomainError::invalid)
     }
 
     /// Adds an invisible character in a key to an error about the file's content, which it has probably caused.
@@ -74,7 +94,7 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
         if let Err(error) = std::fs::read_dir(dir.path.join(kind.plural()).join("."))
             && !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
         {
-            return vec![Metadata::new(kind.plural().to_owned(), Err(error.to_string()))];
+            return vec![Metadata::new(kind.plural().to_owned(), Err(ReadError::Io(error).into()))];
         }
         let paths = match only {
             Some(only) => {
@@ -92,14 +112,16 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
     let mut manifests = std::iter::once(dir.path.clone()).chain(others).map(|pack| pack.join("pack.yaml"));
     let manifest = manifests.find(|file| file.is_file());
     let manifest = if let Some(manifest) = manifest {
-        read_metadata(&manifest).map_err(|error| match error.as_str() {
-            "the file is empty" => format!("Pack \"{}\" metadata file is empty", dir.name),
-            _ => format!("pack.yaml: {error}"),
+        read_metadata(&manifest).map_err(|error| match error {
+            ReadError::Empty => MetadataError::EmptyManifest { pack: dir.name.clone() },
+            error => MetadataError::UnreadableManifest(error),
         })
     } else {
-        Err(format!("Pack \"{}\" is missing pack.yaml file", dir.name))
+        Err(MetadataError::MissingManifest { pack: dir.name.clone() })
     };
-    let optional = |path: PathBuf, shown: String| path.is_file().then(|| Metadata::new(shown, read_metadata(&path)));
+    let optional = |path: PathBuf, shown: String| {
+        path.is_file().then(|| Metadata::new(shown, read_metadata(&path).map_err(MetadataError::Unreadable)))
+    };
     let config = crate::pack_dir::config_file(base_path, &dir.name);
     PackFiles {
         manifest: Metadata::new("pack.yaml".to_owned(), manifest),
@@ -111,12 +133,12 @@ fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Op
 }
 
 /// Reads a metadata file. Packs aren't trusted, so a link that leaves the pack is an error.
-fn inside(dir: &PackDir, path: &Path) -> Result<(Object, Option<String>), String> {
+fn inside(dir: &PackDir, path: &Path) -> Result<(Object, Option<String>), MetadataError> {
     let (root, real) = (dir.path.canonicalize(), path.canonicalize());
     match (root, real) {
-        (Ok(root), Ok(real)) if real.starts_with(&root) => read_metadata(path),
-        (Ok(_), Ok(_)) => Err("the file is a link that points outside the pack".to_owned()),
-        (_, Err(error)) | (Err(error), _) => Err(error.to_string()),
+        (Ok(root), Ok(real)) if real.starts_with(&root) => Ok(read_metadata(path)?),
+        (Ok(_), Ok(_)) => Err(MetadataError::OutsidePack),
+        (_, Err(error)) | (Err(error), _) => Err(ReadError::Io(error).into()),
     }
 }
 

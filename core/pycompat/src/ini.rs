@@ -13,9 +13,17 @@ enum Line {
     Other(String),
 }
 
+/// A line that isn't a section, setting or comment.
+#[derive(Debug, thiserror::Error)]
+#[error("line {number}: neither a section nor a setting: {text}")]
+pub struct InvalidLine {
+    pub number: usize,
+    pub text: String,
+}
+
 impl Ini {
-    /// Parses a file. A line that isn't a section, setting or comment is an error, which names the line.
-    pub fn parse(text: &str) -> Result<Ini, String> {
+    /// Parses a file.
+    pub fn parse(text: &str) -> Result<Ini, InvalidLine> {
         let mut lines = Vec::new();
         // indentation of the last setting, whose value may continue on the next line
         let mut open = None;
@@ -42,7 +50,7 @@ impl Ini {
                 lines.push(Line::Setting(name.trim().to_lowercase(), value.trim().to_owned()));
                 open = Some(indent);
             } else {
-                return Err(format!("line {}: neither a section nor a setting: {trimmed}", index + 1));
+                return Err(InvalidLine { number: index + 1, text: trimmed.to_owned() });
             }
         }
         Ok(Ini { lines })
@@ -108,6 +116,6 @@ mod tests {
         assert_eq!((long.get("a", "b"), long.get("a", "c")), (Some("1\n2"), Some("x = y")));
         long.set("a", "c", None);
         assert_eq!(long.text(), "[a]\nb = 1\n\t2\n\t; no\n");
-        assert!(Ini::parse("junk").unwrap_err().starts_with("line 1"));
+        assert!(Ini::parse("junk").unwrap_err().to_string().starts_with("line 1"));
     }
 }

@@ -21,7 +21,7 @@ pub fn load(file: Option<&Path>) -> Result<Config, ConfigError> {
     if let Some(path) = file {
         let unread = |error: String| ConfigError::Message(format!("can't read {}: {error}", path.display()));
         let text = model::text::decode(std::fs::read(path).map_err(|error| unread(error.to_string()))?);
-        let text = text.map_err(unread)?;
+        let text = text.map_err(|error| unread(error.to_string()))?;
         let table = toml::from_str(&text).map_err(|error| unreadable(path, &text, &error))?;
         given = given.merge(File { path, table });
     }

@@ -56,7 +56,8 @@ impl Partition {
                 let read = path.clone();
                 let read = tokio::task::spawn_blocking(move || content::pack_dir::read_yaml(&read)).await;
                 let fail = |error: String| format!("sensor partition {}: {error}", path.display());
-                let by_node = read.map_err(|error| fail(error.to_string()))?.map_err(fail)?;
+                let by_node =
+                    read.map_err(|error| fail(error.to_string()))?.map_err(|error| fail(error.to_string()))?;
                 let by_node: BTreeMap<String, Option<Vec<String>>> =
                     serde_json::from_value(by_node).map_err(|error| fail(error.to_string()))?;
                 for (node, refs) in by_node {

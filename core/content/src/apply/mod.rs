@@ -42,7 +42,7 @@ pub struct NewRun {
 pub async fn enqueue(services: &Services, new: NewRun) -> Result<ApplyRun> {
     let NewRun { id, user, input, dry_run } = new;
     services.require_upgraded_nodes("`st2 apply`")?;
-    validation::check(&input).map_err(DomainError::Invalid)?;
+    validation::check(&input).map_err(DomainError::invalid)?;
     if services.store.count_all::<ApplyRun>(&with_status(ApplyStatus::Queued)).await? >= MAX_QUEUED_RUNS {
         let text = format!("{MAX_QUEUED_RUNS} runs are already queued. Try again later.");
         return Err(DomainError::Conflict { text, existing: None });

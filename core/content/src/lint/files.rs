@@ -6,10 +6,23 @@ use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
-use crate::pack_dir::{PackDir, read_text};
+use crate::pack_dir::{PackDir, ReadError, read_text};
 
 /// Maximum memory of all parsed documents of a pack.
 const MAX_DOCUMENT_BYTES: usize = 256 << 20;
+
+/// Reason why a file of the pack can't be checked. The message continues a sentence about the file.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error("it is a link that points outside the pack")]
+    OutsidePack,
+    #[error("it is not a regular file")]
+    NotRegular,
+    #[error("it doesn't exist")]
+    Missing,
+    #[error(transparent)]
+    Unreadable(#[from] ReadError),
+}
 
 #[derive(Debug)]
 pub struct PackFiles {
@@ -27,20 +40,18 @@ impl PackFiles {
     }
 
     /// Returns the real path of a regular file. Packs aren't trusted, so a link that leaves the pack is an error.
-    pub fn resolve(&self, file: &str) -> Result<PathBuf, String> {
+    pub fn resolve(&self, file: &str) -> Result<PathBuf, FileError> {
         match self.dir.path.join(file).canonicalize() {
-            Ok(path) if !path.starts_with(&self.dir.path) => {
-                Err("it is a link that points outside the pack".to_owned())
-            }
-            Ok(path) if !path.is_file() => Err("it is not a regular file".to_owned()),
+            Ok(path) if !path.starts_with(&self.dir.path) => Err(FileError::OutsidePack),
+            Ok(path) if !path.is_file() => Err(FileError::NotRegular),
             Ok(path) => Ok(path),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err("it doesn't exist".to_owned()),
-            Err(error) => Err(error.to_string()),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(FileError::Missing),
+            Err(error) => Err(ReadError::Io(error).into()),
         }
     }
 
-    pub fn text(&self, file: &str) -> Result<String, String> {
-        read_text(&self.resolve(file)?)
+    pub fn text(&self, file: &str) -> Result<String, FileError> {
+        Ok(read_text(&self.resolve(file)?)?)
     }
 
     /// Returns the mapping in a YAML file, or reports why there is none. `duplicates` is the severity of a repeated key.

@@ -59,6 +59,6 @@ fn obstacles(config: &Config) -> impl Iterator<Item = String> {
 }
 
 fn read(file: &Path) -> Result<toml::Table> {
-    let text = model::text::decode(std::fs::read(file)?).map_err(anyhow::Error::msg)?;
+    let text = model::text::decode(std::fs::read(file)?)?;
     Ok(toml::from_str(&text)?)
 }
