@@ -12,17 +12,18 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::time::timeout;
 
 use crate::Adapter;
+use crate::error::ConnectionError;
 use crate::options::{Broker, TlsOptions};
 
 impl Adapter {
     /// Connects once. `name` appears in the broker's list of connections.
-    pub async fn connect(&self, broker: &Broker, name: String) -> Result<Connection, String> {
+    pub async fn connect(&self, broker: &Broker, name: String) -> Result<Connection, ConnectionError> {
         let tls = match broker.0.scheme {
             AMQPScheme::AMQPS => Some(Arc::new(tls_connector(&self.options.tls).await?)),
             AMQPScheme::AMQP => None,
         };
         let properties = ConnectionProperties::default().with_connection_name(name.into());
-        let runtime = lapin::runtime::default_runtime().map_err(|error| error.to_string())?;
+        let runtime = lapin::runtime::default_runtime()?;
         let limit = self.options.connect_timeout;
         // The dial runs on the connection's own thread, which must end by itself if nobody answers.
         let dial = async move |uri: AMQPUri, runtime| {
@@ -39,36 +40,36 @@ impl Adapter {
             dialed.map_err(lapin::Error::from)
         };
         let connecting = Connection::connector(broker.0.clone(), runtime, dial, properties);
-        let connected = timeout(limit * 2, connecting).await.map_err(|_| "no answer".to_owned())?;
-        connected.map_err(|error| error.to_string())
+        let connected = timeout(limit * 2, connecting).await.map_err(|_| ConnectionError::TimedOut)?;
+        Ok(connected?)
     }
 }
 
-async fn tls_connector(options: &TlsOptions) -> Result<RustlsConnector, String> {
+async fn tls_connector(options: &TlsOptions) -> Result<RustlsConnector, ConnectionError> {
     let config = match &options.ca {
         Some(path) => RustlsConnectorConfig::default().with_parsable_certificates(certificates(path).await?),
-        None => RustlsConnectorConfig::new_with_native_certs().map_err(|error| error.to_string())?,
+        None => RustlsConnectorConfig::new_with_native_certs().map_err(ConnectionError::TlsSetup)?,
     };
     let connector = match (&options.certificate, &options.key) {
         (Some(certificate), Some(key)) => {
             // The error's text is left out because it may quote the file.
             let secret = PrivateKeyDer::from_pem_slice(&read(key).await?)
-                .map_err(|_| format!("{}: contains no private key", key.display()))?;
+                .map_err(|_| ConnectionError::NoPrivateKey(key.clone()))?;
             config.connector_with_single_cert(certificates(certificate).await?, secret)
         }
         _ => config.connector_with_no_client_auth(),
     };
-    connector.map_err(|error| error.to_string())
+    connector.map_err(ConnectionError::TlsSetup)
 }
 
-async fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+async fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, ConnectionError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path).await?).collect();
     match found {
-        Ok(found) if found.is_empty() => Err(format!("{}: contains no certificate", path.display())),
-        found => found.map_err(|error| format!("{}: {error}", path.display())),
+        Ok(found) if found.is_empty() => Err(ConnectionError::NoCertificate(path.to_owned())),
+        found => found.map_err(|error| ConnectionError::InvalidCertificate { path: path.to_owned(), error }),
     }
 }
 
-async fn read(path: &Path) -> Result<Vec<u8>, String> {
-    tokio::fs::read(path).await.map_err(|error| format!("{}: {error}", path.display()))
+async fn read(path: &Path) -> Result<Vec<u8>, ConnectionError> {
+    tokio::fs::read(path).await.map_err(|error| ConnectionError::UnreadableFile { path: path.to_owned(), error })
 }

@@ -19,6 +19,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::Adapter;
+use crate::error::{ConnectionError, Disconnected};
 use crate::options::Broker;
 use crate::session::Session;
 use crate::topology::is_recent;
@@ -33,7 +34,7 @@ const LIVENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The open connection, or the reason why there is none.
-pub(crate) type CurrentConnection = Result<Arc<OpenConnection>, String>;
+pub(crate) type CurrentConnection = Result<Arc<OpenConnection>, Disconnected>;
 
 pub(crate) struct OpenConnection {
     pub connection: Session,
@@ -90,7 +91,7 @@ impl Adapter {
             let first = rand::random_range(0..self.brokers.len());
             let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
             for broker in self.brokers.iter().cycle().skip(first) {
-                let opened = self.open(broker, purpose).await;
+                let opened = self.open(broker, purpose).await.map_err(Arc::new);
                 let error = match &opened {
                     Ok(live) => {
                         let since = Instant::now();
@@ -106,13 +107,13 @@ impl Adapter {
                         if since.elapsed() >= STABLE_CONNECTION_AGE {
                             backoff.reset();
                         }
-                        served.map_or_else(|error| error.to_string(), |()| "the connection ended".to_owned())
+                        Arc::new(served.map_or_else(ConnectionError::Amqp, |()| ConnectionError::Ended))
                     }
                     Err(error) => error.clone(),
                 };
-                tracing::warn!(%broker, purpose, error, "can't reach the message broker; retrying");
+                tracing::warn!(%broker, purpose, error = error.to_string(), "can't reach the message broker; retrying");
                 metrics::counter!("squall_bus_reconnects_total", "purpose" => purpose).increment(1);
-                let _ = state.send_replace(Err(format!("{broker}: {error}")));
+                let _ = state.send_replace(Err(Disconnected::Retrying { broker: broker.to_string(), error }));
                 if let Ok(live) = opened {
                     live.connection.end().await;
                 }
@@ -122,12 +123,12 @@ impl Adapter {
         // Dropped after the connection is closed: its consumers would otherwise cancel themselves in the middle of that.
         let mut connecting = Box::pin(connecting);
         self.cancel.run_until_cancelled(&mut connecting).await;
-        if let Ok(live) = state.send_replace(Err("closed".to_owned())) {
+        if let Ok(live) = state.send_replace(Err(Disconnected::Closed)) {
             live.connection.end().await;
         }
     }
 
-    async fn open(&self, broker: &Broker, purpose: &str) -> CurrentConnection {
+    async fn open(&self, broker: &Broker, purpose: &str) -> Result<Arc<OpenConnection>, ConnectionError> {
         let connection = self.connect(broker, format!("squall {} ({purpose})", self.options.node)).await?;
         let preparing = async {
             if !is_recent(&connection).await? {
@@ -140,9 +141,9 @@ impl Adapter {
         };
         let publishing = match timeout(self.options.connect_timeout, preparing).await {
             Ok(Ok(Some(publishing))) => publishing,
-            Ok(Ok(None)) => return Err("the broker is too old: the queues need RabbitMQ 3.10 or later".to_owned()),
-            Ok(Err(error)) => return Err(format!("can't declare the queues: {error}")),
-            Err(_) => return Err("can't declare the queues: no answer".to_owned()),
+            Ok(Ok(None)) => return Err(ConnectionError::BrokerTooOld),
+            Ok(Err(error)) => return Err(ConnectionError::DeclarationFailed(error)),
+            Err(_) => return Err(ConnectionError::DeclarationTimedOut),
         };
         let (receives_events, given_up) = (AtomicBool::new(false), CancellationToken::new());
         Ok(Arc::new(OpenConnection {

@@ -14,6 +14,7 @@ use lapin::types::{DeliveryTag, FieldTable};
 use tokio::time::{sleep, timeout};
 
 use crate::connection::{OpenConnection, in_time};
+use crate::error::CallError;
 
 /// Interval between checks of slots and messages.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -98,7 +99,7 @@ impl OpenConnection {
     }
 
     /// Number of messages that wait in a queue, without those that were sent to consumers.
-    pub async fn queue_len(&self, queue: &str) -> Result<usize, String> {
+    pub async fn queue_len(&self, queue: &str) -> Result<usize, CallError> {
         let query = async {
             let spare = self.spare_channel.lock().take();
             let channel = match spare {
@@ -113,7 +114,7 @@ impl OpenConnection {
             }
             Ok::<_, lapin::Error>(queue.message_count() as usize)
         };
-        let answer = timeout(LENGTH_QUERY_TIMEOUT, query).await.map_err(|_| "no answer".to_owned())?;
-        answer.map_err(|error| error.to_string())
+        let answer = timeout(LENGTH_QUERY_TIMEOUT, query).await.map_err(|_| CallError::TimedOut)?;
+        Ok(answer?)
     }
 }

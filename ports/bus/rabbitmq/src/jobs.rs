@@ -20,6 +20,7 @@ use tokio::time::sleep;
 use crate::Adapter;
 use crate::connection::{OpenConnection, in_time};
 use crate::destination::{Destination, queue_from_routing_key};
+use crate::error::CallError;
 use crate::wire::{decode_job, encode_job, job_from_properties, kind_name};
 
 /// Largest document in bytes that is sent along with its job. A queue must reach its maximum length before its maximum
@@ -71,8 +72,7 @@ impl Adapter {
     pub async fn send(&self, queue: Queue, job: &Job) -> Result<(), BusError> {
         let body = encode_job(job, MAX_HINT_BYTES).map_err(|error| BusError::Unavailable(error.to_string()))?;
         let to = Destination::for_job(queue, job);
-        let published = self.publish(Some(&to), kind_name(job), job.id().to_string(), &body).await;
-        if published.map_err(BusError::Unavailable)? {
+        if self.publish(Some(&to), kind_name(job), job.id().to_string(), &body).await? {
             return Ok(());
         }
         // A full queue rejects messages until it is at 80 % of its length, and the broker's count lags a little.
@@ -80,7 +80,7 @@ impl Adapter {
         if self.broker_len(&to).await.is_ok_and(|waiting| waiting >= full) {
             return Err(BusError::Full(queue.as_str()));
         }
-        Err(BusError::Unavailable(self.give_up_publishing("the broker rejects jobs")))
+        Err(self.give_up_publishing(CallError::JobRejected).into())
     }
 
     /// Sends jobs to the broker for which there is no slot here. Never returns.
@@ -115,7 +115,7 @@ impl Adapter {
     }
 
     /// Number of jobs that wait on the broker, without those that were sent to consumers.
-    pub async fn broker_len(&self, to: &Destination) -> Result<usize, String> {
+    pub async fn broker_len(&self, to: &Destination) -> Result<usize, CallError> {
         // Concurrent callers share one request.
         let mut last = self.broker_lens.lock().await;
         if let Some(&(at, waiting)) = last.get(to)
@@ -129,9 +129,9 @@ impl Adapter {
     }
 
     /// Like [`Self::broker_len`], but always asks the broker.
-    pub async fn query_len(&self, to: &Destination) -> Result<usize, String> {
+    pub async fn query_len(&self, to: &Destination) -> Result<usize, CallError> {
         let live = self.consuming.borrow().clone()?;
-        in_time(self.declare_pool(&live, to)).await.map_err(|error| error.to_string())?;
+        in_time(self.declare_pool(&live, to)).await?;
         live.queue_len(&self.jobs_queue(to)).await
     }
 

@@ -29,6 +29,7 @@ mod connect;
 mod connection;
 mod consume;
 mod destination;
+mod error;
 mod event_sender;
 mod event_sequence;
 mod events;
@@ -62,6 +63,7 @@ use tokio_util::task::TaskTracker;
 
 use connection::{CurrentConnection, OpenConnection};
 use destination::Destination;
+use error::{CallError, Disconnected};
 use event_sender::UnsentEvents;
 use listener::{Listeners, RabbitListener};
 use options::Broker;
@@ -99,8 +101,8 @@ struct Adapter {
 impl RabbitBus {
     /// Starts to connect and returns immediately. Must be called within a Tokio runtime.
     pub fn open(options: RabbitOptions) -> Result<Self, OptionsError> {
-        let (publish_state, publishing) = watch::channel(Err("not connected yet".to_owned()));
-        let (consume_state, consuming) = watch::channel(Err("not connected yet".to_owned()));
+        let (publish_state, publishing) = watch::channel(Err(Disconnected::Starting));
+        let (consume_state, consuming) = watch::channel(Err(Disconnected::Starting));
         let outgoing = Arc::new(Fanout::new(options.local.subscriber_buffer));
         let adapter = Arc::new(Adapter {
             brokers: options.brokers()?,
@@ -189,13 +191,13 @@ impl Adapter {
         }
     }
 
-    async fn check(&self) -> Result<(), String> {
-        if !self.consuming.borrow().as_ref()?.receives_events.load(Ordering::Acquire) {
-            return Err("not subscribed to other nodes' events yet".to_owned());
+    async fn check(&self) -> Result<(), CallError> {
+        if !self.consuming.borrow().as_ref().map_err(Disconnected::clone)?.receives_events.load(Ordering::Acquire) {
+            return Err(CallError::NotSubscribed);
         }
         match self.publish(None, "probe", String::new(), b"{}").await? {
             true => Ok(()),
-            false => Err(self.give_up_publishing("the broker refused the message")),
+            false => Err(self.give_up_publishing(CallError::ProbeRejected)),
         }
     }
 }
@@ -240,8 +242,7 @@ impl Bus for RabbitBus {
     async fn health_check(&self) -> Result<(), BusError> {
         self.0.local.health_check().await?;
         let checked = timeout(HEALTH_CHECK_TIMEOUT, self.0.check()).await;
-        let checked = checked.unwrap_or_else(|_| Err("the message broker doesn't confirm messages".to_owned()));
-        checked.map_err(BusError::Unavailable)
+        Ok(checked.map_err(|_| CallError::ProbeUnconfirmed)??)
     }
 
     fn dead_letters(&self) -> Result<Consumer<DeadLetter>, BusError> {

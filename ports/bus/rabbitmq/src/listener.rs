@@ -50,7 +50,7 @@ impl Listener for RabbitListener {
     }
 
     async fn replay(&self, each: &(dyn Fn(Timestamp, SubscriptionItem) + Sync)) -> Result<(), BusError> {
-        self.0.0.replay(each).await.map_err(BusError::Unavailable)
+        Ok(self.0.0.replay(each).await?)
     }
 }
 

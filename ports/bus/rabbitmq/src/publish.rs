@@ -7,6 +7,7 @@ use tokio::time::timeout;
 
 use crate::Adapter;
 use crate::destination::Destination;
+use crate::error::CallError;
 
 const PERSISTENT: u8 = 2;
 
@@ -15,10 +16,16 @@ impl Adapter {
     /// `false` if the broker rejects it. After an error it is unknown whether the broker has the message.
     ///
     /// `kind` and `id` name the subject in the message's properties, which are readable even if the body isn't.
-    pub async fn publish(&self, to: Option<&Destination>, kind: &str, id: String, body: &[u8]) -> Result<bool, String> {
+    pub async fn publish(
+        &self,
+        to: Option<&Destination>,
+        kind: &str,
+        id: String,
+        body: &[u8],
+    ) -> Result<bool, CallError> {
         let live = self.publishing.borrow().clone()?;
         if live.is_blocked() {
-            return Err("the broker is blocking messages (memory or disk alarm)".to_owned());
+            return Err(CallError::PublishingBlocked);
         }
         let label = to.map_or("probe", |to| to.queue.as_str());
         let (exchange, key) = match to {
@@ -55,22 +62,22 @@ impl Adapter {
                 return Ok(false);
             }
             // The broker has returned the message, or another one that was sent at the same time.
-            Ok(Ok(_)) => "there is no queue for the message".to_owned(),
-            Ok(Err(error)) => error.to_string(),
-            Err(_) => "timed out waiting for a confirm".to_owned(),
+            Ok(Ok(_)) => CallError::Unroutable,
+            Ok(Err(error)) => CallError::Amqp(error),
+            Err(_) => CallError::Unconfirmed,
         };
         if !live.is_blocked() {
-            live.give_up(&error);
+            live.give_up(&error.to_string());
         }
         Err(error)
     }
 
     /// Ends the connection after the broker rejected a message though the queue isn't full: the queue's leader is being
     /// elected. In RabbitMQ 3.10, a channel from that time is rejected forever. Returns the reason.
-    pub fn give_up_publishing(&self, reason: &str) -> String {
+    pub fn give_up_publishing(&self, reason: CallError) -> CallError {
         if let Ok(live) = &*self.publishing.borrow() {
-            live.give_up(reason);
+            live.give_up(&reason.to_string());
         }
-        reason.to_owned()
+        reason
     }
 }

@@ -17,6 +17,7 @@ use model::{Clock, SystemClock, Timestamp};
 use tokio::time::timeout;
 
 use crate::Adapter;
+use crate::error::{CallError, Disconnected};
 use crate::event_sequence::SequenceTracker;
 use crate::session::Session;
 use crate::topology::MAX_RECENT_BYTES;
@@ -24,11 +25,14 @@ use crate::wire::{decode_batch, decode_event};
 
 impl Adapter {
     /// Implements [`bus::Listener::replay`].
-    pub async fn replay(self: &Arc<Self>, each: &(dyn Fn(Timestamp, SubscriptionItem) + Sync)) -> Result<(), String> {
+    pub async fn replay(
+        self: &Arc<Self>,
+        each: &(dyn Fn(Timestamp, SubscriptionItem) + Sync),
+    ) -> Result<(), CallError> {
         // The task closes its connection even if the caller stops waiting.
         let adapter = self.clone();
         let fetching = self.tasks.spawn(async move { adapter.fetch_recent().await });
-        let messages = fetching.await.map_err(|error| error.to_string())??;
+        let messages = fetching.await??;
         let now = Instant::now();
         let (mut sequences, mut after_gap) = (SequenceTracker::new(now), true);
         for message in messages {
@@ -54,17 +58,17 @@ impl Adapter {
         Ok(())
     }
 
-    async fn fetch_recent(&self) -> Result<Vec<Delivery>, String> {
-        let broker = self.consuming.borrow().as_ref()?.broker.clone();
+    async fn fetch_recent(&self) -> Result<Vec<Delivery>, CallError> {
+        let broker = self.consuming.borrow().as_ref().map_err(Disconnected::clone)?.broker.clone();
         if self.has_outage() {
-            return Err("the broker is blocking messages".to_owned());
+            return Err(CallError::ReplayBlocked);
         }
         let session = Session::new(self.connect(&broker, format!("squall {} (replay)", self.options.node)).await?);
         // Dropped after the connection: the next reader would otherwise begin before the messages have returned.
         let mut consumer = None;
         let read = timeout(self.options.deadline, self.read_to_end(&session, &mut consumer)).await;
         session.end().await;
-        read.map_err(|_| "no answer".to_owned())?.map_err(|error| error.to_string())
+        Ok(read.map_err(|_| CallError::TimedOut)??)
     }
 
     /// Appends a mark to the queue, and returns the messages before it.
