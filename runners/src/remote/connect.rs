@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 use super::credentials::Credential;
-use super::host_keys::HostKeys;
+use super::host_keys::{HostKeyError, HostKeys};
 
 /// Interval between keep-alive messages. A host that leaves three of them unanswered counts as lost.
 const KEEPALIVE: Duration = Duration::from_secs(15);
@@ -48,7 +48,7 @@ pub struct Client {
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     #[error("{0}")]
-    HostKey(String),
+    HostKey(HostKeyError),
     #[error("Authentication failed.")]
     Refused,
     #[error("{0}")]

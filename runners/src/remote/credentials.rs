@@ -16,6 +16,25 @@ use crate::shell::execute::text;
 const MAX_KEY_BYTES: u64 = 64 * 1024;
 const KEY_READ_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Reason why there is no credential to log in with.
+#[derive(Debug, thiserror::Error)]
+pub enum CredentialError {
+    #[error("There is neither a password nor a private key to log in with")]
+    Missing,
+    #[error("passphrase should accompany private key material")]
+    PassphraseWithoutKey,
+    #[error("Private key file {}: {error}", file.display())]
+    UnreadableKey { file: PathBuf, error: std::io::Error },
+    #[error("Private key file {} is passphrase protected. Supply a passphrase.", file.display())]
+    MissingPassphrase { file: PathBuf },
+    #[error("Invalid passphrase or invalid/unsupported key type")]
+    InvalidPassphraseOrKey,
+    #[error("Invalid or unsupported key type")]
+    InvalidKey,
+    #[error(transparent)]
+    Aborted(#[from] tokio::task::JoinError),
+}
+
 #[derive(Clone)]
 pub enum Credential {
     Password(String),
@@ -36,7 +55,7 @@ impl std::fmt::Debug for Credential {
 
 impl Credential {
     /// Returns the credential in the action's parameters, if they contain one.
-    pub async fn from_parameters(parameters: &Object) -> Result<Option<Self>, String> {
+    pub async fn from_parameters(parameters: &Object) -> Result<Option<Self>, CredentialError> {
         if let Some(password) = text(parameters, "password") {
             return Ok(Some(Self::Password(password.to_owned())));
         }
@@ -46,7 +65,7 @@ impl Credential {
                 decode(key.to_owned(), passphrase.map(str::to_owned)).await?
             }
             Some(file) => load(&expand_home(file), passphrase).await?,
-            None if passphrase.is_some() => return Err("passphrase should accompany private key material".to_owned()),
+            None if passphrase.is_some() => return Err(CredentialError::PassphraseWithoutKey),
             None => return Ok(None),
         };
         Ok(Some(Self::Key(key)))
@@ -54,26 +73,24 @@ impl Credential {
 
     /// Returns the credential where the parameters contain none: the key file `identity` of the host's ssh
     /// configuration, or else that of the node's settings, or else the agent.
-    pub async fn from_settings(identity: Option<&Path>, options: &SshOptions) -> Result<Self, String> {
+    pub async fn from_settings(identity: Option<&Path>, options: &SshOptions) -> Result<Self, CredentialError> {
         if let Some(file) = identity.or(options.key_file.as_deref()) {
             return Ok(Self::Key(load(file, None).await?));
         }
         let agent = options.agent.clone().map(Self::Agent);
-        agent.ok_or_else(|| "There is neither a password nor a private key to log in with".to_owned())
+        agent.ok_or(CredentialError::Missing)
     }
 }
 
-async fn load(file: &Path, passphrase: Option<&str>) -> Result<Arc<PrivateKey>, String> {
+async fn load(file: &Path, passphrase: Option<&str>) -> Result<Arc<PrivateKey>, CredentialError> {
     let path = file.to_owned();
     let read =
         blocking_read::run_with_timeout(KEY_READ_TIMEOUT, move || blocking_read::read(&path, MAX_KEY_BYTES)).await;
-    let bytes = read.map_err(|error| format!("Private key file {}: {error}", file.display()))?;
+    let bytes = read.map_err(|error| CredentialError::UnreadableKey { file: file.to_owned(), error })?;
     let text = String::from_utf8_lossy(&bytes).into_owned();
     let is_protected = passphrase.is_none() && is_protected(&text);
     match decode(text, passphrase.map(str::to_owned)).await {
-        Err(_) if is_protected => {
-            Err(format!("Private key file {} is passphrase protected. Supply a passphrase.", file.display()))
-        }
+        Err(_) if is_protected => Err(CredentialError::MissingPassphrase { file: file.to_owned() }),
         decoded => decoded,
     }
 }
@@ -83,19 +100,16 @@ fn is_protected(text: &str) -> bool {
 }
 
 /// Decodes a private key on a blocking thread, because deriving the encryption key from a passphrase is slow.
-async fn decode(text: String, passphrase: Option<String>) -> Result<Arc<PrivateKey>, String> {
+async fn decode(text: String, passphrase: Option<String>) -> Result<Arc<PrivateKey>, CredentialError> {
     let decoded = tokio::task::spawn_blocking(move || {
-        let invalid = if passphrase.is_some() {
-            "Invalid passphrase or invalid/unsupported key type"
-        } else {
-            "Invalid or unsupported key type"
-        };
+        let invalid =
+            if passphrase.is_some() { CredentialError::InvalidPassphraseOrKey } else { CredentialError::InvalidKey };
         let plain = passphrase.as_deref().and_then(|passphrase| encrypted_pem::decrypt(&text, passphrase));
         let key = match plain {
             Some(plain) => decode_secret_key(&plain, None),
             None => decode_secret_key(&text, passphrase.as_deref()),
         };
-        key.map(Arc::new).map_err(|_| invalid.to_owned())
+        key.map(Arc::new).map_err(|_| invalid)
     });
-    decoded.await.unwrap_or_else(|error| Err(error.to_string()))
+    decoded.await?
 }

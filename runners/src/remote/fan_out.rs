@@ -79,7 +79,7 @@ struct HostRunner<'a> {
 impl HostRunner<'_> {
     async fn run(&self, destination: Destination) -> HostOutcome {
         let host = destination.key.as_str();
-        let connecting = async { self.connect(host, &destination.route?).await };
+        let connecting = async { self.connect(host, &destination.route.map_err(|error| error.to_string())?).await };
         let connection = tokio::select! {
             biased;
             () = self.limits.stop.cancelled() => return HostOutcome::without_output(CommandEnd::Stopped),

@@ -10,6 +10,26 @@ use russh::keys::{Algorithm, PublicKey};
 use super::known_hosts::{KnownKey, keys_of};
 use super::options::HostKeyPolicy;
 
+/// Reason why a host's key is rejected.
+#[derive(Debug, thiserror::Error)]
+pub enum HostKeyError {
+    #[error("there is no file of known hosts to check the host's key against")]
+    NoFile,
+    #[error("{}: {error}", file.display())]
+    Inaccessible { file: PathBuf, error: std::io::Error },
+    #[error("The host's key {fingerprint} is revoked in {}", file.display())]
+    Revoked { fingerprint: String, file: PathBuf },
+    #[error(
+        "The host's key has changed: {fingerprint} is not the one in {}. If this is expected, remove the old entry",
+        file.display()
+    )]
+    Changed { fingerprint: String, file: PathBuf },
+    #[error("The host is not known: its key {fingerprint} is not in {}", file.display())]
+    Unknown { fingerprint: String, file: PathBuf },
+    #[error(transparent)]
+    Aborted(#[from] tokio::task::JoinError),
+}
+
 /// Checks keys against a file in the format of OpenSSH's `known_hosts`. Clones share the lock for adding hosts.
 #[derive(Debug, Clone)]
 pub struct HostKeys {
@@ -32,41 +52,37 @@ impl HostKeys {
         keys.iter().filter(|known| !known.is_revoked).map(|known| known.key.algorithm()).collect()
     }
 
-    /// Checks a host's key. The error describes why it was rejected.
-    pub async fn check(&self, host: &str, port: u16, key: &PublicKey) -> Result<(), String> {
+    /// Checks a host's key.
+    pub async fn check(&self, host: &str, port: u16, key: &PublicKey) -> Result<(), HostKeyError> {
         if self.policy == HostKeyPolicy::Off {
             return Ok(());
         }
         let (this, host, key) = (self.clone(), host.to_owned(), key.clone());
-        let checked = tokio::task::spawn_blocking(move || this.check_now(&host, port, &key)).await;
-        checked.unwrap_or_else(|error| Err(error.to_string()))
+        tokio::task::spawn_blocking(move || this.check_now(&host, port, &key)).await?
     }
 
-    fn check_now(&self, host: &str, port: u16, key: &PublicKey) -> Result<(), String> {
+    fn check_now(&self, host: &str, port: u16, key: &PublicKey) -> Result<(), HostKeyError> {
         let Some(file) = &self.file else {
-            return Err("there is no file of known hosts to check the host's key against".to_owned());
+            return Err(HostKeyError::NoFile);
         };
         let _guard = self.lock.lock();
-        let unreadable = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
-        let known = known(host, port, file).map_err(|error| unreadable(&error))?;
-        let print = key.fingerprint(russh::keys::HashAlg::Sha256);
+        let inaccessible = |error| HostKeyError::Inaccessible { file: file.clone(), error };
+        let known = known(host, port, file).map_err(inaccessible)?;
+        let fingerprint = key.fingerprint(russh::keys::HashAlg::Sha256).to_string();
         let mut same = known.iter().filter(|known| known.key.key_data() == key.key_data()).peekable();
         if same.peek().is_some() {
             return match same.any(|known| known.is_revoked) {
-                true => Err(format!("The host's key {print} is revoked in {}", file.display())),
+                true => Err(HostKeyError::Revoked { fingerprint, file: file.clone() }),
                 false => Ok(()),
             };
         }
         if known.iter().any(|known| !known.is_revoked) {
-            return Err(format!(
-                "The host's key has changed: {print} is not the one in {}. If this is expected, remove the old entry",
-                file.display()
-            ));
+            return Err(HostKeyError::Changed { fingerprint, file: file.clone() });
         }
         if self.policy == HostKeyPolicy::Strict {
-            return Err(format!("The host is not known: its key {print} is not in {}", file.display()));
+            return Err(HostKeyError::Unknown { fingerprint, file: file.clone() });
         }
-        learn(host, port, key, file).map_err(|error| unreadable(&error))
+        learn(host, port, key, file).map_err(inaccessible)
     }
 }
 
@@ -120,14 +136,14 @@ mod tests {
         assert!(accepting.check("h", 2222, &key(TWO)).await.is_ok());
         assert!(with(HostKeyPolicy::Strict).check("h", 22, &key(ONE)).await.is_ok());
         assert!(with(HostKeyPolicy::Strict).check("h", 2222, &key(TWO)).await.is_ok());
-        let changed = accepting.check("h", 22, &key(TWO)).await.unwrap_err();
+        let changed = accepting.check("h", 22, &key(TWO)).await.unwrap_err().to_string();
         assert!(changed.contains("has changed"), "{changed}");
         assert!(with(HostKeyPolicy::Off).check("h", 22, &key(TWO)).await.is_ok());
         assert_eq!(accepting.known_algorithms("h", 22).await, [Algorithm::Ed25519]);
         assert_eq!(std::fs::read_to_string(&file).unwrap().lines().count(), 2);
         std::fs::write(&file, format!("@revoked * {TWO}\n*.example.org {ONE}\n")).unwrap();
         assert!(with(HostKeyPolicy::Strict).check("a.example.org", 22, &key(ONE)).await.is_ok());
-        let revoked = accepting.check("new", 22, &key(TWO)).await.unwrap_err();
+        let revoked = accepting.check("new", 22, &key(TWO)).await.unwrap_err().to_string();
         assert!(revoked.contains("is revoked"), "{revoked}");
         // A revoked key doesn't make a host known.
         assert!(accepting.check("new", 22, &key(ONE)).await.is_ok());

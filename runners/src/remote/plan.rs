@@ -4,11 +4,11 @@ use model::Object;
 use serde_json::Value;
 
 use super::connect::Login;
-use super::credentials::Credential;
+use super::credentials::{Credential, CredentialError};
 use super::options::SshOptions;
 use super::outcome::unreachable;
 use super::ssh_config::{self, HostConfig};
-use super::target::{SSH_PORT, Target, parse_host, parse_hosts, result_keys};
+use super::target::{InvalidHost, SSH_PORT, Target, parse_host, parse_hosts, result_keys};
 use crate::runner::AttemptError;
 use crate::shell::execute::text;
 
@@ -16,7 +16,7 @@ use crate::shell::execute::text;
 #[derive(Debug)]
 pub struct Destination {
     pub key: String,
-    pub route: Result<Route, String>,
+    pub route: Result<Route, NoRoute>,
 }
 
 /// Login to a host, and to the bastions on the way to it.
@@ -24,6 +24,25 @@ pub struct Destination {
 pub struct Route {
     pub login: Login,
     pub bastions: Vec<Login>,
+}
+
+/// A host to which no connection can be attempted.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", unreachable(host, &cause.to_string()))]
+pub struct NoRoute {
+    pub host: String,
+    pub cause: RouteError,
+}
+
+/// Reason why the logins on the way to a host can't be determined.
+#[derive(Debug, thiserror::Error)]
+pub enum RouteError {
+    #[error("Its ssh configuration has a ProxyCommand, which is not supported: use ProxyJump")]
+    ProxyCommand,
+    #[error(transparent)]
+    InvalidBastion(#[from] InvalidHost),
+    #[error(transparent)]
+    Credential(#[from] CredentialError),
 }
 
 struct Planner<'a> {
@@ -41,13 +60,15 @@ pub async fn hosts(
     options: &SshOptions,
     execution: &str,
 ) -> Result<Vec<Destination>, AttemptError> {
-    let targets = parse_hosts(text(parameters, "hosts").unwrap_or_default()).map_err(AttemptError)?;
+    let targets = parse_hosts(text(parameters, "hosts").unwrap_or_default())?;
     if targets.is_empty() {
         return Err(AttemptError(format!("No hosts specified to run action for action {execution}.")));
     }
-    let credential = Credential::from_parameters(parameters).await.map_err(AttemptError)?;
+    let credential = Credential::from_parameters(parameters).await?;
     let config = match &options.config_file {
-        Some(file) => ssh_config::read(file).await.map_err(AttemptError)?,
+        Some(file) => ssh_config::read(file)
+            .await
+            .map_err(|error| AttemptError(format!("ssh configuration {}: {error}", file.display())))?,
         None => String::new(),
     };
     let port = port(parameters)?;
@@ -62,7 +83,7 @@ pub async fn hosts(
             continue;
         }
         let route = planner.route(target, config, port).await;
-        let route = route.map_err(|cause| unreachable(&target.host, &cause));
+        let route = route.map_err(|cause| NoRoute { host: target.host.clone(), cause });
         stops.push(Destination { key, route });
     }
     Ok(stops)
@@ -84,9 +105,9 @@ impl Planner<'_> {
         target.port.or(parameter).or(config.port).unwrap_or(SSH_PORT)
     }
 
-    async fn route(&self, target: &Target, config: &HostConfig, port: u16) -> Result<Route, String> {
+    async fn route(&self, target: &Target, config: &HostConfig, port: u16) -> Result<Route, RouteError> {
         if config.proxy_command.is_some() {
-            return Err("Its ssh configuration has a ProxyCommand, which is not supported: use ProxyJump".to_owned());
+            return Err(RouteError::ProxyCommand);
         }
         let user = text(self.parameters, "username").or(config.user.as_deref()).unwrap_or(&self.options.user);
         let host = config.host_name.clone().unwrap_or_else(|| target.host.clone());
@@ -108,7 +129,7 @@ impl Planner<'_> {
     }
 
     /// Returns the login for the parameter `bastion_host`, with the host's own credential and the parameter `port`.
-    fn bastion(&self, text: &str, login: &Login) -> Result<Login, String> {
+    fn bastion(&self, text: &str, login: &Login) -> Result<Login, RouteError> {
         let (user, host) = text.split_once('@').unwrap_or((&login.user, text));
         let target = parse_host(host)?;
         let config = ssh_config::lookup(&self.config, &target.host);
@@ -117,7 +138,7 @@ impl Planner<'_> {
     }
 
     /// Returns the login for a hop of `ProxyJump`, with its own settings. Where it has none, those of the host apply.
-    async fn hop(&self, text: &str, login: &Login) -> Result<Login, String> {
+    async fn hop(&self, text: &str, login: &Login) -> Result<Login, RouteError> {
         let text = text.strip_prefix("ssh://").unwrap_or(text);
         let (user, host) = text.rsplit_once('@').map_or((None, text), |(user, host)| (Some(user), host));
         let target = parse_host(host)?;

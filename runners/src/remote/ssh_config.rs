@@ -19,10 +19,10 @@ pub struct HostConfig {
 }
 
 /// Reads the file. A missing one counts as empty.
-pub async fn read(file: &Path) -> Result<String, String> {
+pub async fn read(file: &Path) -> std::io::Result<String> {
     match tokio::fs::read_to_string(file).await {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(String::new()),
-        read => read.map_err(|error| format!("ssh configuration {}: {error}", file.display())),
+        read => read,
     }
 }
 

@@ -12,14 +12,21 @@ pub struct Target {
     pub port: Option<u16>,
 }
 
+/// An item that has none of the forms of a host.
+#[derive(Debug, thiserror::Error)]
+#[error("Invalid host \"{item}\"")]
+pub struct InvalidHost {
+    pub item: String,
+}
+
 /// Parses a comma-separated list. Whitespace around items and empty items are ignored.
-pub fn parse_hosts(list: &str) -> Result<Vec<Target>, String> {
+pub fn parse_hosts(list: &str) -> Result<Vec<Target>, InvalidHost> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty()).map(parse_host).collect()
 }
 
 /// Parses `host`, `host:port`, an IPv6 address with or without brackets, or `[v6]:port`.
-pub fn parse_host(item: &str) -> Result<Target, String> {
-    let invalid = || format!("Invalid host \"{item}\"");
+pub fn parse_host(item: &str) -> Result<Target, InvalidHost> {
+    let invalid = || InvalidHost { item: item.to_owned() };
     if let Some(rest) = item.strip_prefix('[') {
         let (host, rest) = rest.split_once(']').ok_or_else(invalid)?;
         let port = match rest {

@@ -38,7 +38,7 @@ impl Runner for WaitForSsh {
         let options = &run.host.options;
         let hosts = plan::hosts(&login(parameters), &options.ssh, &run.execution.id.to_string()).await?;
         let host = hosts.into_iter().next().ok_or_else(|| AttemptError::new("No host to wait for."))?;
-        let route = host.route.map_err(AttemptError)?;
+        let route = host.route?;
         let mut said = String::new();
         let login = async {
             for count in 1..=retries {
@@ -46,7 +46,7 @@ impl Runner for WaitForSsh {
                 let reason = match timeout(login_timeout, opening).await {
                     Ok(Ok(_)) => return Ok(()),
                     // Further attempts can't succeed.
-                    Ok(Err(ConnectError::HostKey(error))) => return Err(error),
+                    Ok(Err(ConnectError::HostKey(error))) => return Err(error.to_string()),
                     Ok(Err(error)) => error.to_string(),
                     Err(_) => format!("no login within {} s", login_timeout.as_secs()),
                 };

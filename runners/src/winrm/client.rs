@@ -52,19 +52,28 @@ pub struct Client {
 
 type Link = (Connection, Option<Sealing>);
 
+/// Reason why the runner's parameters describe no connection.
+#[derive(Debug, thiserror::Error)]
+pub enum ParameterError {
+    #[error("{0} is required")]
+    Missing(&'static str),
+    #[error("transport \"{0}\" is not supported: use ntlm, kerberos, basic, plaintext or ssl")]
+    UnsupportedTransport(String),
+    #[error("port {0} is not in 0 to 65535")]
+    InvalidPort(i64),
+    #[error("scheme \"{0}\" is neither http nor https")]
+    UnknownScheme(String),
+}
+
 impl Client {
     /// Creates a client from the runner's parameters. Fails for unsupported transports and invalid addresses.
-    pub fn new(parameters: &Object) -> Result<Self, String> {
-        let required = |name: &str| text(parameters, name).ok_or_else(|| format!("{name} is required"));
+    pub fn new(parameters: &Object) -> Result<Self, ParameterError> {
+        let required = |name: &'static str| text(parameters, name).ok_or(ParameterError::Missing(name));
         let transport = match text(parameters, "transport").unwrap_or("ntlm") {
             "ntlm" => Transport::Ntlm,
             "kerberos" => Transport::Kerberos,
             "basic" | "plaintext" | "ssl" => Transport::Basic,
-            other => {
-                return Err(format!(
-                    "transport \"{other}\" is not supported: use ntlm, kerberos, basic, plaintext or ssl"
-                ));
-            }
+            other => return Err(ParameterError::UnsupportedTransport(other.to_owned())),
         };
         Ok(Self {
             endpoint: endpoint(parameters, required("host")?)?,
@@ -133,16 +142,16 @@ impl Client {
 }
 
 /// Returns the address of a host. Port 5985 never uses TLS, whatever the parameter `scheme` says, as in StackStorm.
-fn endpoint(parameters: &Object, host: &str) -> Result<Endpoint, String> {
+fn endpoint(parameters: &Object, host: &str) -> Result<Endpoint, ParameterError> {
     let port = match parameters.get("port").and_then(Value::as_i64) {
-        Some(port) => u16::try_from(port).map_err(|_| format!("port {port} is not in 0 to 65535"))?,
+        Some(port) => u16::try_from(port).map_err(|_| ParameterError::InvalidPort(port))?,
         None => TLS_PORT,
     };
     let tls = match text(parameters, "scheme").unwrap_or("https") {
         _ if port == PLAIN_PORT => false,
         "https" => true,
         "http" => false,
-        other => return Err(format!("scheme \"{other}\" is neither http nor https")),
+        other => return Err(ParameterError::UnknownScheme(other.to_owned())),
     };
     let verify = parameters.get("verify_ssl_cert").and_then(Value::as_bool).unwrap_or(true);
     let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host).to_owned();
@@ -173,7 +182,7 @@ mod tests {
     fn transports_without_a_way_are_refused() {
         for transport in ["credssp", "certificate"] {
             let given = json!({"host": "h", "username": "u", "password": "p", "transport": transport});
-            assert!(Client::new(given.as_object().unwrap()).err().unwrap().contains(transport));
+            assert!(Client::new(given.as_object().unwrap()).err().unwrap().to_string().contains(transport));
         }
     }
 }

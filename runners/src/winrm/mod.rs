@@ -59,7 +59,7 @@ impl Runner for Winrm {
         let mut environment = Environment::new();
         user_environment(parameters, &mut environment)?;
         let limit = Duration::from_secs(parameters.get("timeout").and_then(Value::as_u64).unwrap_or(TIMEOUT));
-        let mut shell = Shell::new(Client::new(parameters).map_err(AttemptError)?);
+        let mut shell = Shell::new(Client::new(parameters)?);
         let mut output = Output::new(run.host.options.output_limit, Some(&run.live));
         let running = async {
             shell.open(text(parameters, "cwd"), &environment).await?;
