@@ -24,10 +24,9 @@ const MAX_SHOWN_CHARS: usize = 200;
 /// Scheme of the header `Authorization`.
 const SCHEME: &str = "HMAC ";
 
-pub fn client() -> Result<Client, String> {
+pub fn client() -> reqwest::Result<Client> {
     // A redirected POST would arrive without its message.
-    let builder = Client::builder().timeout(REQUEST_TIMEOUT).redirect(Policy::none());
-    builder.build().map_err(|error| error.to_string())
+    Client::builder().timeout(REQUEST_TIMEOUT).redirect(Policy::none()).build()
 }
 
 /// Returns the error of a request without the address, which may contain a secret, and with its cause.

@@ -20,6 +20,7 @@ mod role;
 mod second_factor;
 pub mod service;
 pub mod services;
+mod setup_error;
 #[cfg(feature = "stand-in")]
 #[path = "../tests/stand_in/mod.rs"]
 pub mod stand_in;
@@ -31,3 +32,4 @@ pub use options::{ChatOptions, ServiceKind};
 pub use outbox::Outbox;
 pub use own_api::ApiAddress;
 pub use role::ChatOps;
+pub use setup_error::SetupError;

@@ -32,11 +32,11 @@ pub struct Api {
 }
 
 impl Api {
-    pub fn new(address: ApiAddress, tokens: ActionTokens) -> Result<Self, String> {
+    pub fn new(address: ApiAddress, tokens: ActionTokens) -> Result<Self, api_client::SetupError> {
         let url = if address.socket.is_some() { "http://localhost/v1".to_owned() } else { address.url };
         // The environment's proxy must not get requests to this node.
         let options = Options { socket: address.socket, ..Options::new(REQUEST_TIMEOUT) };
-        let client = Client::new(ServiceUrls::api_only(url), options).map_err(|error| error.to_string())?;
+        let client = Client::new(ServiceUrls::api_only(url), options)?;
         Ok(Self { client, tokens })
     }
 

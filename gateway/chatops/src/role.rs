@@ -24,6 +24,7 @@ use crate::outbox::Outbox;
 use crate::own_api::{Api, ApiAddress};
 use crate::service::{ChatError, ChatService, Connection, Delivery, IncomingMessage};
 use crate::services;
+use crate::setup_error::SetupError;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 const INITIAL_BACKOFF: Duration = Duration::from_millis(500);
@@ -54,9 +55,6 @@ struct Chat {
 
 impl ChatOps {
     /// Creates the role. `options` contains the secrets themselves, not their files.
-    ///
-    /// # Errors
-    /// A text that names the missing or invalid option.
     pub fn new(
         services: Arc<Services>,
         kind: ServiceKind,
@@ -64,7 +62,7 @@ impl ChatOps {
         address: ApiAddress,
         tokens: ActionTokens,
         duty: watch::Receiver<Option<Lease>>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, SetupError> {
         let service = services::open(kind, &options)?;
         let commands = Commands::new(services.clone(), Api::new(address, tokens)?, options, service.name());
         let outbox = Outbox::new(services.clone(), service.clone());

@@ -51,7 +51,7 @@ pub async fn check(services: &Services, user: &str, code: &str, message: &str) -
         let known = services.store.read::<SecondFactorUse>(SecondFactorUse::derive_id(user)).await?;
         let before = known.as_ref().map_or_else(|| SecondFactorUse::new(user), |known| known.doc.clone());
         let (after, outcome) = judge(&before, &secret, code, message, services.now());
-        let outcome = outcome.map_err(CommandError::Rejected);
+        let outcome = outcome.map_err(|error| CommandError::Rejected(error.to_string()));
         if after == before {
             return outcome;
         }
@@ -69,6 +69,17 @@ pub async fn check(services: &Services, user: &str, code: &str, message: &str) -
     }
 }
 
+/// Reason why a code is rejected.
+#[derive(Debug, PartialEq, thiserror::Error)]
+enum CodeError {
+    #[error("Too many wrong codes: wait 15 minutes.")]
+    Locked,
+    #[error("This code has already been used: wait for the next one.")]
+    Used,
+    #[error("The code is wrong.")]
+    Wrong,
+}
+
 /// Decides about a code; returns the new record too.
 fn judge(
     known: &SecondFactorUse,
@@ -76,7 +87,7 @@ fn judge(
     code: &str,
     message: &str,
     now: Timestamp,
-) -> (SecondFactorUse, Result<(), String>) {
+) -> (SecondFactorUse, Result<(), CodeError>) {
     let mut record = known.clone();
     let current = now.as_micros() / 1_000_000 / STEP_SECONDS;
     let is_repeated = message == known.last_message && code == code_at(secret, known.last_step);
@@ -84,7 +95,7 @@ fn judge(
         return (record, Ok(()));
     }
     if known.locked_until.is_some_and(|until| now < until) {
-        return (record, Err("Too many wrong codes: wait 15 minutes.".to_owned()));
+        return (record, Err(CodeError::Locked));
     }
     // The clocks of phones may be a step off.
     let step = (current - 1..=current + 1).find(|step| code_at(secret, *step) == code);
@@ -93,14 +104,14 @@ fn judge(
             let last_message = message.to_owned();
             (SecondFactorUse { id: known.id, last_step: step, last_message, failures: 0, locked_until: None }, Ok(()))
         }
-        Some(_) => (record, Err("This code has already been used: wait for the next one.".to_owned())),
+        Some(_) => (record, Err(CodeError::Used)),
         None => {
             record.failures += 1;
             if record.failures >= MAX_FAILURES {
                 record.failures = 0;
                 record.locked_until = Some(now.saturating_add(LOCK_DURATION));
             }
-            (record, Err("The code is wrong.".to_owned()))
+            (record, Err(CodeError::Wrong))
         }
     }
 }
@@ -139,7 +150,7 @@ mod tests {
         let (known, now) = (SecondFactorUse::new("ana"), at(1_111_111_109 + 30));
         let (known, outcome) = judge(&known, SECRET, "081804", "m1", now);
         assert_eq!((outcome, known.id), (Ok(()), SecondFactorUse::derive_id("ana")));
-        assert!(judge(&known, SECRET, "081804", "m2", now).1.is_err());
+        assert_eq!(judge(&known, SECRET, "081804", "m2", now).1, Err(CodeError::Used));
         for (minutes, is_accepted) in [(0, true), (10, true), (60, false)] {
             let later = now.saturating_add(Duration::from_secs(60 * minutes));
             let (after, outcome) = judge(&known, SECRET, "081804", "m1", later);
@@ -158,7 +169,7 @@ mod tests {
             assert!(outcome.is_err() && next != known);
             known = next;
         }
-        assert!(judge(&known, SECRET, "081804", "m", now).1.is_err());
+        assert_eq!(judge(&known, SECRET, "081804", "m", now).1, Err(CodeError::Locked));
         let later = now.saturating_add(LOCK_DURATION);
         let code = code_at(SECRET, later.as_micros() / 1_000_000 / STEP_SECONDS);
         assert_eq!(judge(&known, SECRET, &code, "m", later).1, Ok(()));

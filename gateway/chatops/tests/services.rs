@@ -142,6 +142,8 @@ async fn each_team_signs_with_its_own_token() {
     assert_eq!(adapter.receive(&signature, body.as_bytes()), None);
     for invalid in ["", "not base64"] {
         options.team_tokens.insert("dev".to_owned(), Secret::new(invalid));
-        assert!(services::open(ServiceKind::Teams, &options).unwrap_err().contains("`chatops.team_tokens.dev`"));
+        assert!(
+            services::open(ServiceKind::Teams, &options).unwrap_err().to_string().contains("`chatops.team_tokens.dev`")
+        );
     }
 }

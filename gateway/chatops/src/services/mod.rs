@@ -16,13 +16,14 @@ use serde_json::Value;
 use crate::http;
 use crate::options::{ChatOptions, ServiceKind};
 use crate::service::{ChatError, ChatService, OutgoingMessage};
+use crate::setup_error::SetupError;
 
 /// Entry of `chatops.channels` for all channels that have none.
 const ANY_CHANNEL: &str = "*";
 
-pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatService>, String> {
+pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatService>, SetupError> {
     let client = http::client()?;
-    let secret = |name: &str, secret: &Option<Secret>| secret.clone().ok_or_else(|| format!("`{name}` is missing"));
+    let secret = |name: &'static str, secret: &Option<Secret>| secret.clone().ok_or(SetupError::MissingOption(name));
     let token = || secret("chatops.token", &options.token);
     let prefix = options.prefix.clone();
     let service: Arc<dyn ChatService> = match kind {
@@ -33,7 +34,7 @@ pub fn open(kind: ServiceKind, options: &ChatOptions) -> Result<Arc<dyn ChatServ
         }
         ServiceKind::Mattermost => {
             let url = options.url.as_deref().and_then(|url| Url::parse(url).ok()).filter(Url::has_host);
-            let url = url.ok_or("`chatops.url` is not a server URL")?;
+            let url = url.ok_or(SetupError::InvalidUrl)?;
             Arc::new(mattermost::Mattermost::new(client, url, token()?, prefix))
         }
         ServiceKind::Teams => Arc::new(teams::Teams::new(Channels::new(client, options), options)?),

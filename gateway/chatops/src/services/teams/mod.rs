@@ -13,6 +13,7 @@ use super::Channels;
 use crate::http;
 use crate::options::ChatOptions;
 use crate::service::{ChatError, ChatService, IncomingMessage, OutgoingMessage};
+use crate::setup_error::SetupError;
 
 /// A message may have 28 KB, and a character up to four bytes.
 const MAX_LENGTH: usize = 6_000;
@@ -27,17 +28,17 @@ pub struct Teams {
 }
 
 impl Teams {
-    pub fn new(channels: Channels, options: &ChatOptions) -> Result<Self, String> {
+    pub fn new(channels: Channels, options: &ChatOptions) -> Result<Self, SetupError> {
         let single = options.token.iter().map(|token| ("chatops.token".to_owned(), token));
         let named = options.team_tokens.iter().map(|(team, token)| (format!("chatops.team_tokens.{team}"), token));
         let keys = single.chain(named).map(|(name, token)| {
             // Anybody could sign with an empty key.
             let key = STANDARD.decode(token.reveal()).ok().filter(|key| !key.is_empty());
-            key.ok_or_else(|| format!("`{name}` isn't the security token of an outgoing webhook"))
+            key.ok_or(SetupError::InvalidTeamsToken { option: name })
         });
         let keys = keys.collect::<Result<Vec<_>, _>>()?;
         if keys.is_empty() {
-            return Err("`chatops.token` is missing".to_owned());
+            return Err(SetupError::MissingOption("chatops.token"));
         }
         Ok(Self { channels, keys })
     }
