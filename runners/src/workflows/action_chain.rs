@@ -43,7 +43,7 @@ fn refused(error: &str) -> HandoffError {
 }
 
 fn parse(text: std::io::Result<String>) -> Result<Definition, AttemptError> {
-    Definition::read(pycompat::yaml::load(&text?)?).map_err(AttemptError)
+    Ok(Definition::read(pycompat::yaml::load(&text?)?)?)
 }
 
 /// `authors` are those of the chain whom roles limit.

@@ -116,7 +116,8 @@ impl Workflows {
     /// Reads and inspects a workflow or workbook of `mistral-v2`, and begins it.
     async fn begin_mistral(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
         let examined = examine_mistral_for(run.services, subworkflow(run), definition_text(run).await?).await?;
-        let MistralFile { document, errors, warnings } = examined.map_err(|error| HandoffError::refused(&error))?;
+        let MistralFile { document, errors, warnings } =
+            examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
         if !errors.is_empty() {
             return Err(HandoffError::faults(&json!(errors)));
         }
@@ -126,7 +127,7 @@ impl Workflows {
         }
         let parameters = &run.parameters.runner;
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));
-        let workflow = workflow.map_err(|error| HandoffError::refused(&error))?;
+        let workflow = workflow.map_err(|error| HandoffError::refused(&error.to_string()))?;
         let mut inputs: Object = parameters.get("context").and_then(Value::as_object).cloned().unwrap_or_default();
         inputs.extend(run.parameters.action.clone());
         let id = run.execution.workflow_id();

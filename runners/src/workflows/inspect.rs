@@ -43,7 +43,7 @@ impl InspectedDefinition {
 }
 
 fn shown(fault: InspectionFault) -> WorkflowFault {
-    let InspectionFault { kind, message, spec_path, schema_path, language, expression } = fault;
+    let InspectionFault { kind, message, spec_path, schema_path, language, expression, cause: _ } = fault;
     let kind = match kind {
         "context" => WorkflowFaultKind::Context,
         "expression" => WorkflowFaultKind::Expression,
@@ -105,8 +105,20 @@ pub struct MistralFile {
     pub warnings: Vec<WorkflowFault>,
 }
 
+/// Reason why a text is neither a Mistral workflow nor a workbook.
+#[derive(Debug, thiserror::Error)]
+pub enum NotMistral {
+    #[error(transparent)]
+    InvalidYaml(pycompat::yaml::YamlError),
+    #[error("The file is not a Mistral workflow or workbook with the version '2.0'.")]
+    OtherDocument,
+}
+
 /// Reads a Mistral workflow or workbook and looks for faults. Returns the reason if it is neither.
-pub async fn examine_mistral(services: &Services, text: String) -> Result<Result<MistralFile, String>, DomainError> {
+pub async fn examine_mistral(
+    services: &Services,
+    text: String,
+) -> Result<Result<MistralFile, NotMistral>, DomainError> {
     examine_mistral_for(services, None, text).await
 }
 
@@ -115,11 +127,11 @@ pub async fn examine_mistral_for(
     services: &Services,
     subworkflow: Option<&model::Execution>,
     text: String,
-) -> Result<Result<MistralFile, String>, DomainError> {
+) -> Result<Result<MistralFile, NotMistral>, DomainError> {
     let work = move || {
-        let (document, duplicate) = pycompat::yaml::load_with_duplicate(&text).map_err(|error| error.to_string())?;
+        let (document, duplicate) = pycompat::yaml::load_with_duplicate(&text).map_err(NotMistral::InvalidYaml)?;
         if !mistral::is_mistral(&document) {
-            return Err("The file is not a Mistral workflow or workbook with the version '2.0'.".to_owned());
+            return Err(NotMistral::OtherDocument);
         }
         let faults: Vec<WorkflowFault> = mistral::inspect(&document).into_iter().map(shown).collect();
         let inline = mistral::inline_warnings(&document);

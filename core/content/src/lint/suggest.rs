@@ -57,8 +57,3 @@ pub fn with_hint(message: &str) -> String {
     });
     format!("{}.{}", message.trim_end_matches('.'), hint.unwrap_or_default())
 }
-
-/// Returns the first text in quotes, which is how messages of inspections name their subject.
-pub fn subject(message: &str) -> &str {
-    message.split(['"', '\'']).nth(1).unwrap_or_default()
-}

@@ -68,9 +68,35 @@ impl Node {
     }
 }
 
+/// Reason why a definition is invalid. The message is for its author.
+#[derive(Debug, thiserror::Error)]
+pub enum DefinitionError {
+    /// A field is missing, unknown, or of the wrong type.
+    #[error(transparent)]
+    Malformed(#[from] serde_path_to_error::Error<serde_json::Error>),
+    #[error("'{name}' in \"{section}\" does not match '^\\w+$'")]
+    InvalidVariableName { section: &'static str, name: String },
+    #[error("Either \"params\" or \"parameters\" attribute needs to be provided, but not both")]
+    ParametersTwice,
+    #[error("Unable to find node with name \"{target}\" referenced in \"{key}\" in task \"{task}\".")]
+    UnknownTarget { task: String, key: &'static str, target: String },
+    #[error("Unable to find node with name \"{0}\" referenced in \"default\".")]
+    UnknownDefault(String),
+}
+
+impl DefinitionError {
+    /// Returns the path of a malformed part below the root, such as `chain[0].publish`.
+    pub fn path(&self) -> Option<String> {
+        match self {
+            Self::Malformed(error) if error.path().iter().next().is_some() => Some(error.path().to_string()),
+            _ => None,
+        }
+    }
+}
+
 impl Definition {
-    /// Parses and validates a definition. The error is a message for the author of the definition.
-    pub fn read(mut document: Value) -> Result<Self, String> {
+    /// Parses and validates a definition.
+    pub fn read(mut document: Value) -> Result<Self, DefinitionError> {
         // Null values inside of parameters and variables are kept.
         if let Some(fields) = document.as_object_mut() {
             fields.retain(|_, value| !value.is_null());
@@ -82,33 +108,32 @@ impl Definition {
                 node.retain(|key, value| !value.is_null() && (at == 0 || NODE_KEYS.contains(&key.as_str())));
             }
         }
-        let definition: Self = serde_path_to_error::deserialize(document).map_err(|error| error.to_string())?;
+        let definition: Self = serde_path_to_error::deserialize(document)?;
         definition.check()?;
         Ok(definition)
     }
 
-    fn check(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), DefinitionError> {
         variable_names("vars", &self.vars)?;
         for node in &self.chain {
             variable_names("publish", &node.publish)?;
             if !node.parameters.is_empty() && !node.params.is_empty() {
-                return Err("Either \"params\" or \"parameters\" attribute needs to be provided, but not both".into());
+                return Err(DefinitionError::ParametersTwice);
             }
             for (key, target) in [("on-success", &node.on_success), ("on-failure", &node.on_failure)] {
                 if let Some(target) = target
                     && !self.can_be_target(target)
                 {
-                    let task = &node.name;
-                    return Err(format!(
-                        "Unable to find node with name \"{target}\" referenced in \"{key}\" in task \"{task}\"."
-                    ));
+                    return Err(DefinitionError::UnknownTarget {
+                        task: node.name.clone(),
+                        key,
+                        target: target.clone(),
+                    });
                 }
             }
         }
         match &self.default {
-            Some(default) if !self.can_be_target(default) => {
-                Err(format!("Unable to find node with name \"{default}\" referenced in \"default\"."))
-            }
+            Some(default) if !self.can_be_target(default) => Err(DefinitionError::UnknownDefault(default.clone())),
             _ => Ok(()),
         }
     }
@@ -137,10 +162,10 @@ impl Definition {
     }
 }
 
-fn variable_names(what: &str, variables: &Object) -> Result<(), String> {
+fn variable_names(section: &'static str, variables: &Object) -> Result<(), DefinitionError> {
     let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || c == '_');
     match variables.keys().find(|name| !is_name(name)) {
-        Some(name) => Err(format!("'{name}' in \"{what}\" does not match '^\\w+$'")),
+        Some(name) => Err(DefinitionError::InvalidVariableName { section, name: name.clone() }),
         None => Ok(()),
     }
 }
@@ -163,7 +188,7 @@ mod tests {
 
     #[test]
     fn invalid_chain_names_the_problem() {
-        let fault = |chain: Value| Definition::read(chain).unwrap_err();
+        let fault = |chain: Value| Definition::read(chain).unwrap_err().to_string();
         let node = |more: Value| {
             let mut node = json!({"name": "t", "ref": "x.a"});
             node.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());

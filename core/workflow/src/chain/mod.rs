@@ -14,6 +14,6 @@ mod result;
 #[cfg(test)]
 mod tests;
 
-pub use definition::{Definition, NODE_KEYS, Node};
+pub use definition::{Definition, DefinitionError, NODE_KEYS, Node};
 pub use instance::{Begin, Chain, CurrentNode};
 pub use result::{Entry, Error};

@@ -136,6 +136,19 @@ pub fn workflows(document: &Value) -> Vec<(String, &str, &Value)> {
     found.map(|(name, workflow)| (format!("{prefix}{name}"), name.as_str(), workflow)).collect()
 }
 
+/// Reason why a file has no workflow for an action to run. The message is for the author of the action.
+#[derive(Debug, thiserror::Error)]
+pub enum MainWorkflowError {
+    #[error("Name of the {what} must be the same as the fully qualified action name \"{reference}\".")]
+    WrongName { what: &'static str, reference: String },
+    #[error("There are no workflows in the workbook.")]
+    NoWorkflows,
+    #[error("Unable to find the workflow \"{0}\" in the workbook.")]
+    NotFound(String),
+    #[error("Workbook definition is detected. Default workflow cannot be determined.")]
+    Ambiguous,
+}
+
 impl Workbook {
     pub fn read(document: &Value) -> Self {
         let is_workbook = document.get("workflows").is_some();
@@ -157,26 +170,22 @@ impl Workbook {
     }
 
     /// Returns the name of the workflow that the action `reference` runs: the only one, or the requested one of a
-    /// workbook. Fails with a message for the author of the action.
-    pub fn main(&self, reference: &str, requested: Option<&str>) -> Result<String, String> {
-        let wrong_name = |what: &str| {
-            format!("Name of the {what} must be the same as the fully qualified action name \"{reference}\".")
-        };
+    /// workbook.
+    pub fn main(&self, reference: &str, requested: Option<&str>) -> Result<String, MainWorkflowError> {
+        let wrong_name = |what| MainWorkflowError::WrongName { what, reference: reference.to_owned() };
         if !self.name.is_empty() && self.name != reference {
             return Err(wrong_name("workbook"));
         }
         let mut names = self.workflows.keys();
         match (names.next(), names.next(), requested) {
-            (None, ..) => Err("There are no workflows in the workbook.".to_owned()),
+            (None, ..) => Err(MainWorkflowError::NoWorkflows),
             (Some(name), None, _) if self.name.is_empty() && name != reference => Err(wrong_name("workflow")),
             (Some(name), None, _) => Ok(name.clone()),
             (Some(_), Some(_), Some(requested)) => {
                 let found = self.find(requested).map(|(name, _)| name.clone());
-                found.ok_or_else(|| format!("Unable to find the workflow \"{requested}\" in the workbook."))
+                found.ok_or_else(|| MainWorkflowError::NotFound(requested.to_owned()))
             }
-            (Some(_), Some(_), None) => {
-                Err("Workbook definition is detected. Default workflow cannot be determined.".to_owned())
-            }
+            (Some(_), Some(_), None) => Err(MainWorkflowError::Ambiguous),
         }
     }
 

@@ -11,7 +11,7 @@ use super::definition::workflows;
 use super::standard_actions::find_faults;
 use super::{COMMANDS, Call, Task, Workbook, Workflow};
 use crate::orquesta::inspect::schema;
-use crate::orquesta::{InspectionFault, Join};
+use crate::orquesta::{FaultCause, InspectionFault, Join};
 
 /// Schemas of workbooks and workflows.
 #[expect(clippy::expect_used, reason = "a constant text, parsed by the tests")]
@@ -27,6 +27,14 @@ struct Faults(Vec<InspectionFault>);
 impl Faults {
     fn add(&mut self, kind: &'static str, path: &str, message: impl Into<String>) {
         self.0.push(InspectionFault { kind, ..InspectionFault::at(message, path, "") });
+    }
+
+    fn add_unknown_task(&mut self, path: &str, name: &str) {
+        self.0.push(InspectionFault {
+            kind: "semantic",
+            cause: Some(FaultCause::UnknownTask(name.to_owned())),
+            ..InspectionFault::at(format!("Task '{name}' not found."), path, "")
+        });
     }
 
     /// Checks keys and types of a `workbook` or `workflow`.
@@ -101,12 +109,11 @@ fn check_references(faults: &mut Faults, path: &str, workflow: &Workflow, workbo
         for (clause, target) in task.transitions() {
             targets.entry(&target.name).or_default().insert(name);
             if !workflow.tasks.contains_key(&target.name) && !COMMANDS.contains(&target.name.as_str()) {
-                let message = format!("Task '{}' not found.", target.name);
-                faults.add("semantic", &format!("{path}.{clause}"), message);
+                faults.add_unknown_task(&format!("{path}.{clause}"), &target.name);
             }
         }
         for required in task.requires.iter().filter(|name| !workflow.tasks.contains_key(*name)) {
-            faults.add("semantic", &format!("{path}.requires"), format!("Task '{required}' not found."));
+            faults.add_unknown_task(&format!("{path}.requires"), required);
         }
         check_call(faults, &path, task, workbook);
     }

@@ -30,7 +30,8 @@ mod variables;
 
 pub use convert::{Conversion, convert};
 pub use definition::{
-    AdHocAction, COMMANDS, Call, Policies, Publication, Retry, Target, Task, Workbook, Workflow, is_mistral,
+    AdHocAction, COMMANDS, Call, MainWorkflowError, Policies, Publication, Retry, Target, Task, Workbook, Workflow,
+    is_mistral,
 };
 pub use inline::inline_warnings;
 pub use inspect::inspect;

@@ -22,7 +22,7 @@ pub use context::{Context, merge};
 pub use contexts::{Contexts, Link, ListId};
 pub use graph::{Edge, Graph, Node, NodeId};
 pub use identity::Identity;
-pub use inspect::{InspectionFault, inspect};
+pub use inspect::{FaultCause, InspectionFault, inspect};
 pub use spec::{Assignment, COMMANDS, Definition, Document, Join, LoadError, Retry, Task, Transition, WithItems};
 pub use state::{ErrorEntry, Items, RetryState, StagedTask, State, TaskState, VERSION};
 pub use status::{Status, StatusCounts};

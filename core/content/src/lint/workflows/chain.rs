@@ -34,9 +34,8 @@ pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Optio
     Scope::default().check(&document, file, findings);
     let definition = match Definition::read(document) {
         Ok(definition) => definition,
-        Err(message) => {
-            let (path, _) = message.split_once(": ").unwrap_or_default();
-            findings.error(Code::InvalidDefinition, file.at(path), &message);
+        Err(error) => {
+            findings.error(Code::InvalidDefinition, file.at(error.path().unwrap_or_default()), error.to_string());
             return None;
         }
     };

@@ -13,7 +13,7 @@ use api::workflows::{WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
 use model::WorkflowLanguage;
 use pycompat::yaml::Outline;
 use serde_json::Value;
-use workflow::orquesta::InspectionFault;
+use workflow::orquesta::{FaultCause, InspectionFault};
 
 use super::calls::Call;
 use super::code::Notation;
@@ -88,27 +88,26 @@ impl Workflow {
 
     /// Reports the faults of an inspection. `tasks` are the names that transitions may lead to.
     fn report(&self, faults: Vec<InspectionFault>, tasks: &[&str], file: &Place, findings: &mut Findings) {
-        for InspectionFault { kind, message, spec_path, expression, .. } in faults {
-            let (place, name) = (file.at(spec_path.unwrap_or_default()), suggest::subject(&message));
-            let (code, place, message) = match kind {
-                "context" => {
+        for InspectionFault { kind, message, spec_path, expression, cause, .. } in faults {
+            let place = file.at(spec_path.unwrap_or_default());
+            let (code, place, message) = match &cause {
+                Some(FaultCause::UnavailableVariable(name)) => {
+                    let name = name.as_str();
                     let variables: Vec<&str> = self.assignments.iter().map(|(name, _)| name.as_str()).collect();
                     let hint = if variables.contains(&name) { String::new() } else { suggest::hint(name, variables) };
                     (Code::UnknownVariable, place.word(name), format!("{message}{hint}"))
                 }
-                "expression" => {
+                None if kind == "expression" => {
                     let expression = expression.unwrap_or_default();
                     let hint = pycompat::invisible::first(&expression)
                         .map(|name| format!(". The expression contains {name}."));
                     (Code::InvalidExpression, place.word(&expression), message + &hint.unwrap_or_default())
                 }
-                _ if message.starts_with("None is not ") => {
-                    (Code::InvalidDefinition, place, "The value is missing.".to_owned())
-                }
-                _ if message.ends_with("\" is not defined.") || message.ends_with("' not found.") => {
+                Some(FaultCause::MissingValue) => (Code::InvalidDefinition, place, "The value is missing.".to_owned()),
+                Some(FaultCause::UnknownTask(name)) => {
                     (Code::UnknownTask, place.word(name), format!("{message}{}", suggest::hint(name, tasks)))
                 }
-                _ => (Code::InvalidDefinition, place, suggest::with_hint(&message)),
+                None => (Code::InvalidDefinition, place, suggest::with_hint(&message)),
             };
             findings.error(code, place, message);
         }

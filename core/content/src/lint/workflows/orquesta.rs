@@ -25,10 +25,13 @@ pub fn read(mut written: Value, place: &Place, findings: &mut Findings) -> Optio
     let document = match Document::from_value(written.clone()) {
         Ok(document) => document,
         Err(error) => {
-            let message = error.to_string();
-            let part = if let LoadError::Shape(part, _) = &error { part.split(' ').next() } else { None };
-            let place = place.at("tasks").at(suggest::subject(&message)).word(part.unwrap_or_default());
-            findings.error(Code::InvalidDefinition, place, message);
+            let (task, word) = match &error {
+                LoadError::TasksNotAMapping => ("", "tasks"),
+                LoadError::TaskNotAMapping { task } => (task.as_str(), "task"),
+                LoadError::WrongTypeInTask { task, part, .. } => (task.as_str(), *part),
+                LoadError::Yaml(_) | LoadError::Nothing | LoadError::NotAMapping => ("", ""),
+            };
+            findings.error(Code::InvalidDefinition, place.at("tasks").at(task).word(word), error.to_string());
             return None;
         }
     };

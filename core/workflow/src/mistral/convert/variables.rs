@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{Converter, GIVEN};
 use crate::mistral::Task;
 use crate::mistral::translation::{Code, Translator};
-use crate::orquesta::InspectionFault;
+use crate::orquesta::{FaultCause, InspectionFault};
 
 /// Returns Orquesta's list of assignments.
 pub fn list(values: &Object) -> Vec<Value> {
@@ -70,10 +70,10 @@ impl<'a> Converter<'a> {
         let published = self.workflow.tasks.values().flat_map(Task::published_values);
         let published: BTreeSet<&String> = published.map(|(name, _)| name).collect();
         let mut missing = BTreeSet::new();
-        for fault in faults.iter().filter(|fault| fault.kind == "context") {
+        for fault in faults {
+            let Some(FaultCause::UnavailableVariable(unavailable)) = &fault.cause else { continue };
             let read = variables(&json!(fault.expression)).into_iter().map(|variable| variable.name);
-            missing
-                .extend(read.filter(|name| published.contains(name) && fault.message.contains(&format!("\"{name}\""))));
+            missing.extend(read.filter(|name| name == unavailable && published.contains(name)));
         }
         for name in &missing {
             let text = "is null until a task publishes it. In Mistral it is undefined, and reading it fails.";

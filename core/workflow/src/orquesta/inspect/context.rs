@@ -8,7 +8,7 @@ use fixedbitset::FixedBitSet;
 use serde_json::Value;
 
 use super::expressions::each_property;
-use super::fault::{self, InspectionFault, SpecLocation};
+use super::fault::{self, FaultCause, InspectionFault, SpecLocation};
 use crate::orquesta::{Assignment, Definition, Graph, NodeId, Transition};
 
 /// Maximum number of steps along paths of the graph. Faults beyond this limit are found when expressions are evaluated.
@@ -109,6 +109,7 @@ impl Check {
                 let fault = InspectionFault {
                     language: Some(Some(variable.language.as_str())),
                     expression: Some(variable.expression.clone()),
+                    cause: Some(FaultCause::UnavailableVariable(variable.name.clone())),
                     ..InspectionFault::at(message, &place.spec, &place.schema)
                 };
                 if self.faults.len() < MAX_FAULTS && self.known.insert(fault.clone()) {

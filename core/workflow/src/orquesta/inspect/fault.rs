@@ -17,6 +17,20 @@ pub struct InspectionFault {
     pub language: Option<Option<&'static str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expression: Option<String>,
+    /// Present for the faults that tools explain or repair.
+    #[serde(skip)]
+    pub cause: Option<FaultCause>,
+}
+
+/// Cause of an [`InspectionFault`].
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum FaultCause {
+    /// The variable with this name is private, or not assigned yet.
+    UnavailableVariable(String),
+    /// No task has this name.
+    UnknownTask(String),
+    /// A value is null where the schema requires another.
+    MissingValue,
 }
 
 impl InspectionFault {

@@ -9,7 +9,7 @@ mod semantics;
 #[cfg(test)]
 mod tests;
 
-pub use fault::InspectionFault;
+pub use fault::{FaultCause, InspectionFault};
 pub use schema::SCHEMA;
 
 use crate::orquesta::{Definition, Document, Graph};

@@ -9,7 +9,7 @@ use pycompat::to_repr;
 use serde_json::Value;
 
 use super::super::Document;
-use super::fault::InspectionFault;
+use super::fault::{FaultCause, InspectionFault};
 
 /// The pattern of `with.items` permits names and `in` before the expression.
 #[expect(clippy::expect_used, reason = "a constant text, parsed by the tests")]
@@ -64,7 +64,9 @@ pub fn check(value: &Value, schema: &Value, spec_path: &str, schema_path: &str, 
                 None
             }
         };
-        faults.extend(message.map(|message| InspectionFault::at(message, spec_path, path)));
+        let cause = value.is_null().then_some(FaultCause::MissingValue);
+        faults
+            .extend(message.map(|message| InspectionFault { cause, ..InspectionFault::at(message, spec_path, path) }));
     }
 }
 

@@ -1,19 +1,20 @@
 //! Check of task names, transition targets and joins.
 
-use super::fault::{self, InspectionFault, SpecLocation};
+use super::fault::{self, FaultCause, InspectionFault, SpecLocation};
 use super::joins;
 use crate::orquesta::{COMMANDS, Definition, Graph};
 
 pub fn faults(definition: &Definition, graph: &Graph) -> Vec<InspectionFault> {
     let mut found = Vec::new();
-    let mut add =
-        |message: String, place: SpecLocation| found.push(InspectionFault::at(message, place.spec, place.schema));
+    let mut add = |message: String, place: SpecLocation, cause: Option<FaultCause>| {
+        found.push(InspectionFault { cause, ..InspectionFault::at(message, place.spec, place.schema) });
+    };
     for (name, task) in &definition.tasks {
         if COMMANDS.contains(&name.as_str()) {
-            add(format!("The task name \"{name}\" is reserved with special function."), fault::task(name));
+            add(format!("The task name \"{name}\" is reserved with special function."), fault::task(name), None);
         }
         if task.with.is_some() && task.action.is_none() {
-            add("The action property is required for with items task.".to_owned(), fault::task(name));
+            add("The action property is required for with items task.".to_owned(), fault::task(name), None);
         }
     }
     if graph.starts().is_empty() && !definition.tasks.is_empty() {
@@ -22,6 +23,7 @@ pub fn faults(definition: &Definition, graph: &Graph) -> Vec<InspectionFault> {
              serves as an entry point (or lead) into the loop."
                 .to_owned(),
             fault::section("tasks"),
+            None,
         );
     }
     for node in graph.nodes() {
@@ -30,7 +32,11 @@ pub fn faults(definition: &Definition, graph: &Graph) -> Vec<InspectionFault> {
             for target in &transition.targets {
                 if !definition.tasks.contains_key(target) && !COMMANDS.contains(&target.as_str()) {
                     let place = fault::transition(&node.name, at, "do");
-                    add(format!("The task \"{target}\" is not defined."), place);
+                    add(
+                        format!("The task \"{target}\" is not defined."),
+                        place,
+                        Some(FaultCause::UnknownTask(target.clone())),
+                    );
                 }
             }
         }
@@ -44,6 +50,7 @@ pub fn faults(definition: &Definition, graph: &Graph) -> Vec<InspectionFault> {
                  workflow engine because it does not know at which level should the join occurs."
             ),
             fault::task(name),
+            None,
         );
     }
     found

@@ -16,9 +16,16 @@ pub enum LoadError {
     Nothing,
     #[error("The spec is not type of json or yaml.")]
     NotAMapping,
-    /// Name of the part, and the type that it must have.
-    #[error("The {0} is not type of {1}.")]
-    Shape(String, &'static str),
+    #[error("The tasks is not type of mapping.")]
+    TasksNotAMapping,
+    #[error("The task \"{task}\" is not type of mapping.")]
+    TaskNotAMapping { task: String },
+    #[error("The {part} of task \"{task}\" is not type of {expected}.")]
+    WrongTypeInTask { task: String, part: &'static str, expected: &'static str },
+}
+
+fn wrong_type(task: &str, part: &'static str, expected: &'static str) -> LoadError {
+    LoadError::WrongTypeInTask { task: task.to_owned(), part, expected }
 }
 
 /// Definition with expanded short forms: parameters and published variables are never inline, `with` is a mapping.
@@ -54,11 +61,11 @@ impl Document {
         };
         if let Some(tasks) = root.get_mut("tasks") {
             let Value::Object(tasks) = tasks else {
-                return Err(LoadError::Shape("tasks".to_owned(), "mapping"));
+                return Err(LoadError::TasksNotAMapping);
             };
             for (name, task) in tasks.iter_mut() {
                 let Value::Object(task) = task else {
-                    return Err(LoadError::Shape(format!("task \"{name}\""), "mapping"));
+                    return Err(LoadError::TaskNotAMapping { task: name.clone() });
                 };
                 expand_task(name, task)?;
             }
@@ -91,28 +98,28 @@ fn expand_task(name: &str, task: &mut Object) -> Result<(), LoadError> {
     if let Some(with) = task.get("with")
         && !with.is_object()
     {
-        return Err(LoadError::Shape(format!("with of task \"{name}\""), "string or mapping"));
+        return Err(wrong_type(name, "with", "string or mapping"));
     }
     if let Some(retry) = task.get("retry")
         && !retry.is_object()
     {
-        return Err(LoadError::Shape(format!("retry of task \"{name}\""), "mapping"));
+        return Err(wrong_type(name, "retry", "mapping"));
     }
     match task.get_mut("next") {
         None => Ok(()),
         Some(Value::Array(transitions)) => {
             transitions.iter_mut().try_for_each(|transition| expand_transition(name, transition))
         }
-        Some(_) => Err(LoadError::Shape(format!("next of task \"{name}\""), "list")),
+        Some(_) => Err(wrong_type(name, "next", "list")),
     }
 }
 
 fn expand_transition(task: &str, transition: &mut Value) -> Result<(), LoadError> {
     let Value::Object(transition) = transition else {
-        return Err(LoadError::Shape(format!("transition of task \"{task}\""), "mapping"));
+        return Err(wrong_type(task, "transition", "mapping"));
     };
     if let Some(Value::Number(_) | Value::Bool(_)) = transition.get("do") {
-        return Err(LoadError::Shape(format!("do of task \"{task}\""), "string or list"));
+        return Err(wrong_type(task, "do", "string or list"));
     }
     if let Some(Value::String(text)) = transition.get("publish") {
         let list = split_pairs(text).into_iter().map(|pair| Value::Object(Object::from_iter([pair]))).collect();

@@ -43,6 +43,14 @@ fn non_definitions_are_distinguished() {
     assert_eq!(twice.to_string(), "Failed to load workflow definition because found duplicate key \"a\".");
     for text in ["tasks: [a]", "tasks: {a: }", "tasks: {a: x}", "tasks: {a: {next: {do: b}}}", "tasks: {a: {retry: 3}}"]
     {
-        assert!(matches!(Document::load(text), Err(LoadError::Shape(..))), "{text}");
+        assert!(
+            matches!(
+                Document::load(text),
+                Err(LoadError::TasksNotAMapping
+                    | LoadError::TaskNotAMapping { .. }
+                    | LoadError::WrongTypeInTask { .. })
+            ),
+            "{text}"
+        );
     }
 }
