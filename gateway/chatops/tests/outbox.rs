@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatops::stand_in::{Fault, KINDS, LATE_DELAY, LOCKED_THREAD};
+use chatops::stand_in::{Fault, KINDS, LOCKED_THREAD};
 use chatops::{ServiceKind, services};
 use futures::future::join_all;
 use model::Secret;
@@ -32,7 +32,7 @@ async fn lose_nodes(kind: ServiceKind) {
         }
     }
     bed.send_all(3).await;
-    tokio::time::sleep(2 * LATE_DELAY).await;
+    bed.service.late_messages_taken().await;
     let expected: Vec<String> = (1..=4).map(|number| format!("{number} to {channel}")).collect();
     assert_eq!(bed.texts().await, expected, "{kind:?}");
 }

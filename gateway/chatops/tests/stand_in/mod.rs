@@ -88,6 +88,8 @@ struct Content {
     connections: usize,
     posted: Vec<Posted>,
     faults: VecDeque<Fault>,
+    /// Number of messages that are still held back by [`Fault::Late`].
+    late: usize,
     /// Messages that contain this text get this status, at every attempt.
     failing: Option<(String, StatusCode)>,
     /// Number of such attempts.
@@ -251,6 +253,11 @@ impl StandIn {
         self.wait_for("faults", |content| content.faults.is_empty()).await;
     }
 
+    /// Waits until no message is held back by [`Fault::Late`].
+    pub async fn late_messages_taken(&self) {
+        self.wait_for("late messages", |content| content.late == 0).await;
+    }
+
     /// Returns the messages of the bot as soon as there are this many.
     pub async fn posted(&self, count: usize) -> Vec<Posted> {
         self.wait_for("messages", |content| content.posted.len() >= count).await;
@@ -275,10 +282,15 @@ impl Chat {
             return status.into_response();
         }
         let mut fault = None;
-        self.content.send_modify(|content| fault = content.faults.pop_front());
+        self.content.send_modify(|content| {
+            fault = content.faults.pop_front();
+            content.late += usize::from(matches!(fault, Some(Fault::Late)));
+        });
         let (kind, content) = (self.kind, self.content.clone());
+        let is_late = matches!(fault, Some(Fault::Late));
         let accept = move || {
             content.send_modify(|content| {
+                content.late -= usize::from(is_late);
                 // The receiver of webhooks recognises repeated messages.
                 let is_known = kind == ServiceKind::Webhook && content.posted.iter().any(|old| old.id == posted.id);
                 if !is_known {

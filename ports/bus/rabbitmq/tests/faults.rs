@@ -1,6 +1,7 @@
 //! A broker that stops, hangs, closes connections or accepts no messages: work continues or waits, and accepted jobs
 //! are delivered. Each test starts its own broker.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common;
@@ -9,6 +10,7 @@ use crate::common::{TEST_TIMEOUT, cancel, eventually, job, next, options, receiv
 use bus::{Bus, BusError, Queue, Subscription, SubscriptionItem, Topic};
 use bus_rabbitmq::{RabbitBus, RabbitOptions};
 use servers::Rabbit;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
 /// Work continues within a few seconds; a busy machine gets more time.
@@ -185,14 +187,15 @@ async fn subscribers_miss_events_during_an_alarm() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn jobs_continue_after_broker_ignores_a_call() {
     let Some(broker) = broker() else { return };
-    let urls = vec![common::proxy::without_cancel_calls(&broker.url()).await];
+    let dropped = Arc::new(Notify::new());
+    let urls = vec![common::proxy::without_cancel_calls(&broker.url(), dropped.clone()).await];
     let bus = open(RabbitOptions { urls, ..through_the_broker(&broker, "n1") }).await;
     let mut first = bus.consume(Queue::Run, 1).await.unwrap();
     bus.enqueue(Queue::Run, job(1)).await.unwrap();
     next(&mut first).await.ack();
     // The broker is to send more messages at once, for which its consumer is canceled.
     let mut second = bus.consume(Queue::Run, 1).await.unwrap();
-    sleep(Duration::from_secs(1)).await;
+    timeout(TEST_TIMEOUT, dropped.notified()).await.expect("the consumer is canceled");
     bus.enqueue(Queue::Run, job(2)).await.unwrap();
     next(&mut second).await.ack();
     bus.close().await;
