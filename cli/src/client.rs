@@ -177,7 +177,7 @@ fn rejected(rejection: &Rejection, url: &str) -> Error {
         Some(fault) => format!("{head}\nMESSAGE: {fault} for url: {url}"),
         None => format!("{head} for url: {url}"),
     };
-    Error::Http { status: status.as_u16(), text }
+    Error::Http { status: status.as_u16(), text, fault: rejection.faultstring().map_or(head, str::to_owned) }
 }
 
 /// Returns the next event of a stream. When the stream ends or breaks, it is set to `None`, which is returned once.

@@ -2,9 +2,10 @@
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The server rejected the request. `status` is the HTTP status code.
+    /// The server rejected the request. `status` is the HTTP status code, and `fault` the server's message in
+    /// `text`.
     #[error("{text}")]
-    Http { status: u16, text: String },
+    Http { status: u16, text: String, fault: String },
     /// The server can't be reached, or the connection broke.
     #[error("{0}")]
     Unreachable(String),
@@ -50,9 +51,10 @@ impl Error {
 
     /// Returns the server's message, without the text around it.
     pub fn fault(&self) -> String {
-        let text = self.to_string();
-        let fault = text.split_once("\nMESSAGE: ").map_or(text.as_str(), |(_, fault)| fault);
-        fault.rsplit_once(" for url: ").map_or(fault, |(fault, _)| fault).to_owned()
+        match self {
+            Error::Http { fault, .. } => fault.clone(),
+            other => other.to_string(),
+        }
     }
 
     /// Returns `true` if the same request may succeed later, because the server or a proxy in front of it is

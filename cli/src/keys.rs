@@ -145,9 +145,9 @@ async fn load(context: &Context) -> Result<()> {
         let request = SetKey { name: value::text(body, "name").to_owned() }.into_any().with_document(body);
         let stored = context.client.send(request).await;
         stored.map_err(|error| match error {
-            Error::Http { status, text } if index > 0 => {
+            Error::Http { status, fault, text } if index > 0 => {
                 let place = format!("{file}, entry {}; those before it were stored", index + 1);
-                Error::Http { status, text: format!("{text} ({place})") }
+                Error::Http { status, fault, text: format!("{text} ({place})") }
             }
             other => other,
         })?;

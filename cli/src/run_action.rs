@@ -167,8 +167,9 @@ async fn follow(context: &Context, started: Value, waits: bool) -> Result<()> {
              ask for the permission action_view on the action or its pack. To start actions without waiting, use --async.",
             error.fault()
         )),
-        Error::Http { status, text } => {
-            Error::Http { status, text: format!("{text}\nThe action was started. To check it, run:\n st2 execution get {id}") }
+        Error::Http { status, text, fault } => {
+            let text = format!("{text}\nThe action was started. To check it, run:\n st2 execution get {id}");
+            Error::Http { status, text, fault }
         }
         other => other,
     })

@@ -154,9 +154,9 @@ mod tests {
 
     #[test]
     fn interrupted_wait_names_the_execution() {
-        let away = Error::Http { status: 503, text: "503 Server Error".to_owned() };
+        let away = Error::Http { status: 503, fault: String::new(), text: "503 Server Error".to_owned() };
         assert!(away.is_transient() && polling_error("abc", &away).to_string().ends_with("\n st2 execution get abc"));
-        assert!(!Error::Http { status: 500, text: String::new() }.is_transient());
+        assert!(!Error::Http { status: 500, fault: String::new(), text: String::new() }.is_transient());
     }
 
     #[test]
