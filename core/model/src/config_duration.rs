@@ -25,11 +25,18 @@ impl ConfigDuration {
     }
 }
 
-impl FromStr for ConfigDuration {
-    type Err = String;
+/// A text that is no duration.
+#[derive(Debug, PartialEq, thiserror::Error)]
+#[error("'{text}' is not a duration: use a number followed by ms, s, m, h or d, such as 10s")]
+pub struct InvalidDuration {
+    pub text: String,
+}
 
-    fn from_str(text: &str) -> Result<Self, String> {
-        let invalid = || format!("'{text}' is not a duration: use a number followed by ms, s, m, h or d, such as 10s");
+impl FromStr for ConfigDuration {
+    type Err = InvalidDuration;
+
+    fn from_str(text: &str) -> Result<Self, InvalidDuration> {
+        let invalid = || InvalidDuration { text: text.to_owned() };
         let text_trimmed = text.trim();
         let digits = text_trimmed.find(|c: char| !c.is_ascii_digit()).ok_or_else(invalid)?;
         let (number, unit) = text_trimmed.split_at(digits);

@@ -80,26 +80,40 @@ struct ThrottleFields {
     missing_for: Option<ConfigDuration>,
 }
 
-impl TryFrom<ThrottleFields> for Throttle {
-    type Error = String;
+/// Reason why the fields of a throttle are invalid.
+#[derive(Debug, thiserror::Error)]
+pub enum ThrottleError {
+    #[error(transparent)]
+    Window(#[from] WindowOutOfRange),
+    #[error("max_wait must not be shorter than once_after")]
+    MaxWaitTooShort,
+    #[error("threshold must be from 1 to {MAX_THRESHOLD}")]
+    ThresholdOutOfRange,
+    #[error(
+        "specify exactly one of once_within, once_after (optionally with max_wait), threshold with within, and \
+         missing_for"
+    )]
+    NotExactlyOneKind,
+}
 
-    fn try_from(fields: ThrottleFields) -> Result<Self, String> {
+impl TryFrom<ThrottleFields> for Throttle {
+    type Error = ThrottleError;
+
+    fn try_from(fields: ThrottleFields) -> Result<Self, ThrottleError> {
         let ThrottleFields { once_within, once_after, max_wait, threshold, within, missing_for } = fields;
         [once_within, once_after, max_wait, within, missing_for].into_iter().flatten().try_for_each(check_window)?;
         match (once_within, once_after, max_wait, threshold, within, missing_for) {
             (Some(window), None, None, None, None, None) => Ok(Self::OnceWithin(window)),
             (None, Some(quiet), Some(max_wait), None, None, None) if max_wait < quiet => {
-                Err("max_wait must not be shorter than once_after".to_owned())
+                Err(ThrottleError::MaxWaitTooShort)
             }
             (None, Some(quiet), max_wait, None, None, None) => Ok(Self::OnceAfter { quiet, max_wait }),
             (None, None, None, Some(count @ 1..=MAX_THRESHOLD), Some(within), None) => {
                 Ok(Self::Threshold { count, within })
             }
-            (None, None, None, Some(_), Some(_), None) => Err(format!("threshold must be from 1 to {MAX_THRESHOLD}")),
+            (None, None, None, Some(_), Some(_), None) => Err(ThrottleError::ThresholdOutOfRange),
             (None, None, None, None, None, Some(window)) => Ok(Self::MissingFor(window)),
-            _ => Err("specify exactly one of once_within, once_after (optionally with max_wait), threshold with \
-                      within, and missing_for"
-                .to_owned()),
+            _ => Err(ThrottleError::NotExactlyOneKind),
         }
     }
 }
@@ -124,10 +138,15 @@ pub struct Rate {
     pub within: ConfigDuration,
 }
 
+/// A window that is empty or too long.
+#[derive(Debug, thiserror::Error)]
+#[error("the duration must be from 1ms to {MAX_WINDOW}, but is {0}")]
+pub struct WindowOutOfRange(pub ConfigDuration);
+
 /// Checks the length of a throttle's window, of a rate's, or of a mute.
-pub fn check_window(window: ConfigDuration) -> Result<(), String> {
+pub fn check_window(window: ConfigDuration) -> Result<(), WindowOutOfRange> {
     if window.0.is_zero() || window > MAX_WINDOW {
-        return Err(format!("the duration must be from 1ms to {MAX_WINDOW}, but is {window}"));
+        return Err(WindowOutOfRange(window));
     }
     Ok(())
 }

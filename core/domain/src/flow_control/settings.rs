@@ -19,14 +19,14 @@ pub fn parse(rule: &Object) -> Result<FlowControl> {
         max_rate: field(rule, "max_rate")?,
     };
     if let Some(rate) = flow.max_rate {
-        check_window(rate.within).map_err(|text| invalid("max_rate", &text))?;
+        check_window(rate.within).map_err(|error| invalid("max_rate", &error.to_string()))?;
         if rate.executions == 0 {
             return Err(invalid("max_rate", "executions must be at least 1"));
         }
     }
     if !flow.is_empty() {
         let criteria = field(rule, "criteria")?.unwrap_or_default();
-        Selector::check(&flow, &criteria).map_err(|(name, text)| invalid(name, &text))?;
+        Selector::check(&flow, &criteria).map_err(|error| invalid(error.field(), &error.to_string()))?;
     }
     Ok(flow)
 }

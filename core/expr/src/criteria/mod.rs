@@ -26,7 +26,7 @@ use operators::Operator;
 pub use operators::names as operator_names;
 use pattern::Pattern;
 use search::Search;
-pub use selector::{Element, Selection, Selector};
+pub use selector::{Element, Selection, Selector, SelectorError};
 use text_pattern::TextPattern;
 pub use text_pattern::wildcard_regex;
 

@@ -5,7 +5,8 @@ use std::borrow::Cow;
 use model::{FlowControl, Object};
 use serde_json::Value;
 
-use super::{CompiledCriteria, Criterion, MatchInput};
+use super::{CompiledCriteria, CriteriaError, Criterion, MatchInput};
+use crate::error::RenderError;
 use crate::jinja::engine::{Variables, compile};
 use crate::jinja::{is_template, render_value};
 use crate::jsonpath::JsonPath;
@@ -31,6 +32,37 @@ pub struct Selection {
     pub key: String,
     /// The element matches `cancel_when`, which takes precedence over the criteria.
     pub cancels: bool,
+}
+
+/// A mistake in the settings of a rule that has flow control.
+#[derive(Debug, thiserror::Error)]
+pub enum SelectorError {
+    #[error("write the path of a list, such as trigger.body.alerts")]
+    InvalidListPath,
+    #[error("write a template, such as \"{{{{ {example} }}}}\"")]
+    ConstantKey { example: &'static str },
+    #[error(transparent)]
+    InvalidKey(RenderError),
+    #[error("specify at least one criterion")]
+    EmptyCancelWhen,
+    #[error("it is the same as criteria, so the rule could never fire")]
+    AlwaysCancels,
+    #[error(transparent)]
+    InvalidCancelWhen(CriteriaError),
+    #[error("\"{path}\" must start with \"trigger\" or, with for_each, \"item\"")]
+    UnknownVariable { field: &'static str, path: String },
+}
+
+impl SelectorError {
+    /// Returns the rule's field that has the mistake.
+    pub fn field(&self) -> &'static str {
+        match self {
+            Self::InvalidListPath => "for_each",
+            Self::ConstantKey { .. } | Self::InvalidKey(_) => "key",
+            Self::EmptyCancelWhen | Self::AlwaysCancels | Self::InvalidCancelWhen(_) => "cancel_when",
+            Self::UnknownVariable { field, .. } => field,
+        }
+    }
 }
 
 /// Finds the elements of an event that concern a rule.
@@ -76,31 +108,31 @@ impl Selector {
         }
     }
 
-    /// Checks the settings of a rule that has flow control. An error has the name of the field, and a message.
-    pub fn check(flow: &FlowControl, criteria: &Object) -> Result<(), (&'static str, String)> {
+    /// Checks the settings of a rule that has flow control.
+    pub fn check(flow: &FlowControl, criteria: &Object) -> Result<(), SelectorError> {
         if flow.for_each.as_deref().is_some_and(|text| text.contains('*') || ListPath::new(text).path.is_none()) {
-            return Err(("for_each", "write the path of a list, such as trigger.body.alerts".to_owned()));
+            return Err(SelectorError::InvalidListPath);
         }
         if let Some(key) = &flow.key {
             if !is_template(key) {
-                let path = if flow.for_each.is_some() { "item.labels.instance" } else { "trigger.body.host" };
-                return Err(("key", format!("write a template, such as \"{{{{ {path} }}}}\"")));
+                let example = if flow.for_each.is_some() { "item.labels.instance" } else { "trigger.body.host" };
+                return Err(SelectorError::ConstantKey { example });
             }
-            compile(key, false).map_err(|error| ("key", error.to_string()))?;
+            compile(key, false).map_err(SelectorError::InvalidKey)?;
         }
         if let Some(cancel_when) = &flow.cancel_when {
             if cancel_when.is_empty() {
-                return Err(("cancel_when", "specify at least one criterion".to_owned()));
+                return Err(SelectorError::EmptyCancelWhen);
             }
             if cancel_when == criteria {
-                return Err(("cancel_when", "it is the same as criteria, so the rule could never fire".to_owned()));
+                return Err(SelectorError::AlwaysCancels);
             }
-            CompiledCriteria::compile(cancel_when).map_err(|error| ("cancel_when", error.to_string()))?;
+            CompiledCriteria::compile(cancel_when).map_err(SelectorError::InvalidCancelWhen)?;
         }
         let is_known = |path: &str| starts_at(path, "trigger") || flow.for_each.is_some() && starts_at(path, "item");
         for (field, criteria) in [("criteria", Some(criteria)), ("cancel_when", flow.cancel_when.as_ref())] {
             if let Some(path) = criteria.into_iter().flat_map(Object::keys).find(|path| !is_known(path)) {
-                return Err((field, format!("\"{path}\" must start with \"trigger\" or, with for_each, \"item\"")));
+                return Err(SelectorError::UnknownVariable { field, path: path.clone() });
             }
         }
         Ok(())

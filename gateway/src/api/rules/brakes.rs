@@ -60,9 +60,12 @@ impl Handler for CreateRuleMute {
         {
             return Err(ApiError::not_found(format!("There are no rules in a pack named \"{pack}\".")));
         }
-        let duration = duration.parse().and_then(|length: ConfigDuration| check_window(length).map(|()| length.0));
-        let duration =
-            duration.map_err(|text| ApiError::bad_request(format!("Invalid duration: {text}")).field("duration"))?;
+        let invalid = |error: &dyn std::error::Error| {
+            ApiError::bad_request(format!("Invalid duration: {error}")).field("duration")
+        };
+        let length: ConfigDuration = duration.parse().map_err(|error| invalid(&error))?;
+        check_window(length).map_err(|error| invalid(&error))?;
+        let duration = length.0;
         let (key, now) = (key.map(|key| line("key", &key)).transpose()?, services.now());
         let mute = RuleMute {
             id: RuleMute::id_of(reference.as_deref(), pack.as_deref(), key.as_deref()),
