@@ -364,7 +364,8 @@ fn start_sensors(wiring: &RoleContext<'_>, python: PythonOptions, roles: &mut Ro
             refs.extend(membership.dedicated_sensors());
             refs.extend(only.clone());
             async move {
-                let mut pins = partition.pins(store, &refs, &membership.node_names()).await.inspect_err(|error| {
+                let pins = partition.pins(store, &refs, &membership.node_names()).await;
+                let mut pins = pins.map_err(|error| error.to_string()).inspect_err(|error| {
                     // Retried repeatedly, but logged once.
                     if std::mem::replace(&mut *logged.lock(), error.clone()) != *error {
                         tracing::error!(error, "can't read the sensor partition; assignments are unchanged");

@@ -47,15 +47,24 @@ pub struct SystemUser {
     is_isolating: bool,
 }
 
+/// Reason why a user of the machine isn't found.
+#[derive(Debug, thiserror::Error)]
+pub enum UserError {
+    #[error("user \"{name}\" of this node: there is no such user")]
+    Unknown { name: String },
+    #[error("user \"{name}\" of this node: {error}")]
+    LookupFailed { name: String, error: nix::Error },
+}
+
 impl SystemUser {
-    /// Looks up a user, or describes why that fails. Blocks, possibly for long where users come from a directory
+    /// Looks up a user. Blocks, possibly for long where users come from a directory
     /// service. With `isolate`, each of the user's actions gets a group of its own, if this machine permits that.
-    pub fn find(name: &str, isolate: bool) -> Result<Self, String> {
-        let failed = |error: &dyn std::fmt::Display| format!("user \"{name}\" of this node: {error}");
-        let user = User::from_name(name).map_err(|error| failed(&error))?;
-        let user = user.ok_or_else(|| failed(&"there is no such user"))?;
-        let text = CString::new(name).map_err(|error| failed(&error))?;
-        let groups = getgrouplist(&text, user.gid).map_err(|error| failed(&error))?;
+    pub fn find(name: &str, isolate: bool) -> Result<Self, UserError> {
+        let failed = |error| UserError::LookupFailed { name: name.to_owned(), error };
+        let unknown = || UserError::Unknown { name: name.to_owned() };
+        let user = User::from_name(name).map_err(failed)?.ok_or_else(unknown)?;
+        let text = CString::new(name).map_err(|_| unknown())?;
+        let groups = getgrouplist(&text, user.gid).map_err(failed)?;
         Ok(Self {
             name: user.name,
             home: user.dir.to_string_lossy().into_owned(),

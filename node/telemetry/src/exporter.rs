@@ -65,6 +65,17 @@ enum ExportError {
     Permanent(String),
 }
 
+/// Reason why an exporter can't be created.
+#[derive(Debug, thiserror::Error)]
+pub enum ExporterError {
+    #[error("{0}")]
+    ClientSetup(reqwest::Error),
+    #[error("{0}")]
+    InvalidUrl(reqwest::Error),
+    #[error("the address must begin with http:// or https://")]
+    UnsupportedScheme,
+}
+
 impl Exporter {
     /// Returns the exporter and its queue. `/v1/traces` is appended to the endpoint unless it is there. Fails if that
     /// isn't a valid HTTP address.
@@ -73,14 +84,14 @@ impl Exporter {
         headers: Vec<(String, String)>,
         service_name: &str,
         node: &str,
-    ) -> Result<(Self, SpanQueue), String> {
+    ) -> Result<(Self, SpanQueue), ExporterError> {
         let base = endpoint.trim_end_matches('/');
         let url = if base.ends_with("/v1/traces") { base.to_owned() } else { format!("{base}/v1/traces") };
-        let client = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).build().map_err(|error| error.to_string())?;
+        let client = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).build().map_err(ExporterError::ClientSetup)?;
         // Checks the address now rather than when the first spans are sent.
-        let parsed = client.post(&url).build().map_err(|error| error.without_url().to_string())?;
+        let parsed = client.post(&url).build().map_err(|error| ExporterError::InvalidUrl(error.without_url()))?;
         if !matches!(parsed.url().scheme(), "http" | "https") {
-            return Err("the address must begin with http:// or https://".to_owned());
+            return Err(ExporterError::UnsupportedScheme);
         }
         let attributes = vec![
             text("service.name", service_name),

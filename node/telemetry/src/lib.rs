@@ -22,7 +22,7 @@ mod tests;
 mod waiting;
 
 pub use abandoned::sample as sample_abandoned;
-pub use exporter::{Exporter, SpanQueue};
+pub use exporter::{Exporter, ExporterError, SpanQueue};
 pub use observer::TelemetryObserver;
 pub use opentelemetry_proto::tonic as otlp;
 pub use process::sample as sample_process;

@@ -6,9 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use content::pack_dir::{ReadError, read_yaml};
 use md5::{Digest, Md5};
 use model::{KeyValue, Scope};
-use store::{Condition, Query, Store, StoreExt};
+use store::{Condition, Query, Store, StoreError, StoreExt};
 
 /// Names of the permitted nodes, by the ref of the sensor.
 pub type Pins = BTreeMap<String, BTreeSet<String>>;
@@ -31,9 +32,27 @@ pub enum Partition {
     Hash(BTreeMap<String, Ranges>),
 }
 
+/// Reason why the source of a partition yields no restrictions.
+#[derive(Debug, thiserror::Error)]
+pub enum PartitionError {
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error("sensor partition {}: {error}", path.display())]
+    UnreadableFile { path: PathBuf, error: ReadError },
+    #[error("sensor partition {}: {error}", path.display())]
+    InvalidFile { path: PathBuf, error: serde_json::Error },
+    #[error("sensor partition {}: {error}", path.display())]
+    Aborted { path: PathBuf, error: tokio::task::JoinError },
+}
+
 impl Partition {
     /// Reads the restrictions for these sensors and nodes. Fails if the source can't be read or is invalid.
-    pub async fn pins(&self, store: &dyn Store, sensors: &BTreeSet<String>, nodes: &[String]) -> Result<Pins, String> {
+    pub async fn pins(
+        &self,
+        store: &dyn Store,
+        sensors: &BTreeSet<String>,
+        nodes: &[String],
+    ) -> Result<Pins, PartitionError> {
         let mut pins = Pins::new();
         let mut pin = |sensor: &str, node: &str| {
             if sensors.contains(sensor) {
@@ -46,20 +65,18 @@ impl Partition {
                 for node in nodes {
                     let name = Condition::Eq("name", format!("{node}.{KEY}").into());
                     let query = Query::eq("scope", Scope::System.as_str()).and(name);
-                    let found = store.find_all::<KeyValue>(&query).await;
-                    let found = found.map_err(|error| error.to_string())?;
+                    let found = store.find_all::<KeyValue>(&query).await?;
                     let refs = found.iter().flat_map(|pair| pair.doc.value.split(','));
                     refs.map(str::trim).for_each(|sensor| pin(sensor, node));
                 }
             }
             Self::File(path) => {
                 let read = path.clone();
-                let read = tokio::task::spawn_blocking(move || content::pack_dir::read_yaml(&read)).await;
-                let fail = |error: String| format!("sensor partition {}: {error}", path.display());
-                let by_node =
-                    read.map_err(|error| fail(error.to_string()))?.map_err(|error| fail(error.to_string()))?;
-                let by_node: BTreeMap<String, Option<Vec<String>>> =
-                    serde_json::from_value(by_node).map_err(|error| fail(error.to_string()))?;
+                let read = tokio::task::spawn_blocking(move || read_yaml(&read)).await;
+                let read = read.map_err(|error| PartitionError::Aborted { path: path.clone(), error })?;
+                let by_node = read.map_err(|error| PartitionError::UnreadableFile { path: path.clone(), error })?;
+                let by_node: BTreeMap<String, Option<Vec<String>>> = serde_json::from_value(by_node)
+                    .map_err(|error| PartitionError::InvalidFile { path: path.clone(), error })?;
                 for (node, refs) in by_node {
                     let refs = refs.unwrap_or_default();
                     if refs.is_empty() {
@@ -186,7 +203,7 @@ mod tests {
         assert_eq!(of(Partition::File(file.clone())).await.unwrap(), wanted);
         for bad in ["- p.S\n", "n1: p.S\n", "n1: [5]\n"] {
             std::fs::write(&file, bad).unwrap();
-            assert!(of(Partition::File(file.clone())).await.unwrap_err().contains("partition.yaml"));
+            assert!(of(Partition::File(file.clone())).await.unwrap_err().to_string().contains("partition.yaml"));
         }
         assert!(of(Partition::File(directory.path().join("none"))).await.is_err());
 

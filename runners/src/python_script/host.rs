@@ -11,6 +11,7 @@ use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use content::system_user::UserError;
 use domain::Services;
 use serde_json::Value;
 use tokio::net::UnixStream;
@@ -32,7 +33,7 @@ const RETRY_DELAY: std::time::Duration = std::time::Duration::from_secs(10);
 pub struct PythonHost {
     options: PythonOptions,
     /// User that actions or sensors run as, unless it is the node's own; or the reason why there is none.
-    user: Result<Option<SystemUser>, String>,
+    user: Result<Option<SystemUser>, UserError>,
     /// Variables that all processes have. They inherit these from the interpreter, which is faster than setting them.
     common: Environment,
     /// The node's own interpreter, once found.
@@ -70,7 +71,7 @@ impl PythonHost {
     pub fn new(options: PythonOptions, common: Environment) -> Self {
         let user = options.user.as_deref().map(|name| SystemUser::find(name, options.isolate)).transpose();
         if let Err(error) = &user {
-            tracing::error!(error, "Python actions and sensors will fail");
+            tracing::error!(error = error.to_string(), "Python actions and sensors will fail");
         }
         Self {
             options,
@@ -84,7 +85,7 @@ impl PythonHost {
 
     /// Returns the user that actions or sensors run as, unless it is the node's own.
     pub fn user(&self) -> Result<Option<&SystemUser>, AttemptError> {
-        self.user.as_ref().map(Option::as_ref).map_err(|error| AttemptError::new(error.as_str()))
+        self.user.as_ref().map(Option::as_ref).map_err(AttemptError::from)
     }
 
     /// Returns the ids that a process of this interpreter has to take on, unless it has them from its start.

@@ -25,24 +25,38 @@ pub async fn variables(services: &Services, user: &str) -> Result<Vec<(String, S
     Ok(environment)
 }
 
+/// Reason why the variables for proxies and certificates can't be applied.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ProxyError {
+    #[error("{variable}: {error}")]
+    InvalidUrl { variable: &'static str, error: reqwest::Error },
+    #[error("{file}: {error}")]
+    UnreadableBundle { file: String, error: std::io::Error },
+    #[error("{file}: {error}")]
+    InvalidBundle { file: String, error: reqwest::Error },
+}
+
 /// Applies these variables to our own HTTP requests, as git and pip do to theirs.
 pub(super) async fn apply(
     environment: &[(String, String)],
     mut builder: ClientBuilder,
-) -> Result<ClientBuilder, String> {
+) -> Result<ClientBuilder, ProxyError> {
     let value = |name: &str| environment.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
     let without = value("no_proxy").and_then(NoProxy::from_string);
     let proxies =
         [("https_proxy", value("https_proxy").map(Proxy::https)), ("http_proxy", value("http_proxy").map(Proxy::http))];
     for (name, proxy) in proxies {
         if let Some(proxy) = proxy {
-            let proxy = proxy.map_err(|error| format!("{name}: {}", error.without_url()))?;
+            let proxy = proxy.map_err(|error| ProxyError::InvalidUrl { variable: name, error: error.without_url() })?;
             builder = builder.proxy(proxy.no_proxy(without.clone()));
         }
     }
     if let Some(file) = value("SSL_CERT_FILE") {
-        let text = tokio::fs::read(file).await.map_err(|error| format!("{file}: {error}"))?;
-        let roots = Certificate::from_pem_bundle(&text).map_err(|error| format!("{file}: {error}"))?;
+        let text = tokio::fs::read(file)
+            .await
+            .map_err(|error| ProxyError::UnreadableBundle { file: file.to_owned(), error })?;
+        let roots = Certificate::from_pem_bundle(&text)
+            .map_err(|error| ProxyError::InvalidBundle { file: file.to_owned(), error })?;
         builder = builder.tls_certs_merge(roots);
     }
     Ok(builder)
