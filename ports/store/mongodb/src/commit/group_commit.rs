@@ -5,15 +5,15 @@
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures::future::join_all;
+use futures::{StreamExt as _, stream};
 use parking_lot::Mutex;
 use store::{Batch, Result, StoreError, WriteOutcome};
 use tokio::sync::oneshot;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_util::task::TaskTracker;
 
+use super::patience::Patience;
 use super::stale_transactions::with_stale_transactions_aborted;
 use super::{merged, single, transaction};
 use crate::store::Inner;
@@ -22,8 +22,9 @@ use crate::store::Inner;
 const MAX_GROUP_BATCHES: usize = 256;
 const MAX_GROUP_WRITES: usize = 2_000;
 const MAX_GROUP_BYTES: usize = 8 << 20;
-/// Longest time that a group without a fence waits for the one before it, which may be blocked.
-const MAX_WAIT: Duration = Duration::from_millis(50);
+/// Number of batches of a rejected group that are committed at a time. Transactions that have to wait for a connection
+/// between their commands keep their locks meanwhile.
+const MAX_CONCURRENT_ALONE: usize = 16;
 
 pub(super) type Outcome = Result<Vec<WriteOutcome>>;
 
@@ -43,6 +44,7 @@ struct QueueState {
     waiting: VecDeque<QueuedBatch>,
     /// A task takes groups from the queue until it is empty.
     is_served: bool,
+    patience: Patience,
 }
 
 impl BatchQueue {
@@ -76,7 +78,9 @@ impl BatchQueue {
             } else {
                 let commit =
                     async move { with_stale_transactions_aborted(&inner, commit_unfenced(&inner, group)).await };
-                let _ = timeout(MAX_WAIT, tasks.spawn(commit)).await;
+                let (began, Patience(limit)) = (Instant::now(), self.0.lock().patience);
+                let _ = timeout(limit, tasks.spawn(commit)).await;
+                self.0.lock().patience = Patience::after(began.elapsed());
             }
         }
     }
@@ -132,9 +136,11 @@ async fn commit_unfenced(inner: &Inner, group: Vec<QueuedBatch>) {
         None => alone.append(&mut independent),
     }
     let commits = alone.into_iter().map(async |queued| {
-        let _ = queued.reply.send(commit_alone(inner, &queued.batch).await);
+        if !queued.reply.is_closed() {
+            let _ = queued.reply.send(commit_alone(inner, &queued.batch).await);
+        }
     });
-    join_all(commits.collect::<Vec<_>>()).await;
+    stream::iter(commits.collect::<Vec<_>>()).buffer_unordered(MAX_CONCURRENT_ALONE).count().await;
 }
 
 /// Commits a batch without a fence.

@@ -3,6 +3,7 @@
 mod commands;
 mod group_commit;
 mod merged;
+mod patience;
 mod single;
 mod stale_transactions;
 mod transaction;
