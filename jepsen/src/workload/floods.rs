@@ -26,7 +26,7 @@ impl Floods {
     async fn client(&self, context: &RunContext, client: usize, stop: &CancellationToken) {
         let mut waiting = Vec::new();
         for number in (0usize..).take_while(|_| !stop.is_cancelled()) {
-            let key = format!("{}-{client}-{number}", context.tag);
+            let key = format!("{}-flood-{client}-{number}", context.tag);
             let command = format!("{}; sleep 0.5", self.0.ledger.command("start", &key));
             // Another user, so that the other workloads get their turns.
             let body = json!({"action": "core.local", "user": "flooder", "parameters": {"cmd": command}});
