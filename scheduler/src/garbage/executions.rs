@@ -11,8 +11,9 @@ use super::{Collector, Result};
 
 /// Size of the executions that are read at a time. They are parsed a few at a time.
 const MAX_PAGE_BYTES: usize = 32 << 20;
-/// Number of workflows or large results that are deleted at a time, so that they share the database's syncs.
-const MAX_CONCURRENT_DELETIONS: usize = 32;
+/// Number of workflows or large results that are deleted at a time, so that they share the database's syncs. With
+/// fewer, deletions get too few of a busy node's connections to keep up with new workflows.
+const MAX_CONCURRENT_DELETIONS: usize = 128;
 
 /// After this many failures in a row to remove a workflow, a collection tries no others: the workflow state may be
 /// unavailable, and then each attempt takes long.
