@@ -155,7 +155,7 @@ pub async fn at_once_as_in_some_order(factory: &impl Factory) {
             .await
             .into_iter()
             // A timeout is not a rejection, so no order would explain it.
-            .inspect(|outcome| assert!(!outcome.as_ref().is_err_and(store::StoreError::is_retryable), "{outcome:?}"))
+            .inspect(|outcome| assert!(!outcome.as_ref().is_err_and(crate::StoreError::is_retryable), "{outcome:?}"))
             .map(Result::ok)
             .collect();
         let there = all(&*store).await;
