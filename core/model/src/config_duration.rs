@@ -25,7 +25,7 @@ impl ConfigDuration {
     }
 }
 
-/// A text that is no duration.
+/// A string that is not a duration.
 #[derive(Debug, PartialEq, thiserror::Error)]
 #[error("'{text}' is not a duration: use a number followed by ms, s, m, h or d, such as 10s")]
 pub struct InvalidDuration {

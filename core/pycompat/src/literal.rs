@@ -9,7 +9,7 @@ use crate::{escaped_char, integer_to_json, parse_float, parse_int};
 
 const MAX_DEPTH: usize = 100;
 
-/// Reason why a text is no literal, with Python's message.
+/// Reason why a string is not a literal, with Python's message.
 #[derive(Debug, PartialEq, thiserror::Error)]
 pub enum LiteralError {
     #[error("invalid syntax (<unknown>, line 0)")]
