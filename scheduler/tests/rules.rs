@@ -41,7 +41,7 @@ async fn a_matching_event_makes_one_execution_with_its_cause() {
     assert_eq!(execution.context.to_object()["trace_context"]["trace_tag"], json!(tag));
     let cause = execution.cause.as_ref().unwrap();
     assert_eq!((cause.rule_ref.as_str(), cause.trigger_name.as_str()), ("r.one", "event"));
-    assert_eq!(cause.trigger_instance["status"], "processing");
+    assert_eq!(cause.trigger_instance.to_value()["status"], "processing");
     let snapshot = bench.services.catalog.snapshot(cause.rule).await.unwrap().unwrap();
     assert_eq!(snapshot.body["ref"], "r.one");
     let records = bench.records_of(instance.id).await;

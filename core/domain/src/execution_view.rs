@@ -61,7 +61,7 @@ pub async fn execution_parts(
         Some(ResultValue::Blob { .. }) if options.with_blobs => Some(result(services, execution).await?),
         _ => None,
     };
-    let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.clone()));
+    let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.to_value()));
     Ok(ShownExecution {
         id: execution.id,
         status: execution.status,

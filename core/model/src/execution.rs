@@ -19,6 +19,7 @@ use crate::result_value::ResultValue;
 use crate::status::Status;
 use crate::time::Timestamp;
 use crate::trace;
+use crate::unparsed_json::UnparsedJson;
 use crate::workflow_language::WorkflowLanguage;
 
 pub use untrusted::{UntrustedData, UntrustedText};
@@ -79,13 +80,24 @@ pub struct TriggeredBy {
     pub trigger: Id,
     pub trigger_type: Id,
     /// The trigger instance in API form. Part of the document because few executions share one.
-    pub trigger_instance: Value,
+    pub trigger_instance: UnparsedJson,
     /// Refs of the other rules whose executions led to the trigger instance, the nearest last.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub upstream_rules: Vec<String>,
     /// The [`RuleKey`](crate::RuleKey) that waits for the execution to complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule_key: Option<Id>,
+}
+
+impl TriggeredBy {
+    /// Returns the time of the event, without parsing its payload.
+    pub fn occurrence_time(&self) -> Option<Timestamp> {
+        #[derive(Deserialize)]
+        struct Event {
+            occurrence_time: Timestamp,
+        }
+        self.trigger_instance.parse().ok().map(|event: Event| event.occurrence_time)
+    }
 }
 
 /// An action execution.

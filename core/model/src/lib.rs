@@ -56,6 +56,7 @@ pub mod time;
 pub mod timer;
 pub mod trace;
 pub mod trigger;
+mod unparsed_json;
 pub mod url_mask;
 pub mod webhook;
 mod workflow_language;
@@ -106,6 +107,7 @@ pub use snapshot::ResourceSnapshot;
 pub use status::Status;
 pub use time::{Clock, SystemClock, Timestamp};
 pub use trigger::{InstanceStatus, Trigger, TriggerInstance, TriggerType};
+pub use unparsed_json::UnparsedJson;
 pub use webhook::{WebhookDelivery, WebhookSettings};
 pub use workflow_language::WorkflowLanguage;
 

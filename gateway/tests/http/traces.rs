@@ -41,7 +41,7 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
         rule,
         trigger: rule,
         trigger_type: rule,
-        trigger_instance: json!({}),
+        trigger_instance: json!({}).into(),
         upstream_rules: Vec::new(),
         rule_key: None,
     }));

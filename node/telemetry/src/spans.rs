@@ -83,8 +83,7 @@ pub(crate) fn event(instance: &TriggerInstance, status: &str, ended: Timestamp) 
 pub(crate) fn rule(execution: &Execution) -> Option<Span> {
     let cause = execution.cause.as_ref()?;
     let instance = cause.trigger_instance_id.to_string();
-    let occurred = cause.trigger_instance.get("occurrence_time").cloned().unwrap_or_default();
-    let occurred: Timestamp = serde_json::from_value(occurred).unwrap_or(execution.start_timestamp);
+    let occurred = cause.occurrence_time().unwrap_or(execution.start_timestamp);
     Some(Span {
         trace_id: trace_id(&execution.trace_id().to_string()),
         span_id: rule_span(&cause.rule_ref, &instance),

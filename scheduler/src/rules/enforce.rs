@@ -60,7 +60,7 @@ pub(super) async fn enforce(
             rule: snapshot.id,
             trigger: new.trigger_snapshot.id,
             trigger_type: new.trigger_type_snapshot.id,
-            trigger_instance: shown_instance(instance, payload),
+            trigger_instance: shown_instance(instance, payload).into(),
             upstream_rules: lineage.upstream_of(rule),
             rule_key,
         })),

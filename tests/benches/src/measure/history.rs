@@ -151,7 +151,7 @@ fn cause(execution: &Execution, rule: usize) -> TriggeredBy {
         rule: execution.action_snapshot,
         trigger: execution.action_snapshot,
         trigger_type: execution.action_snapshot,
-        trigger_instance: json!({"id": execution.id, "payload": {}}),
+        trigger_instance: json!({"id": execution.id, "payload": {}}).into(),
         upstream_rules: Vec::new(),
         rule_key: None,
     }
