@@ -13,7 +13,7 @@ use super::handoff::{HandoffError, untrusted_variables};
 use crate::runner::{Attempt, AttemptError};
 
 impl Workflows {
-    pub(super) async fn begin_chain(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
+    pub(super) async fn begin_chain(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
         let mut authors = rights::limited(run.services, &run.execution.authors).await?;
         let (place, text) = match run.draft().await? {
             Some(draft) => ("the draft".to_owned(), Ok(draft)),
@@ -47,7 +47,7 @@ fn parse(text: std::io::Result<String>) -> Result<Definition, AttemptError> {
 }
 
 /// `authors` are those of the chain whom roles limit.
-async fn begin(run: &Attempt<'_>, definition: Definition, authors: &[String]) -> Result<Begin, AttemptError> {
+async fn begin(run: &mut Attempt<'_>, definition: Definition, authors: &[String]) -> Result<Begin, AttemptError> {
     let execution = run.execution;
     let mut parent = execution.context.clone();
     parent.execution_id.set(execution.id);
@@ -55,7 +55,7 @@ async fn begin(run: &Attempt<'_>, definition: Definition, authors: &[String]) ->
         id: execution.workflow_id(),
         execution: execution.id,
         definition,
-        parameters: run.parameters.action.clone(),
+        parameters: std::mem::take(&mut run.parameters.action),
         context: execution.context.to_object(),
         parent: parent.to_object(),
         config: config(run, authors).await?,

@@ -68,7 +68,7 @@ impl Runner for WorkflowRunner {
 }
 
 impl WorkflowRunner {
-    async fn begin(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
+    async fn begin(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
         let (Self::ActionChain(workflows) | Self::Mistral(workflows) | Self::Orquesta(workflows)) = self;
         if run.execution.attempt > 1 && workflows.has_lost_state(run.execution.id).await? {
             return Err(HandoffError::refused(LOST_STATE));
@@ -84,7 +84,7 @@ impl WorkflowRunner {
 
 impl Workflows {
     /// Reads and inspects a workflow of `orquesta`, and begins it.
-    async fn begin_orquesta(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
+    async fn begin_orquesta(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
         let examined = examine_for(run.services, subworkflow(run), definition_text(run).await?).await?;
         let (document, faults) = examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
         if !faults.is_empty() {
@@ -107,14 +107,14 @@ impl Workflows {
             execution: execution.id,
             document,
             context: context_of(run, id),
-            inputs: run.parameters.action.clone(),
+            inputs: std::mem::take(&mut run.parameters.action),
             untrusted: untrusted_variables(run, ["st2", "parent"]),
         };
         Ok(self.engine.begin(begin).await?)
     }
 
     /// Reads and inspects a workflow or workbook of `mistral-v2`, and begins it.
-    async fn begin_mistral(&self, run: &Attempt<'_>) -> Result<(), HandoffError> {
+    async fn begin_mistral(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
         let examined = examine_mistral_for(run.services, subworkflow(run), definition_text(run).await?).await?;
         let MistralFile { document, errors, warnings } =
             examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
@@ -129,7 +129,7 @@ impl Workflows {
         let workflow = Workbook::read(&document).main(&run.execution.action, text(parameters, "workflow"));
         let workflow = workflow.map_err(|error| HandoffError::refused(&error.to_string()))?;
         let mut inputs: Object = parameters.get("context").and_then(Value::as_object).cloned().unwrap_or_default();
-        inputs.extend(run.parameters.action.clone());
+        inputs.append(&mut run.parameters.action);
         let id = run.execution.workflow_id();
         let begin = mistral::Begin {
             id,

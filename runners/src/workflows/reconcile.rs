@@ -77,7 +77,8 @@ impl Workflows {
         let inbox = self.state.inbox(head.id, 1).await.map_err(domain_error)?;
         let outbox = self.state.outbox(head.id, MAX_PAGE).await.map_err(domain_error)?;
         let (unheard, mut missing) = self.find_children(&awaited).await?;
-        let execution = self.services.store.read::<Execution>(id).await?.filter(|now| now.rev == before.rev);
+        let stored = self.services.store.get(Execution::COLLECTION, id).await?;
+        let execution = stored.is_some_and(|now| now.rev == before.rev).then_some(before);
         let is_settled = inbox.is_empty() && outbox.len() < MAX_PAGE as usize && self.is_at(&head).await?;
         let Some(execution) = execution.filter(|_| is_settled) else { return Ok(false) };
 

@@ -59,7 +59,7 @@ pub(super) fn run(
     let inputs = parameters::inputs(pack, workflow, test, &context, keys)?;
     let is_untrusted = test.untrusted == Some(true);
     let untrusted = inputs.keys().chain(context.keys()).filter(|_| is_untrusted).cloned().collect();
-    let mut conductor = Conductor::create(workflow.program.clone(), identity, context, inputs, untrusted, env);
+    let mut conductor = Conductor::create(workflow.program.clone(), identity, context, &inputs, untrusted, env);
     if conductor.has_begun() {
         conductor.request_status(Status::Running.into()).map_err(|error| error.to_string())?;
     }

@@ -119,36 +119,44 @@ impl Engine {
     /// unavailable; call again.
     pub async fn begin(&self, begin: Begin) -> Result<()> {
         let program = Program::from_document(&begin.document);
-        self.start(ORQUESTA, &begin.context, |env| Box::new(OrquestaInstance::start(&begin, program.clone(), env)))
-            .await
+        let context = |begin: &Begin| begin.context.clone();
+        self.start(ORQUESTA, begin, context, |begin, env| {
+            Box::new(OrquestaInstance::start(begin, program.clone(), env))
+        })
+        .await
     }
 
     /// Starts an action chain and launches its first node, like [`Self::begin`].
     pub async fn begin_chain(&self, begin: chain::Begin) -> Result<()> {
-        self.start(CHAIN, &begin.user_context(), |env| Box::new(Chain::start(begin.clone(), env))).await
+        self.start(CHAIN, begin, chain::Begin::user_context, |begin, env| Box::new(Chain::start(begin.clone(), env)))
+            .await
     }
 
     /// Starts a Mistral workflow and launches its first tasks, like [`Self::begin`].
     pub async fn begin_mistral(&self, begin: mistral::Begin) -> Result<()> {
-        self.start(MISTRAL, &begin.context, |env| Box::new(mistral::Instance::start(begin.clone(), env))).await
+        let context = |begin: &mistral::Begin| begin.context.clone();
+        self.start(MISTRAL, begin, context, |begin, env| Box::new(mistral::Instance::start(begin.clone(), env))).await
     }
 
-    async fn start(
+    async fn start<B: Send + Sync>(
         &self,
         engine: &str,
-        context: &Object,
-        start: impl Fn(Env<'_>) -> Box<dyn WorkflowInstance> + Send + Sync,
+        begin: B,
+        context: fn(&B) -> Object,
+        start: impl Fn(&B, Env<'_>) -> Box<dyn WorkflowInstance> + Send + Sync,
     ) -> Result<()> {
         let now = self.clock.now();
         let mut keys = StepKeys::new(&*self.host);
         let (before, room) = (budget::mark(), budget::remaining());
         let mut instance = loop {
             before.refund();
-            let started = budget::compute(|| start(Env { keys: &keys, now })).await;
-            if !keys.fetch_missing(|| context.clone()).await? {
+            let started = budget::compute(|| start(&begin, Env { keys: &keys, now })).await;
+            if !keys.fetch_missing(|| context(&begin)).await? {
                 break started;
             }
         };
+        // The instance has its own copy of the inputs, which may be large.
+        drop(begin);
         let changes = instance::changes(&mut *instance, 1, now)?;
         let (id, launches) = (instance.identity().id, changes.launches.clone());
         changes.delayed.iter().for_each(|(due, _)| self.alarm.set(*due));

@@ -72,14 +72,8 @@ impl OrquestaInstance {
 
     pub fn start(begin: &Begin, program: Arc<Program>, env: Env<'_>) -> Self {
         let identity = Identity { id: begin.id, created: env.now };
-        let conductor = Conductor::create(
-            program,
-            identity,
-            begin.context.clone(),
-            begin.inputs.clone(),
-            begin.untrusted.clone(),
-            env,
-        );
+        let conductor =
+            Conductor::create(program, identity, begin.context.clone(), &begin.inputs, begin.untrusted.clone(), env);
         let mut instance = Self::new(begin.execution, conductor);
         instance.unstored_definition = Some(begin.document.clone());
         if !instance.conductor.status().is_completed() {

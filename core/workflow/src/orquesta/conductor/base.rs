@@ -62,14 +62,14 @@ impl Conductor {
         program: Arc<Program>,
         identity: Identity,
         parent: Object,
-        inputs: Object,
+        inputs: &Object,
         untrusted: BTreeSet<String>,
         env: Env<'_>,
     ) -> Self {
         let untrusted = UntrustedData { variables: untrusted, ..UntrustedData::default() };
         let state = State { version: VERSION, untrusted, ..State::default() };
         let mut conductor = Self { index: Index::default(), program, identity, state };
-        match conductor.initial_context(parent, &inputs, env) {
+        match conductor.initial_context(parent, inputs, env) {
             Ok(initial) => {
                 conductor.state.contexts = Contexts::new(initial);
                 conductor.state.routes.push(Vec::new());

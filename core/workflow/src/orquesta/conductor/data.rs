@@ -202,7 +202,7 @@ tasks:
         let program = Arc::new(Program::new(Definition::read(&Document::load(TEXT).unwrap())));
         let identity = Identity { id: Id::from_bytes([1; 12]), created: env.now };
         let inputs = Object::from_iter([("name".to_owned(), json!("Ana"))]);
-        let mut conductor = Conductor::create(program, identity, Object::new(), inputs, [].into(), env);
+        let mut conductor = Conductor::create(program, identity, Object::new(), &inputs, [].into(), env);
         conductor.request_status(Status::Running).unwrap();
         conductor.next_tasks(env);
         for (status, result) in [(Status::Running, None), (Status::Succeeded, Some(Arc::new(json!("hello"))))] {
