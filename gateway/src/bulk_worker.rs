@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use domain::executions::{self, CancelOutcome, Rerun};
-use domain::{DomainError, Services};
+use domain::{DomainError, Missing, Services};
 use futures::future::join_all;
 use model::{BulkChange, BulkOperation, Execution, Id, Status, Versioned};
 use store::{Condition, Order, Query, StoreError, StoreExt};
@@ -140,7 +140,7 @@ async fn cancel_one(services: &Services, id: Id, user: &str) -> Result<(), Domai
 
 async fn rerun(services: &Services, operation: &BulkOperation, id: Id) -> Result<(), DomainError> {
     let original = services.store.read::<Execution>(id).await?;
-    let original = original.ok_or_else(|| DomainError::NotFound("The execution has been deleted.".to_owned()))?;
+    let original = original.ok_or(DomainError::NotFound(Missing::Execution))?;
     let again = Id::derive("bulk-rerun", operation.created_at, &[&operation.id.to_string(), &id.to_string()]);
     let options = Rerun { id: Some(again), ..Rerun::default() };
     executions::rerun(services, &original, options, operation.context.clone()).await.map(drop)

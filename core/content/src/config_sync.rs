@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Missing, Result, Services};
 use model::{Config, Id, Object, PackOverrides, Versioned};
 use pycompat::yaml;
 use serde_json::Value;
@@ -122,7 +122,7 @@ pub async fn configure(
     }
     mark_synced(services, &config).await;
     let stored = services.store.find_first::<Config>(&query).await?;
-    stored.ok_or_else(|| DomainError::NotFound(format!("The configuration of pack \"{pack}\" was removed")))
+    stored.ok_or_else(|| Missing::Config { pack: pack.to_owned() }.into())
 }
 
 async fn store(services: &Services, query: &Query, config: Config, expected: Option<u64>) -> Result<()> {

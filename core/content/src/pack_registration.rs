@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::OnceLock;
 
 use domain::rules::RuleInput;
-use domain::{DomainError, Result, Services, rules, triggers, webhooks};
+use domain::{DomainError, Missing, Result, Services, rules, triggers, webhooks};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
 use model::{
@@ -127,7 +127,7 @@ impl<'a> PackRegistration<'a> {
     fn is_final(&self, error: &DomainError) -> bool {
         let is_of_file = match error {
             // Everything else can be registered during an upgrade.
-            DomainError::Invalid(text) if text == checks::runner_names::NOT_UPGRADED => return false,
+            DomainError::MistralNeedsUpgrade => return false,
             DomainError::Invalid(_)
             | DomainError::InvalidField { .. }
             | DomainError::NotFound(_)
@@ -146,7 +146,9 @@ impl<'a> PackRegistration<'a> {
                 DomainError::Invalid(_) | DomainError::InvalidField { .. } | DomainError::Conflict { .. } => {
                     DomainError::Invalid(text)
                 }
-                DomainError::NotFound(_) => DomainError::NotFound(text),
+                DomainError::NotFound(missing) => {
+                    Missing::ForRegistration { what: what.to_owned(), missing: Box::new(missing) }.into()
+                }
                 other => other,
             });
         }

@@ -1,7 +1,7 @@
 //! The domain's error type, which the gateway maps to HTTP statuses.
 
 use model::schema::SchemaError;
-use model::{Id, InvalidId};
+use model::{Id, InvalidId, PoolName};
 use store::StoreError;
 
 pub type Result<T, E = DomainError> = std::result::Result<T, E>;
@@ -9,30 +9,70 @@ pub type Result<T, E = DomainError> = std::result::Result<T, E>;
 /// Reason why a request to the domain failed. The messages are those of StackStorm's API.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum DomainError {
-    /// 400: the input is invalid.
+    /// A check has rejected the input. The text is for the person who wrote it.
     #[error("{0}")]
     Invalid(String),
-    /// 400: a field of the input is invalid, missing or unknown.
+    /// A field of the input is invalid, missing or unknown.
     #[error("{text}")]
     InvalidField { field: String, text: String },
-    /// 403.
-    #[error("{0}")]
-    Forbidden(String),
-    /// 404.
-    #[error("{0}")]
-    NotFound(String),
-    /// 409, with the id of the existing resource.
+    /// A node of an earlier release would fail the workflow's executions.
+    #[error("Mistral workflows can be registered once all nodes are upgraded")]
+    MistralNeedsUpgrade,
+    #[error(transparent)]
+    Forbidden(#[from] Denial),
+    #[error(transparent)]
+    NotFound(#[from] Missing),
+    /// Another resource has the same name or key.
     #[error("{text}")]
     Conflict { text: String, existing: Option<Id> },
     /// A concurrent change came first, and the step no longer applies. Nothing was written.
     #[error("{0}")]
     Superseded(String),
-    /// 500: a defect of the program, such as a panic in a blocking task.
+    /// A defect of the program, such as a panic in a blocking task.
     #[error("{0}")]
     Internal(String),
-    /// 503 or 500: the store failed.
     #[error(transparent)]
     Store(StoreError),
+}
+
+/// What a user isn't allowed to do.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Denial {
+    #[error("User \"{user}\" doesn't have required permission \"pool_use\" on resource \"{}\"", .pool.uid())]
+    Pool { user: String, pool: PoolName },
+    #[error(
+        "The action's defaults can't refer to secrets, because user \"{author}\", who wrote or changed it, isn't an \
+         administrator."
+    )]
+    SecretInDefaults { author: String },
+    /// Like [`Self::SecretInDefaults`], in a list that names the action.
+    #[error("its author \"{0}\" isn't an administrator")]
+    LimitedAuthor(String),
+    #[error(
+        "Only an administrator can change the parameters of a task that gets an external secret from its workflow. \
+         Re-run it unchanged, or re-run the whole workflow."
+    )]
+    ChangedTaskWithSecret,
+    #[error("Task \"{task}\" may return secrets, so only administrators can evaluate expressions (show_secrets=true).")]
+    SecretResults { task: String },
+}
+
+/// What doesn't exist.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Missing {
+    #[error("Unable to identify resource with id \"{0}\".")]
+    Resource(Id),
+    #[error("The execution has been deleted.")]
+    Execution,
+    #[error("Trigger \"{0}\" is not registered.")]
+    Trigger(String),
+    #[error("its trigger \"{0}\" doesn't exist")]
+    TriggerOfRule(String),
+    #[error("The configuration of pack \"{pack}\" was removed")]
+    Config { pack: String },
+    /// Something that a pack or one of its files needs.
+    #[error("Failed to register {what}: {missing}")]
+    ForRegistration { what: String, missing: Box<Self> },
 }
 
 impl DomainError {
@@ -42,7 +82,7 @@ impl DomainError {
     }
 
     pub(crate) fn unknown_id(id: Id) -> Self {
-        Self::NotFound(format!("Unable to identify resource with id \"{id}\"."))
+        Missing::Resource(id).into()
     }
 }
 

@@ -47,6 +47,6 @@ pub mod webhooks;
 pub mod workflows;
 
 pub use chat::ChatReceiver;
-pub use error::{DomainError, Result};
+pub use error::{Denial, DomainError, Missing, Result};
 pub use executions::rights::Rbac;
 pub use services::{ClusterNodes, ExecutionObserver, Parts, Services, Settings};

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
 
 use crate::conflict_retries::{ConflictRetries, is_overtaken};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Missing, Result, Services};
 
 /// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
 const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
@@ -70,7 +70,7 @@ pub async fn dispatch_all(
 
 pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) -> Result<TriggerInstance> {
     let Some(trigger) = services.catalog.trigger(&event.trigger).await? else {
-        return Err(DomainError::NotFound(format!("Trigger \"{}\" is not registered.", event.trigger)));
+        return Err(Missing::Trigger(event.trigger).into());
     };
     let mut parts = std::iter::once(&event.payload).chain(event.trace_context.iter().flat_map(Object::values));
     if parts.any(|part| is_deeper(part, MAX_PAYLOAD_DEPTH)) {

@@ -131,8 +131,9 @@ impl From<DomainError> for ApiError {
         match error {
             DomainError::Invalid(text) => Self::bad_request(text),
             DomainError::InvalidField { field, text } => Self::bad_request(text).field(field),
-            DomainError::Forbidden(text) => Self::forbidden(text),
-            DomainError::NotFound(text) => Self::not_found(text),
+            DomainError::MistralNeedsUpgrade => Self::bad_request(error),
+            DomainError::Forbidden(denial) => Self::forbidden(denial),
+            DomainError::NotFound(missing) => Self::not_found(missing),
             DomainError::Conflict { text, existing } => {
                 Self { conflict: Some(existing), ..Self::new(StatusCode::CONFLICT, text) }
             }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
-use domain::DomainError;
 use domain::catalog::Plan;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
 use domain::external_secrets::AttemptSecrets;
 use domain::jobs::{JobDocument, memory_for};
 use domain::masking::SecretTexts;
+use domain::{DomainError, Missing};
 use futures::FutureExt;
 use model::{Backoff, Execution, Object, Resource, Status, Versioned};
 use parking_lot::Mutex;
@@ -109,7 +109,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
             Some(outcome) => claim_and_finish(shared, &known, &session, outcome).await,
             None => claim(shared, &known, &session, &stop).await,
         },
-        Ok(None) => Err(DomainError::NotFound(format!("execution {id} does not exist"))),
+        Ok(None) => Err(Missing::Resource(*id).into()),
         Err(error) => Err(error),
     };
     match claimed {

@@ -96,7 +96,7 @@ impl NodeHost {
         let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
         if let Some(Value::Object(changed)) = parent.task_input.get(&order.task) {
             match check_rerun(&self.services, parent.user(), &parameters, changed).await {
-                Err(DomainError::Forbidden(text)) => return Ok(LaunchOutcome::Refused(text)),
+                Err(DomainError::Forbidden(denial)) => return Ok(LaunchOutcome::Refused(denial.to_string())),
                 checked => checked.map_err(failed)?,
             }
             // The user of the re-run wrote these.
@@ -144,11 +144,12 @@ impl NodeHost {
         let prepared = match executions::prepare(&self.services, request).await {
             Ok(prepared) => prepared,
             Err(
-                DomainError::Invalid(text)
-                | DomainError::InvalidField { text, .. }
-                | DomainError::NotFound(text)
-                | DomainError::Forbidden(text),
+                error @ (DomainError::Invalid(_)
+                | DomainError::InvalidField { .. }
+                | DomainError::NotFound(_)
+                | DomainError::Forbidden(_)),
             ) => {
+                let text = error.to_string();
                 let known = is_former || self.services.catalog.action(&order.action).await.map_err(failed)?.is_some();
                 return Ok(if known { LaunchOutcome::Refused(text) } else { LaunchOutcome::Unknown(text) });
             }

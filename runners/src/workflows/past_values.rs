@@ -1,6 +1,6 @@
 //! Secrets that the values of expressions in a past workflow must not show.
 
-use domain::{DomainError, Services};
+use domain::{Denial, DomainError, Services};
 use model::Object;
 use model::schema::MASK;
 use serde_json::{Value, json};
@@ -21,9 +21,7 @@ pub(super) fn hidden(parameters: &Object, shown: &Value) -> Object {
 pub(super) async fn refuse_marked_results(services: &Services, definition: &Definition) -> Result<(), DomainError> {
     for (name, task) in &definition.tasks {
         if may_return_secrets(services, task).await? {
-            return Err(DomainError::Forbidden(format!(
-                "Task \"{name}\" may return secrets, so only administrators can evaluate expressions (show_secrets=true)."
-            )));
+            return Err(Denial::SecretResults { task: name.clone() }.into());
         }
     }
     Ok(())

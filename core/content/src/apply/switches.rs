@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use domain::conflict_retries::ConflictRetries;
 use domain::rules::{self, RuleInput};
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Missing, Result, Services};
 use model::apply::Switch;
 use model::{Action, ActionAlias, Policy, Resource, Rule, SensorType, WebhookSettings};
 use serde::Deserialize;
@@ -140,7 +140,7 @@ async fn update<T: Resource>(services: &Services, query: &Query, change: impl Fn
 async fn set_rule(services: &Services, query: &Query, enabled: bool) -> Result<()> {
     let mut retries = ConflictRetries::default();
     while let Some(stored) = services.store.find_first::<Rule>(query).await? {
-        let missing = || DomainError::NotFound(format!("its trigger \"{}\" doesn't exist", stored.trigger));
+        let missing = || Missing::TriggerOfRule(stored.trigger.clone());
         let trigger = services.catalog.trigger(&stored.trigger).await?.ok_or_else(missing)?;
         let input = RuleInput {
             rule: Rule { enabled, ..stored.doc.clone() },

@@ -19,14 +19,11 @@ pub const ORCHESTRA: (&str, &str) = (WorkflowLanguage::ORCHESTRA, WorkflowLangua
 
 const MISTRAL: &str = WorkflowLanguage::Mistral.runner_type();
 
-/// Reason for rejecting a Mistral workflow while an earlier release, which would fail its executions, may run them.
-pub const NOT_UPGRADED: &str = "Mistral workflows can be registered once all nodes are upgraded";
-
 /// Fails if some node may lack the runner type because it isn't upgraded yet.
 pub fn require_everywhere(services: &Services, name: &str) -> Result<()> {
     let is_everywhere =
         !name.starts_with("mistral-") || services.nodes.as_ref().is_none_or(|nodes| nodes.all_run_mistral());
-    if is_everywhere { Ok(()) } else { Err(DomainError::Invalid(NOT_UPGRADED.to_owned())) }
+    if is_everywhere { Ok(()) } else { Err(DomainError::MistralNeedsUpgrade) }
 }
 
 /// Returns the current name of a runner type. That of the first version of Mistral is rejected.

@@ -17,7 +17,7 @@ use crate::executions::secrets::{self, ExecutionSecrets};
 use crate::executions::update;
 use crate::masking::SecretTexts;
 use crate::pack_config::config_references;
-use crate::{DomainError, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
@@ -62,11 +62,7 @@ impl AttemptSecrets {
         if !references.is_empty()
             && let Some(author) = limited_authors_of_defaults(services, &plan.action).await?.first()
         {
-            return Err(DomainError::Forbidden(format!(
-                "The action's defaults can't refer to secrets, because user \"{author}\", who wrote or changed it, \
-                 isn't an administrator."
-            ))
-            .into());
+            return Err(DomainError::Forbidden(Denial::SecretInDefaults { author: author.clone() }).into());
         }
         references.extend(deferred.config_references()?);
         if reads_config || execution.workflow_language() == Some(WorkflowLanguage::ActionChain) {

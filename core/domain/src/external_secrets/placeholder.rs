@@ -14,7 +14,7 @@ use secret_source::SecretReference;
 use serde::{Deserialize, Serialize};
 
 use crate::executions::rights::is_limited;
-use crate::{DomainError, Result, Services};
+use crate::{Denial, DomainError, Result, Services};
 
 /// It has no `"` or `\`, because templates in mappings are rendered as JSON text.
 const SEPARATOR: &str = "'': ,Ä";
@@ -80,9 +80,7 @@ pub async fn check_rerun(services: &Services, user: Option<&str>, original: &Obj
     let keeps_secret =
         original.iter().any(|(name, value)| has_text(changes.get(name).unwrap_or(value), &contains_placeholder));
     if is_changed && keeps_secret && is_limited(services, user.unwrap_or(&services.settings.system_user)).await? {
-        let text = "Only an administrator can change the parameters of a task that gets an external secret from its \
-                    workflow. Re-run it unchanged, or re-run the whole workflow.";
-        return Err(DomainError::Forbidden(text.to_owned()));
+        return Err(DomainError::Forbidden(Denial::ChangedTaskWithSecret));
     }
     Ok(())
 }

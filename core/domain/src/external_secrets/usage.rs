@@ -10,7 +10,7 @@ use store::{Query, StoreExt};
 use super::values::{References, references_in};
 use crate::executions::authorship::limited_authors_of_defaults;
 use crate::pack_config::keys_with_references;
-use crate::{DomainError, Result, Services};
+use crate::{Denial, Result, Services};
 
 /// A place that contains references.
 struct Usage {
@@ -65,7 +65,7 @@ async fn usages(services: &Services) -> Result<Vec<Usage>> {
             if references.as_ref().is_ok_and(|references| !references.is_empty())
                 && let Some(author) = limited_authors_of_defaults(services, &action).await?.first()
             {
-                references = Err(DomainError::Forbidden(format!("its author \"{author}\" isn't an administrator")));
+                references = Err(Denial::LimitedAuthor(author.clone()).into());
             }
             if action.enabled {
                 add(&action.pack, format!("action {}", action.reference), references);

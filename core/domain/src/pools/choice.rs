@@ -10,7 +10,7 @@ use crate::catalog::Plan;
 use crate::executions::authorship::author_of_action;
 use crate::executions::{ExecutionRequest, Origin, ParameterSource, rights};
 use crate::masking::Masker;
-use crate::{DomainError, Rbac, Result, Services, execution_mask};
+use crate::{Denial, Rbac, Result, Services, execution_mask};
 
 /// The part of a request that decides its pool.
 #[derive(Debug, Clone, Default)]
@@ -118,10 +118,7 @@ impl Choice<'_> {
         }
         for user in users {
             if !rights.can_use_pool(&user, pool).await? {
-                return Err(DomainError::Forbidden(format!(
-                    "User \"{user}\" doesn't have required permission \"pool_use\" on resource \"{}\"",
-                    pool.uid()
-                )));
+                return Err(Denial::Pool { user, pool: pool.clone() }.into());
             }
         }
         Ok(())

@@ -138,7 +138,7 @@ async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Va
     };
     match triggers::dispatch(ctx.services(), event).await {
         Ok(_) => Ok(Response::json(&body)?.status(StatusCode::ACCEPTED)),
-        Err(DomainError::NotFound(text)) => Err(refused(&text)),
+        Err(DomainError::NotFound(missing)) => Err(refused(&missing.to_string())),
         Err(error) => Err(error.into()),
     }
 }
