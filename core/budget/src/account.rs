@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::time::{Duration, Instant};
 
 use crate::limits::{LimitExceeded, give_back, limits, overdraw, try_draw};
-use crate::overdraft::Overdraft;
+use crate::overdraft::{OVERDRAFT_DELAY, Overdraft};
 use crate::workers::offer_worker;
 
 /// Budgets draw on the node's memory in steps of this size, so ordinary work never touches the shared counter.
@@ -47,6 +47,12 @@ fn with_current<T>(change: impl FnOnce(&mut Account, Instant) -> T) -> Option<T>
 pub struct Budget(Account);
 
 impl Budget {
+    /// Returns a budget that may exceed the node's memory, if its work has `waited` long enough and gets a turn.
+    pub fn with_overdraft(waited: Duration) -> Option<Self> {
+        let overdraft = (waited >= OVERDRAFT_DELAY).then(Overdraft::try_acquire)??;
+        Some(Self(Account { overdraft: Some(overdraft), ..Account::default() }))
+    }
+
     /// Runs `work` on this budget, also inside another one.
     pub fn enter<T>(&mut self, work: impl FnOnce() -> T) -> T {
         let outer = CURRENT.replace(Some((self.0, Instant::now())));

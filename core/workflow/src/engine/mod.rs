@@ -318,8 +318,10 @@ impl Engine {
         let (id, rev) = (transaction.state().id, transaction.state().rev + 1);
         let mut messages = transaction.messages();
         let mut budget;
+        let mut overdraft: Option<Budget> = None;
+        let waited = messages.first().map(|first| now.saturating_duration_since(first.message.at)).unwrap_or_default();
         let (instance, mut changes) = loop {
-            budget = Budget::default();
+            budget = overdraft.take().unwrap_or_default();
             if let Some(error) = &failure {
                 break fail(&*transaction, messages, error, now).await?;
             }
@@ -331,9 +333,12 @@ impl Engine {
                     break (None, unreadable_state::fail_waiting_executions(&*transaction, &error, now)?);
                 }
                 Err(error @ EngineError::Limit(LimitExceeded::Node)) => {
-                    // Dropping it would wake the engine to try again at once.
-                    transaction.release().await;
-                    return Err(error);
+                    overdraft = Budget::with_overdraft(waited);
+                    if overdraft.is_none() {
+                        // Dropping it would wake the engine to try again at once.
+                        transaction.release().await;
+                        return Err(error);
+                    }
                 }
                 step => break step?,
             }
