@@ -97,6 +97,9 @@ fn operand_end(tokens: &[Token<'_>], start: usize) -> usize {
             }
             Some("is") => {
                 let name = end + 1 + usize::from(tokens.get(end + 1).is_some_and(|token| token.text == "not"));
+                if tokens.get(name).is_none_or(|name| name.kind != Kind::Word) {
+                    return end;
+                }
                 let Some(next) = tokens.get(name + 1) else { return tokens.len() };
                 let is_operator = matches!(next.text, "and" | "else" | "if" | "in" | "is" | "not" | "or");
                 return match next.kind {
@@ -140,6 +143,18 @@ mod tests {
             ("{% raw\u{3000}", "{% raw\u{3000}"),
         ] {
             assert_eq!(to_engine(from), to);
+        }
+    }
+
+    /// The translation comes before the parser, so it gets tokens in any order.
+    #[test]
+    fn each_sign_becomes_at_most_one_filter() {
+        const TOKENS: [&str; 9] = ["'a'", "%", "b", "is", "not", "(", ")", "|", ""];
+        for number in 0..TOKENS.len().pow(5) {
+            let middle = [0, 1, 2, 3, 4].map(|place| TOKENS[number / TOKENS.len().pow(place) % TOKENS.len()]);
+            let from = format!("{{{{ 'a' % {} % b }}}}", middle.join(" "));
+            let to = to_engine(&from).replace("percent_format", "%");
+            assert_eq!(to.matches('%').count(), from.matches('%').count(), "{from}");
         }
     }
 

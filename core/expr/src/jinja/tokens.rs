@@ -92,7 +92,7 @@ pub(crate) fn replace_parts(text: &str, mut parts: Vec<(Range<usize>, String)>) 
     if parts.is_empty() {
         return None;
     }
-    parts.sort_by_key(|(place, _)| place.start);
+    parts.sort_by_key(|(place, _)| (place.start, place.end));
     let mut out = String::with_capacity(text.len());
     let mut copied = 0;
     for (place, new) in parts {
