@@ -375,3 +375,16 @@ async fn githubs_form_is_unwrapped_and_mistakes_in_settings_are_named() {
         assert!(send_as_github(&server, "new", "1", "{}").await.fault().contains(hint));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn json_that_is_labeled_as_a_form_is_not_lost() {
+    let server = prepare(Server::start().await).await;
+    let headers = [("X-Auth-Token", server.token.as_str()), ("Content-Type", "application/x-www-form-urlencoded")];
+    for (sent, body) in
+        [(r#"{"a": "b=c"}"#, json!({"a": "b=c"})), (" [{}]", json!([{}])), ("[a]={", json!({"[a]": ["{"]}))]
+    {
+        assert_eq!(send(&server, &headers, sent).await.status, 202);
+        assert!(payloads(&server).await.iter().any(|payload| payload["body"] == body), "{sent}");
+    }
+    assert_eq!(send(&server, &headers, "{broken").await.status, 400);
+}

@@ -12,7 +12,7 @@ use super::cloud_events::{self, CloudEvent};
 use super::{TRACE_TAG, trace_context, triggers_at};
 use crate::auth::signatures::SignedDelivery;
 use crate::auth::trusted_proxies;
-use crate::http::body::over;
+use crate::http::body::{self, over};
 use crate::http::{ApiError, Reply, RequestContext, Response, Result, idempotency};
 
 /// Headers that are left out of the payload.
@@ -59,18 +59,24 @@ pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>
     })
 }
 
+/// `curl -d` labels every body as a form. Forms encode their braces, so none begins with one.
+fn is_json_labeled_as_form(ctx: &RequestContext) -> bool {
+    ctx.header("content-type").is_some_and(|label| body::essence(label) == "application/x-www-form-urlencoded")
+        && ctx.body.iter().find(|byte| !byte.is_ascii_whitespace() && **byte != b'[') == Some(&b'{')
+}
+
 fn parse(ctx: &RequestContext) -> Result<Vec<Event>> {
     if let Some(events) = cloud_events::parse(&ctx.headers, &ctx.body)? {
         return Ok(events.into_iter().map(Event::Cloud).collect());
     }
-    let mut body = ctx.parsed_body()?;
+    let mut body = if is_json_labeled_as_form(ctx) { body::json(&ctx.body)? } else { ctx.parsed_body()? };
     // GitHub's default content type is a form with the JSON in one field.
     if ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::GitHub)
         && ctx.body.starts_with(b"payload=")
         && let Some(text) = body["payload"][0].as_str()
     {
         budget::charge(budget::json::measure(text.as_bytes()).bytes).map_err(over)?;
-        body = crate::http::body::json(text.as_bytes())?;
+        body = body::json(text.as_bytes())?;
     }
     match body {
         body @ (Value::Object(_) | Value::Array(_)) => Ok(vec![Event::Plain(body)]),
