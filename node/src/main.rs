@@ -24,6 +24,7 @@ mod pack_watch;
 mod pools;
 mod public_names;
 mod rbac;
+mod rbac_warnings;
 mod roles;
 mod rule_test;
 mod run;

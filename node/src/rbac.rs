@@ -4,13 +4,14 @@
 //! secret in its data directory. Or they are written to the store directly: that of a cluster, or of a single box that
 //! isn't running.
 
+use std::io::Write;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use api::Endpoint;
 use api::rbac::{Applied, ApplyRbacDefinitions};
 use api_client::IntoRequest;
-use auth::rbac::definitions::read as read_definitions;
 use auth::rbac::{Definitions, apply};
 use model::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Clock, Id, SystemClock};
 use store::{Store, StoreError, StoreExt};
@@ -21,6 +22,7 @@ use crate::command::print;
 use crate::config;
 use crate::data_dir::DataDir;
 use crate::host::LocalAccess;
+use crate::rbac_warnings;
 use crate::servers;
 use crate::startup::StartupStatus;
 
@@ -57,6 +59,14 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     store.close.await;
     report(&applied?)?;
     recorded.context("the audit log has no entry of this change")
+}
+
+fn read_definitions(dir: &Path) -> Result<Definitions> {
+    let definitions = auth::rbac::definitions::read(dir)?;
+    for warning in rbac_warnings::find(dir, &definitions) {
+        let _ = writeln!(std::io::stderr(), "warning: {warning}");
+    }
+    Ok(definitions)
 }
 
 /// Writes the entry of the audit log that the API would write.
