@@ -191,6 +191,18 @@ async fn lists_read_long_executions_a_few_at_a_time() -> Result<()> {
     assert_peak_is_bounded(&node)
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn command_line_that_is_too_long_names_the_limit() -> Result<()> {
+    let node = Node::start().await?;
+    let api = node.admin().await?;
+    // Beyond the limit with any page size.
+    let body = json!({"action": "core.local", "parameters": {"cmd": "x".repeat(2 << 20)}});
+    let requested = api.post("/v1/executions", &body).await?;
+    let result = api.finished(requested["id"].as_str().context("no id")?, TEST_TIMEOUT).await["result"].to_string();
+    assert!(result.contains("128 KiB"), "{result:.500}");
+    Ok(())
+}
+
 /// Requests an execution, again and again while the node has no memory for the request.
 async fn request_until_accepted(api: &Api, body: &Value) {
     eventually("the execution is accepted", TEST_TIMEOUT, || async {

@@ -115,11 +115,20 @@ impl Command {
             args: &args,
             environment: &environment,
         };
-        let pid = start.run()?;
+        let pid = start.run().map_err(name_size_limit)?;
         // The process id is still valid even if the child has ended, because nobody has waited for it.
         let handle = PidFd::open(pid).inspect_err(|_| abandon(pid))?;
         Ok(Child { pid, handle, exit: None })
     }
+}
+
+fn name_size_limit(error: io::Error) -> io::Error {
+    if error.kind() != io::ErrorKind::ArgumentListTooLong {
+        return error;
+    }
+    let advice = "Linux usually limits a command line or an environment variable to 128 KiB. Pass large data in a file, or \
+                  to a Python action";
+    io::Error::new(error.kind(), format!("{error}: {advice}"))
 }
 
 /// Killed children without a supervisor. They are zombies, whose ids stay in use, until they are reaped.
