@@ -35,7 +35,7 @@ pub enum DomainError {
     Store(StoreError),
 }
 
-/// What a user isn't allowed to do.
+/// An operation that a user isn't allowed to perform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Denial {
     #[error("User \"{user}\" doesn't have required permission \"pool_use\" on resource \"{}\"", .pool.uid())]
@@ -57,7 +57,7 @@ pub enum Denial {
     SecretResults { task: String },
 }
 
-/// What doesn't exist.
+/// A resource that doesn't exist.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Missing {
     #[error("Unable to identify resource with id \"{0}\".")]
