@@ -36,14 +36,17 @@ pub fn load_with_duplicate(text: &str) -> Result<(Value, Option<YamlError>), Yam
 /// Calls `parse` with the text, and again with a repaired one for as long as it rejects what PyYAML reads.
 pub(super) fn with_repairs<T>(text: &str, parse: impl Fn(&str) -> Result<T, YamlError>) -> Result<T, YamlError> {
     let mut text = Cow::Borrowed(text.strip_prefix('\u{feff}').unwrap_or(text));
-    let mut work = 0;
+    // Each repair concerns a line or a comment, so more repairs than bytes mean that they don't help.
+    let max_attempts = text.len();
+    let (mut attempts, mut work) = (0, 0);
     loop {
         let failed = match parse(&text) {
             Ok(document) => return Ok(document),
             Err(failed) => failed,
         };
+        attempts += 1;
         work += text.len();
-        match repair(&text, &failed).filter(|_| work < MAX_REPARSED_BYTES) {
+        match repair(&text, &failed).filter(|_| attempts < max_attempts && work < MAX_REPARSED_BYTES) {
             Some(repaired) => text = Cow::Owned(repaired),
             None => return Err(with_hint(failed, &text)),
         }

@@ -21,9 +21,12 @@ pub fn repair(text: &str, failed: &YamlError) -> Option<String> {
         return Some(text.replace("\r\n", "\n").replace('\r', "\n"));
     }
     let line: usize = text.split_inclusive('\n').take(failed.line - 1).map(str::len).sum();
+    // A byte order mark at the start of a line takes no column.
+    let line = text.len() - text[line..].trim_start_matches('\u{feff}').len();
     let place = text[line..].char_indices().nth(failed.column - 1).map(|(at, _)| line + at)?;
     if failed.message == BEFORE_COMMENT {
-        return Some(format!("{} {}", &text[..place], &text[place..]));
+        let (before, comment) = text.split_at(place);
+        return comment.starts_with('#').then(|| format!("{before} {comment}"));
     }
     let (start, len) = if failed.message == IN_QUOTED_SCALAR {
         // The scalar's first line is indented correctly.
@@ -93,7 +96,28 @@ fn rest_of_collection(text: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use serde_json::json;
+
+    use super::*;
+    use crate::yaml::compose::with_repairs;
+
+    #[test]
+    fn byte_order_mark_does_not_move_the_repair() {
+        assert_eq!(crate::yaml::load("# a\n\u{feff}b: [# c\n 1]\n").unwrap(), json!({"b": [1]}));
+    }
+
+    #[test]
+    fn repairs_that_do_not_help_end_soon() {
+        let (text, attempts) = ("a: [\nb]", Cell::new(0));
+        let parsed = with_repairs::<()>(text, |_| {
+            attempts.set(attempts.get() + 1);
+            Err(YamlError { line: 2, column: 1, message: IN_FLOW_COLLECTION[0].to_owned() })
+        });
+        assert!(parsed.is_err());
+        assert_eq!(attempts.get(), text.len());
+    }
 
     #[test]
     fn all_line_breaks_are_repaired_alike() {
