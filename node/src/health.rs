@@ -15,6 +15,7 @@ use runners::RunnerLoad;
 use scheduler::TimerStats;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
 use workflow_state::WorkflowState;
 
 use crate::cluster::fences::FencedOff;
@@ -52,6 +53,7 @@ pub struct NodeReadiness {
     /// Time of this node's cordon.
     pub cordon: watch::Sender<Option<Timestamp>>,
     pub fenced_off: Arc<FencedOff>,
+    started: CancellationToken,
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
     is_store_away: AtomicBool,
@@ -83,12 +85,18 @@ impl NodeReadiness {
             runners: OnceLock::new(),
             cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
+            started: CancellationToken::new(),
             stopping: AtomicBool::new(false),
             is_store_away: AtomicBool::new(false),
             is_losing_store: AtomicBool::new(false),
             is_cut_off: AtomicBool::new(false),
             last: tokio::sync::Mutex::default(),
         }
+    }
+
+    /// Lets the node be ready from now on: its start is complete, and commands on its host can find it.
+    pub fn complete_start(&self) {
+        self.started.cancel();
     }
 
     /// Reports the node as not ready from now on, though it still serves, so that a load balancer removes it.
@@ -212,8 +220,13 @@ impl Readiness for NodeReadiness {
                 lines
             }
         };
+        drop(last);
+        // Once the dependencies are ready, the start takes only a moment more, so the check waits for it.
+        let are_ready = lines.iter().all(|line| line.ready);
         if self.is_stopping() {
-            lines.push(Dependency { name: "node".to_owned(), ready: false, detail: "stopping".to_owned() });
+            lines.push(line("node", State::Failed("stopping".to_owned())));
+        } else if are_ready && timeout(CHECK_TIMEOUT, self.started.cancelled()).await.is_err() {
+            lines.push(line("node", State::Failed("starting".to_owned())));
         }
         lines
     }

@@ -118,6 +118,7 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     stop.run_until_cancelled(begin).await;
     let has_demo = extras.demo && console::register_demo(&services).await;
     addresses.write(&data.root)?;
+    readiness.complete_start();
     tracing::info!(data_dir = %data.root.display(), %addresses, "the node is ready");
 
     let shown = extras.demo.then(|| console::executions(services.clone()));
