@@ -132,6 +132,31 @@ async fn a_start_that_stands_still_for_a_while_goes_on() -> Result<()> {
     Ok(())
 }
 
+/// Scripts wait until a node is ready, and then run commands such as `squall cluster uncordon` on its host.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_ready_node_has_written_its_addresses() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let address = format!("127.0.0.1:{}", servers::free_port());
+    // A slow disk: each file appears a second late. With `-D`, the child process is the node itself.
+    let mut node = tokio::process::Command::new("strace")
+        .args(["-D", "-f", "--seccomp-bpf", "-e", "trace=/^rename", "-e", "inject=/^rename:delay_enter=1s"])
+        .arg(binary("squall"))
+        .args(["dev", "--listen", &address, "--data-dir"])
+        .arg(dir.path())
+        .envs([("SQUALL_ADMIN_PASSWORD", "x"), ("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]")])
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()?;
+    let api = Api::anonymous(&format!("http://{address}"));
+    eventually("the node is ready", TEST_TIMEOUT, || async {
+        api.health("ready").await.ok().filter(|health| health.status == 200)
+    })
+    .await;
+    assert!(dir.path().join("addresses.json").exists());
+    Ok(node.kill().await?)
+}
+
 /// Databases contain tokens and workflow data in clear text.
 #[tokio::test(flavor = "multi_thread")]
 async fn databases_are_their_owners_alone() -> Result<()> {
