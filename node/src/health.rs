@@ -21,6 +21,8 @@ use workflow_state::WorkflowState;
 use crate::cluster::fences::FencedOff;
 use crate::membership::Membership;
 
+/// Name of the line that is present only while the node starts or stops.
+pub const NODE_LINE: &str = "node";
 /// A server that doesn't answer within this time isn't ready.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Interval between checks of the store for the API: while it answers, and while it is unavailable or late.
@@ -224,9 +226,9 @@ impl Readiness for NodeReadiness {
         // Once the dependencies are ready, the start takes only a moment more, so the check waits for it.
         let are_ready = lines.iter().all(|line| line.ready);
         if self.is_stopping() {
-            lines.push(line("node", State::Failed("stopping".to_owned())));
+            lines.push(line(NODE_LINE, State::Failed("stopping".to_owned())));
         } else if are_ready && timeout(CHECK_TIMEOUT, self.started.cancelled()).await.is_err() {
-            lines.push(line("node", State::Failed("starting".to_owned())));
+            lines.push(line(NODE_LINE, State::Failed("starting".to_owned())));
         }
         lines
     }

@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::cluster::gauges;
 use crate::config::{self, ConfigError};
-use crate::health::NodeReadiness;
+use crate::health::{NODE_LINE, NodeReadiness};
 
 /// Time that a scrape waits for the store. After that, its gauges keep their values.
 const STORE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -76,6 +76,10 @@ impl Telemetry {
 impl Metrics for Telemetry {
     async fn render(&self) -> String {
         for dependency in self.readiness.check().await {
+            // The line of a starting node disappears later, so its gauge would stay at 0.
+            if dependency.name == NODE_LINE && !self.readiness.is_stopping() {
+                continue;
+            }
             let up = if dependency.ready { 1.0 } else { 0.0 };
             metrics::gauge!("squall_dependency_up", "dependency" => dependency.name).set(up);
         }

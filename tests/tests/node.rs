@@ -137,9 +137,9 @@ async fn a_start_that_stands_still_for_a_while_goes_on() -> Result<()> {
 async fn a_ready_node_has_written_its_addresses() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let address = format!("127.0.0.1:{}", servers::free_port());
-    // A slow disk: each file appears a second late. With `-D`, the child process is the node itself.
+    // A slow disk: each file appears two seconds late. With `-D`, the child process is the node itself.
     let mut node = tokio::process::Command::new("strace")
-        .args(["-D", "-f", "--seccomp-bpf", "-e", "trace=/^rename", "-e", "inject=/^rename:delay_enter=1s"])
+        .args(["-D", "-f", "--seccomp-bpf", "-e", "trace=/^rename", "-e", "inject=/^rename:delay_enter=2s"])
         .arg(binary("squall"))
         .args(["dev", "--listen", &address, "--data-dir"])
         .arg(dir.path())
@@ -149,11 +149,18 @@ async fn a_ready_node_has_written_its_addresses() -> Result<()> {
         .kill_on_drop(true)
         .spawn()?;
     let api = Api::anonymous(&format!("http://{address}"));
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    let scrape = || async { client.get(format!("http://{address}/metrics")).send().await?.text().await };
     eventually("the node is ready", TEST_TIMEOUT, || async {
-        api.health("ready").await.ok().filter(|health| health.status == 200)
+        let (health, _) = tokio::join!(api.health("ready"), scrape());
+        health.ok().filter(|health| health.status == 200)
     })
     .await;
     assert!(dir.path().join("addresses.json").exists());
+    // Scrapes during the start leave nothing that would raise an alert.
+    let metrics = scrape().await?;
+    assert!(metrics.contains("dependency=\"store\""));
+    assert!(!metrics.contains("dependency=\"node\""));
     Ok(node.kill().await?)
 }
 
