@@ -357,6 +357,34 @@ async fn leader_that_rejects_connections_is_replaced_without_a_random_wait() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_whose_heartbeats_are_answered_late_is_replaced() {
+    let cluster = Cluster::new(3);
+    let relays = (0..3).map(|node| servers::Relay::start(cluster.address(node).to_string()));
+    let relays = futures::future::try_join_all(relays).await.unwrap();
+    let peers: Vec<String> = relays.iter().map(|relay| relay.address.to_string()).collect();
+    let mut groups = Vec::new();
+    for (node, advertise) in peers.iter().enumerate() {
+        let relayed = raft::ClusterOptions::new(cluster.address(node), advertise, cluster.tls(node), peers.clone());
+        groups.push(RaftGroup::open(Options { cluster: Some(relayed), ..cluster.options(node) }).await.unwrap());
+    }
+    for group in &groups {
+        group.wait_ready(TEST_TIMEOUT).await.unwrap();
+    }
+    let slow = leader(&groups).await;
+    // Too late for heartbeats, but in time for votes.
+    for relay in &relays {
+        relay.set_delay(cluster.options(0).heartbeat * 4 / 3);
+    }
+    let successor = || (0..3).find(|node| *node != slow && groups[*node].status().is_leader);
+    let successor = eventually("another leader", successor).await;
+    for relay in &relays {
+        relay.set_delay(Duration::ZERO);
+    }
+    write(&groups[successor], "replaced").await.unwrap();
+    stop_all(&groups).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_far_behind_gets_a_snapshot() {
     let cluster = Cluster::new(3);
     let small = |node| Options { snapshot_after: 100, keep_entries: 10, ..cluster.options(node) };

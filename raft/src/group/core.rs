@@ -77,6 +77,9 @@ fn config(options: &Options, identity: &Identity) -> Result<Config, RaftError> {
         notification_channel_size: Some(1_024),
         state_machine_channel_size: Some(256),
         enable_pre_vote: Some(true),
+        // A leader that gets no replies in time can't renew sessions, but its heartbeats would prevent an election. It
+        // pauses them for long enough that the followers' leader lease and election timeout pass, and they notice that.
+        quorum_loss_probe_interval: Some(millis((election_max + heartbeat) * 2)),
         // State is rebuilt from the snapshot and the log, so a restarted leader must first find out what is committed.
         enable_leader_restore: Some(false),
         ..Config::default()

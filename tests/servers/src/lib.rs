@@ -4,6 +4,7 @@
 //!   be stopped, killed, paused and restarted at the same address. Dropping it kills the process and removes its data.
 //! * [`Slapd`]: an LDAP server for logins. [`PgBouncer`]: a pooler in front of PostgreSQL. [`Vault`]: a source of secrets.
 //! * [`ReplicaSet`], [`MongoShards`], [`RabbitCluster`]: several servers that form a cluster.
+//! * [`Relay`]: a slow network in front of a server.
 //! * [`shared`]: the servers that a whole test run shares. Environment variables contain their addresses (`make test`
 //!   sets them), and every test uses a database, virtual host or prefix of its own.
 //! * The binary `servers` keeps such servers running: `servers up --dir D --env-file F`, `servers down --dir D`.
@@ -22,6 +23,7 @@ mod postgres;
 mod process;
 mod rabbit;
 mod redis;
+mod relay;
 pub mod shared;
 pub mod slapd;
 mod vault;
@@ -35,6 +37,7 @@ pub use postgres::Postgres;
 pub use process::{Process, private_dir, sweep, wait_for};
 pub use rabbit::{Rabbit, RabbitCluster};
 pub use redis::Redis;
+pub use relay::Relay;
 pub use slapd::Slapd;
 pub use vault::Vault;
 pub use zookeeper::ZooKeeper;
