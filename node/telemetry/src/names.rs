@@ -195,6 +195,11 @@ const METRICS: &[Metric] = &[
         "Reads of documents that are nested too deeply, whose deepest parts were read as text.",
     ),
     counter("squall_store_retries_total", &[], "Calls to MongoDB that were retried."),
+    gauge(
+        "squall_store_round_trip_seconds",
+        &[],
+        "Duration of the fastest of this node's last 16 reads from MongoDB; 0 with the embedded store.",
+    ),
     counter(
         "squall_store_unreadable_total",
         &["collection"],

@@ -17,6 +17,7 @@ mod documents;
 mod error;
 mod options;
 mod queries;
+mod round_trip;
 mod schema;
 mod sharding;
 mod store;

@@ -14,6 +14,9 @@ use crate::error::OpenError;
 pub(crate) const APP_NAME: &str = "squall";
 
 const MAX_CONNECTIONS: u32 = 64;
+/// Number of connections that are opened at a time. When the network slows down, many more are needed at once, and each
+/// handshake takes several round trips.
+const MAX_CONNECTING: u32 = 8;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TlsFiles {
@@ -74,6 +77,7 @@ impl MongoOptions {
             .map_err(|error| invalid_uri(redact_credentials(&error.to_string(), self.uri.reveal())))?;
         client.app_name = Some(APP_NAME.to_owned());
         client.max_pool_size = Some(MAX_CONNECTIONS);
+        client.max_connecting.get_or_insert(MAX_CONNECTING);
         client.connect_timeout = Some(Duration::from_secs(2));
         client.server_selection_timeout = Some(self.deadline.min(Duration::from_secs(3)));
         client.heartbeat_freq = Some(Duration::from_secs(2));

@@ -18,6 +18,7 @@ use crate::commit::{Committer, FENCES, LastCheck, idle_transactions};
 use crate::documents::{document, object_id, revision_of, stored_id};
 use crate::error::{OpenError, OperationError, classify, unavailable};
 use crate::options::{MongoOptions, invalid_uri, majority};
+use crate::round_trip::RoundTrip;
 use crate::sharding::{self, Topology};
 use crate::{blobs, queries, schema};
 
@@ -37,6 +38,7 @@ pub(crate) struct Inner {
     pub(crate) prefix: String,
     pub(crate) deadline: Duration,
     pub(crate) last_check: LastCheck,
+    pub(crate) round_trip: RoundTrip,
     pub(crate) topology: Topology,
     history: Vec<&'static Collection>,
     known: HashMap<&'static str, &'static Collection>,
@@ -97,10 +99,14 @@ macro_rules! retry_read {
     ($inner:expr, $read:expr) => {{
         let mut attempts = $crate::store::RetryLoop::new($inner.deadline);
         loop {
+            let began = tokio::time::Instant::now();
             let read = async { Ok::<_, mongodb::error::Error>($read) };
             let error = match tokio::time::timeout_at(attempts.end, read).await {
                 Err(_) => break Err(attempts.timeout_error()),
-                Ok(Ok(found)) => break Ok(found),
+                Ok(Ok(found)) => {
+                    $inner.round_trip.record(began.elapsed());
+                    break Ok(found);
+                }
                 Ok(Err(error)) => error,
             };
             match $crate::error::classify(&error) {
@@ -156,8 +162,17 @@ impl MongoStore {
         let topology = timeout(options.deadline * 3, checked).await.map_err(late)??;
         let MongoOptions { prefix, deadline, collections, history, .. } = options;
         let known = collections.iter().map(|collection| (collection.name, *collection)).collect();
-        let inner =
-            Inner { client, database, prefix, deadline, last_check: LastCheck::default(), topology, history, known };
+        let inner = Inner {
+            client,
+            database,
+            prefix,
+            deadline,
+            last_check: LastCheck::default(),
+            round_trip: RoundTrip::default(),
+            topology,
+            history,
+            known,
+        };
         if topology == Topology::Sharded {
             // Without this right, the transaction of a lost node would block others for a minute.
             let listed = timeout(deadline, idle_transactions(&inner, Duration::MAX)).await.map_err(late)?;

@@ -328,6 +328,29 @@ async fn waiting_batches_share_one_commit() {
 }
 
 #[tokio::test]
+async fn batches_do_not_wait_for_each_other_on_a_slow_network() {
+    let Some(uri) = shared::address(shared::MONGODB) else { return };
+    let client = mongodb::Client::with_uri_str(&uri).await.unwrap();
+    let hello = client.database("admin").run_command(doc! {"hello": 1}).await.unwrap();
+    let relay = servers::Relay::start(hello.get_str("primary").unwrap().to_owned()).await.unwrap();
+    let mut options = MongoOptions::new(format!("mongodb://{}/?directConnection=true", relay.address));
+    options.database = format!("squall_test_{:016x}", rand::random::<u64>());
+    options.collections = COLLECTIONS.to_vec();
+    let database = client.database(&options.database);
+    let store = open_when_available(options).await;
+    relay.set_delay(Duration::from_millis(50));
+    for n in 0..32 {
+        store.get(DOCS, id(n)).await.unwrap();
+    }
+    let commits = (0..10).map(|n| store.commit(batch([insert(id(n), "1", vec![])])));
+    futures::future::try_join_all(commits).await.unwrap();
+    let stored = database.collection::<mongodb::bson::Document>(&format!("squall.{}", DOCS.name));
+    assert_eq!(stored.distinct("w", doc! {}).await.unwrap().len(), 10);
+    store.close().await;
+    database.drop().await.unwrap();
+}
+
+#[tokio::test]
 async fn blob_without_a_chunk_is_corrupt() {
     let Some(uri) = shared::address(shared::MONGODB) else { return };
     let mut options = MongoOptions::new(&uri);

@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use store::batch::Write;
 use store::limits::check_batch;
 use store::{Batch, StoreError, WriteOutcome};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
@@ -31,6 +32,9 @@ pub(crate) use transaction::FENCES;
 /// Limits of a batch without a fence that shares a transaction. A larger one would gain little, and delay the others.
 const MAX_SHARING_WRITES: usize = 64;
 const MAX_SHARING_BYTES: usize = 1 << 20;
+/// Number of batches that bypass the queue at a time. The others still share transactions, because the cause of slow
+/// round trips may also be an overloaded server.
+const MAX_BYPASSING: usize = 24;
 
 /// Entry point of all batches.
 ///
@@ -42,12 +46,14 @@ pub(crate) struct Committer {
     /// Queues by name of a fence.
     fenced: Mutex<HashMap<String, Arc<BatchQueue>>>,
     unfenced: Arc<BatchQueue>,
+    bypass: Arc<Semaphore>,
     running: TaskTracker,
 }
 
 impl Committer {
     pub(crate) fn new(inner: Arc<Inner>) -> Self {
-        Self { inner, fenced: Mutex::default(), unfenced: Arc::default(), running: TaskTracker::new() }
+        let bypass = Arc::new(Semaphore::new(MAX_BYPASSING));
+        Self { inner, fenced: Mutex::default(), unfenced: Arc::default(), bypass, running: TaskTracker::new() }
     }
 
     pub(crate) async fn commit(&self, batch: Batch) -> Outcome {
@@ -55,22 +61,36 @@ impl Committer {
         for write in &batch.writes {
             self.inner.collection(write.collection())?;
         }
-        let inner = self.inner.clone();
         let queue = match (&batch.fence, batch.writes.len()) {
             (Some(fence), _) => self.fenced.lock().entry(fence.name.clone()).or_default().clone(),
             (None, 0) => return Ok(Vec::new()),
-            (None, ..=MAX_SHARING_WRITES) if bytes <= MAX_SHARING_BYTES => self.unfenced.clone(),
-            (None, _) => {
-                let commit = async move { with_stale_transactions_aborted(&inner, commit_alone(&inner, &batch)).await };
-                return self.running.spawn(commit).await.unwrap_or_else(|error| Err(cut_short(&error)));
-            }
+            (None, ..=MAX_SHARING_WRITES) if bytes <= MAX_SHARING_BYTES => match self.try_bypass() {
+                None => self.unfenced.clone(),
+                permit => return self.commit_unqueued(batch, permit).await,
+            },
+            (None, _) => return self.commit_unqueued(batch, None).await,
         };
-        let outcome = queue.push(inner, &self.running, batch, bytes);
+        let outcome = queue.push(self.inner.clone(), &self.running, batch, bytes);
         // Each transaction has its own deadline, but earlier ones may take up the caller's.
         match timeout(self.inner.deadline, outcome).await {
             Ok(answer) => answer.unwrap_or_else(|error| Err(cut_short(&error))),
             Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
         }
+    }
+
+    /// Returns a permit to bypass the queue while round trips are slow. A single write takes one of them, but a shared
+    /// transaction takes one for each collection and method, after the wait for the transaction before it.
+    fn try_bypass(&self) -> Option<OwnedSemaphorePermit> {
+        if self.inner.round_trip.is_slow() { self.bypass.clone().try_acquire_owned().ok() } else { None }
+    }
+
+    async fn commit_unqueued(&self, batch: Batch, permit: Option<OwnedSemaphorePermit>) -> Outcome {
+        let inner = self.inner.clone();
+        let commit = async move {
+            let _permit = permit;
+            with_stale_transactions_aborted(&inner, commit_alone(&inner, &batch)).await
+        };
+        self.running.spawn(commit).await.unwrap_or_else(|error| Err(cut_short(&error)))
     }
 
     /// Waits for running commits, which end by their deadlines.
