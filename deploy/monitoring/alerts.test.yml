@@ -32,6 +32,19 @@ tests:
               runbook: docs/operations/alerts.md#squalldependencydown
   - interval: 1m
     input_series:
+      - series: squall_store_round_trip_seconds{instance="n1"}
+        values: 0.002x8 0.2 0.002 0.07x9
+    alert_rule_test:
+      - {alertname: SquallStoreSlow, eval_time: 9m}
+      - alertname: SquallStoreSlow
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "MongoDB responds slowly to n1"
+              runbook: docs/operations/alerts.md#squallstoreslow
+  - interval: 1m
+    input_series:
       - series: squall_raft_has_leader{instance="n1"}
         values: 0x19
       - series: squall_raft_has_leader{instance="n2"}

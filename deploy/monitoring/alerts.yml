@@ -19,6 +19,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't use {{ $labels.dependency }}"
           runbook: docs/operations/alerts.md#squalldependencydown
+      - alert: SquallStoreSlow
+        expr: squall_store_round_trip_seconds > 0.025
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "MongoDB responds slowly to {{ $labels.instance }}"
+          runbook: docs/operations/alerts.md#squallstoreslow
       - alert: SquallNoLeader
         expr: max by (job) (squall_raft_has_leader) == 0
         for: 1m
