@@ -84,7 +84,8 @@ impl Summary {
         let failed = run.records.iter().flat_map(Record::samples).filter(|call| call.error.is_some());
         let failed: Vec<Sample> = failed.collect();
         for (number, fault) in run.faults.iter().enumerate().filter(|(_, fault)| fault.is_alone) {
-            if let Some(late) = lateness_after_loss(fault, &run.records).filter(|_| fault.had_timers) {
+            let lateness = lateness_after_loss(fault, &run.faults[..number], &run.records);
+            if let Some(late) = lateness.filter(|_| fault.had_timers) {
                 self.lateness.add(late);
             }
             let name = if fault.hit_primary { Nemesis::Mongodb.name() } else { fault.nemesis.clone() };

@@ -38,7 +38,7 @@ pub fn check(faults: &[FaultRecord], records: &[Record], stalls: &[Stall], ignor
         }
         if fault.is_tolerated() && !ignore_times {
             violations.extend(failed_calls(fault, next, &samples, stalls));
-            violations.extend(late_tick(fault, records, stalls));
+            violations.extend(late_tick(fault, &faults[..number], records, stalls));
             violations.extend(late_takeover(fault, records, stalls));
         }
     }
@@ -77,8 +77,8 @@ pub(super) fn is_disturbed(stalls: &[Stall], from: Micros, until: Micros) -> boo
     stalls.iter().any(|stall| stall.from <= until && stall.until >= from)
 }
 
-fn late_tick(fault: &FaultRecord, records: &[Record], stalls: &[Stall]) -> Option<Violation> {
-    let late = lateness_after_loss(fault, records).filter(|late| *late > MAX_LATENESS)?;
+fn late_tick(fault: &FaultRecord, earlier: &[FaultRecord], records: &[Record], stalls: &[Stall]) -> Option<Violation> {
+    let late = lateness_after_loss(fault, earlier, records).filter(|late| *late > MAX_LATENESS)?;
     if is_disturbed(stalls, fault.began, fault.healed + late) {
         return None;
     }
@@ -127,8 +127,16 @@ fn free_permit(fault: &FaultRecord, next: Option<Micros>, records: &[Record], st
 }
 
 /// Returns how late the first due tick was, if the fault was the loss of one node.
-pub fn lateness_after_loss(fault: &FaultRecord, records: &[Record]) -> Option<Micros> {
+pub fn lateness_after_loss(fault: &FaultRecord, earlier: &[FaultRecord], records: &[Record]) -> Option<Micros> {
     if !fault.is_tolerated() || !matches!(fault.fault, Fault::Kill { .. } | Fault::PowerOff { .. }) {
+        return None;
+    }
+    // A clock that jumped past this time has fired the tick early, and recorded its own time for the execution.
+    let has_jumped_past = |other: &FaultRecord| match other.fault {
+        Fault::Clock { offset_seconds, .. } => other.began + offset_seconds * 1_000_000 > fault.effective,
+        _ => false,
+    };
+    if earlier.iter().any(has_jumped_past) {
         return None;
     }
     records.iter().find_map(|record| match record {
@@ -214,6 +222,12 @@ mod tests {
         };
         assert!(check(&[fault(true)], &[timers(SECOND)], &[], false).is_empty());
         assert_eq!(check(&[fault(true)], &[timers(3 * SECOND)], &[], false)[0].guarantee, "ticks-are-prompt");
+
+        let is_late_after_jump = |offset_seconds| {
+            let jump = FaultRecord::alone(Fault::Clock { node: 0, offset_seconds, drift: 0 }, 0, SECOND);
+            !check(&[jump, fault(true)], &[timers(3 * SECOND)], &[], false).is_empty()
+        };
+        assert_eq!([-14, 9, 14].map(is_late_after_jump), [true, true, false]);
     }
 
     #[test]
