@@ -45,6 +45,25 @@ tests:
               runbook: docs/operations/alerts.md#squallstoreslow
   - interval: 1m
     input_series:
+      - series: squall_store_read_seconds_count{instance="n1"}
+        values: 0+100x19
+      - series: squall_store_read_seconds_bucket{instance="n1",le="0.1"}
+        values: 0+98x9 972+90x9
+      - series: squall_store_read_seconds_count{instance="embedded"}
+        values: 0x19
+      - series: squall_store_read_seconds_bucket{instance="embedded",le="0.1"}
+        values: 0x19
+    alert_rule_test:
+      - {alertname: SquallStoreSlow, eval_time: 9m}
+      - alertname: SquallStoreSlow
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "MongoDB responds slowly to n1"
+              runbook: docs/operations/alerts.md#squallstoreslow
+  - interval: 1m
+    input_series:
       - series: squall_raft_has_leader{instance="n1"}
         values: 0x19
       - series: squall_raft_has_leader{instance="n2"}

@@ -189,6 +189,7 @@ const METRICS: &[Metric] = &[
     gauge("squall_sensors", &["state"], "Sensors assigned to this node, by state."),
     counter("squall_spans_dropped_total", &["reason"], "Spans that were dropped, by reason (full, refused, away)."),
     counter("squall_spans_exported_total", &[], "Spans that the collector accepted."),
+    histogram("squall_store_read_seconds", &[], "Duration of successful reads from MongoDB."),
     counter(
         "squall_store_repaired_total",
         &["collection"],

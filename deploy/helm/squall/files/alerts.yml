@@ -20,7 +20,10 @@ groups:
           summary: "{{ $labels.instance }} can't use {{ $labels.dependency }}"
           runbook: docs/operations/alerts.md#squalldependencydown
       - alert: SquallStoreSlow
-        expr: squall_store_round_trip_seconds > 0.025
+        # Latency slows down all reads. Packet loss slows down some, each by a retransmission timeout.
+        expr: |
+          squall_store_round_trip_seconds > 0.025
+            or rate(squall_store_read_seconds_bucket{le="0.1"}[3m]) / ignoring (le) rate(squall_store_read_seconds_count[3m]) < 0.95
         for: 1m
         labels:
           severity: warning

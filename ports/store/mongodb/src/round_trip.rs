@@ -22,6 +22,7 @@ impl RoundTrip {
             recent.rotate_right(1);
             recent[0] = duration;
         }
+        metrics::histogram!("squall_store_read_seconds").record(duration);
         metrics::gauge!("squall_store_round_trip_seconds").set(self.estimate());
     }
 
