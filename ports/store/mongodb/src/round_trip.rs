@@ -10,6 +10,8 @@ use parking_lot::Mutex;
 const WINDOW: usize = 16;
 /// Longest round trip that is normal within a region. The alert `SquallStoreSlow` has the same threshold.
 const MAX_NORMAL: Duration = Duration::from_millis(25);
+/// Shortest time after which Linux sends a lost packet again.
+const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrip(Mutex<[Duration; WINDOW]>);
@@ -26,8 +28,13 @@ impl RoundTrip {
         metrics::gauge!("squall_store_round_trip_seconds").set(self.estimate());
     }
 
+    /// Returns `true` if all recent reads were slow, or if packets seem to get lost: a read has stalled, although the
+    /// server has answered a quarter of them promptly.
     pub(crate) fn is_slow(&self) -> bool {
-        self.estimate() > MAX_NORMAL
+        let recent = *self.0.lock();
+        let prompt = recent.iter().filter(|read| **read <= MAX_NORMAL).count();
+        let has_stalled = recent.iter().any(|read| *read >= RETRANSMISSION_TIMEOUT);
+        prompt == 0 || (has_stalled && prompt >= WINDOW / 4)
     }
 
     fn estimate(&self) -> Duration {
@@ -40,14 +47,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_slow_only_while_all_recent_reads_are() {
+    fn latency_and_packet_loss_are_told_from_a_busy_server() {
         let round_trip = RoundTrip::default();
-        for _ in 0..WINDOW {
-            assert!(!round_trip.is_slow());
-            round_trip.record(Duration::from_secs(1));
-        }
-        assert!(round_trip.is_slow());
-        round_trip.record(Duration::from_millis(2));
         assert!(!round_trip.is_slow());
+        let is_slow_after = |millis: &[u64]| {
+            for millis in millis.iter().cycle().take(WINDOW) {
+                round_trip.record(Duration::from_millis(*millis));
+            }
+            round_trip.is_slow()
+        };
+        assert!(is_slow_after(&[60, 80]));
+        assert!(is_slow_after(&[2, 2, 2, 205]));
+        assert!(!is_slow_after(&[2, 80]));
+        assert!(!is_slow_after(&[10, 40, 90, 300, 150, 60, 400, 80]));
     }
 }
