@@ -42,7 +42,8 @@ fn each_alert_has_a_test_case_known_metrics_and_a_section_of_the_manual() -> Res
         assert!(cases.contains(&format!("alertname: {name}\n")), "{name} has no test case");
         for metric in alert.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| word.starts_with("squall_"))
         {
-            assert!(telemetry::names::all().any(|known| known.name == metric), "{name}: {metric}");
+            let is_series_of = |known: &str| matches!(metric.strip_prefix(known), Some("" | "_bucket" | "_count"));
+            assert!(telemetry::names::all().any(|known| is_series_of(known.name)), "{name}: {metric}");
         }
         let runbook = alert.lines().find_map(|line| line.trim().strip_prefix("runbook: "));
         let (page, section) = runbook.and_then(|link| link.split_once('#')).context(name.to_owned())?;
