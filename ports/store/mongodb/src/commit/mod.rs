@@ -70,15 +70,21 @@ impl Committer {
             },
             (None, _) => return self.commit_unqueued(batch, None).await,
         };
-        let outcome = queue.push(self.inner.clone(), &self.running, batch, bytes);
-        // Each transaction has its own deadline, but earlier ones may take up the caller's.
+        self.within_deadline(queue.push(self.inner.clone(), &self.running, batch, bytes)).await
+    }
+
+    /// Each step of a commit has its own deadline, but several steps, or earlier commits, may exceed the caller's.
+    async fn within_deadline<E: std::error::Error>(
+        &self,
+        outcome: impl Future<Output = Result<Outcome, E>>,
+    ) -> Outcome {
         match timeout(self.inner.deadline, outcome).await {
             Ok(answer) => answer.unwrap_or_else(|error| Err(cut_short(&error))),
             Err(_) => Err(StoreError::Unavailable("no answer in time".to_owned())),
         }
     }
 
-    /// Returns a permit to bypass the queue while round trips are slow. A single write takes one of them, but a shared
+    /// Returns a permit to bypass the queue while the network is slow. A single write takes one round trip, but a shared
     /// transaction takes one for each collection and method, after the wait for the transaction before it.
     fn try_bypass(&self) -> Option<OwnedSemaphorePermit> {
         if self.inner.round_trip.is_slow() { self.bypass.clone().try_acquire_owned().ok() } else { None }
@@ -90,7 +96,7 @@ impl Committer {
             let _permit = permit;
             with_stale_transactions_aborted(&inner, commit_alone(&inner, &batch)).await
         };
-        self.running.spawn(commit).await.unwrap_or_else(|error| Err(cut_short(&error)))
+        self.within_deadline(self.running.spawn(commit)).await
     }
 
     /// Waits for running commits, which end by their deadlines.
