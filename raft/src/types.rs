@@ -1,7 +1,7 @@
 //! openraft's type parameters, and the forms in which its values are written to disk.
 //!
 //! Separate record types keep the disk format independent of openraft's own serialisation, which may change between its
-//! pre-releases. Only memberships are stored as openraft serialises them; a test compares them with recorded ones.
+//! releases. Only memberships are stored as openraft serialises them; a test compares them with recorded ones.
 
 use std::io;
 

@@ -36,7 +36,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("content", &["api", "auth", "budget", "model", "pycompat", "expr", "store", "bus", "domain", "workflow", "files"]),
     ("rehearsal", &["api", "budget", "model", "pycompat", "expr", "store", "domain", "content", "workflow"]),
     ("raft", &["api", "model", "coordinator", "files"]),
-    ("base2histogram", &[]),
     ("scheduler", &["api", "budget", "model", "expr", "store", "bus", "domain", "coordinator"]),
     (
         "runners",

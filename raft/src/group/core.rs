@@ -32,7 +32,7 @@ use crate::network::{Client, MethodReply};
 use crate::options::{Options, millis};
 use crate::state::{COMMAND_VERSION, Command, CommandError, NodeId, Proposal, Response};
 use crate::storage::{ApplyNotifier, LogStore, ReplicatedStateMachine, StateReader, open_database};
-use crate::types::{Peer, TypeConfig};
+use crate::types::{Peer, TypeConfig, Vote};
 
 /// Shortest and longest delay before a call to the leader is repeated. A new leader ends it.
 const MIN_LEADER_RETRY_DELAY: Duration = Duration::from_millis(5);
@@ -138,7 +138,10 @@ impl Core {
             Ok(raft) => raft,
             Err(error) => {
                 log.close().await;
-                return Err(fatal(&error));
+                return Err(match error {
+                    OpenraftError::Fatal(error) => fatal(&error),
+                    OpenraftError::APIError(error) => RaftError::Option { name: "raft", reason: error.to_string() },
+                });
             }
         };
         let vote_refusal_time = options.cluster.as_ref().map_or(Duration::ZERO, |_| options.election_max);
@@ -194,8 +197,12 @@ impl Core {
         (metrics.state == ServerState::Leader && current).then_some(metrics.current_term)
     }
 
+    pub fn vote(&self) -> Vote {
+        self.raft.server_metrics().borrow_watched().vote
+    }
+
     pub fn term(&self) -> u64 {
-        self.raft.server_metrics().borrow_watched().vote.leader_id.term
+        self.vote().leader_id.term
     }
 
     /// Returns the data about this node's leadership that the session deadlines need; `None` if it doesn't lead.

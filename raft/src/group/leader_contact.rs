@@ -9,6 +9,7 @@
 //! * the election wasn't a transfer, for which voters vote at once ([`LeaderContactLog::record_transfer`]);
 //! * every voter has remembered its contacts for that long. They aren't on disk, so a node doesn't vote for the same
 //!   time after its start ([`LeaderContactLog::can_vote`], checked by the network service);
+//! * voters reject their own leader too ([`LeaderContactLog::can_reelect`], checked by the network service);
 //! * this node itself had no contact with a leader meanwhile, because a candidate ignores its own rule once the others
 //!   have promised their votes ([`LeaderContactLog::record`]);
 //! * there is another voter, because a sole voter needs no other votes.
@@ -78,6 +79,12 @@ impl LeaderContactLog {
         transfer || now.saturating_duration_since(self.started) > self.vote_refusal_time
     }
 
+    /// Returns `true` if this node may vote for the leader that it follows. openraft would do so at once, and would accept
+    /// any other candidate from then on.
+    pub fn can_reelect(&self, now: Instant) -> bool {
+        self.contacts.lock().latest.is_none_or(|(_, at)| now.saturating_duration_since(at) > self.vote_refusal_time)
+    }
+
     /// Begins a campaign to replace a leader that rejects connections; returns `false` if it isn't the time for one.
     /// `turn` is this node's place among the voters without the leader.
     ///
@@ -143,6 +150,15 @@ mod tests {
                 && contact_log.can_vote(at(500), true)
                 && contact_log.can_vote(at(501), false)
         );
+    }
+
+    #[test]
+    fn leader_is_reelected_only_after_its_lease() {
+        let start = Instant::now();
+        let contact_log = LeaderContactLog::new(start, VOTE_REFUSAL_TIME);
+        contact_log.record(1, start + Duration::from_secs(1));
+        assert!(!contact_log.can_reelect(start + Duration::from_millis(1_500)));
+        assert!(contact_log.can_reelect(start + Duration::from_millis(1_501)));
     }
 
     #[test]

@@ -130,7 +130,12 @@ impl NodeService {
         if !core.contact_log.can_vote(Instant::now(), vote_call.transfer) {
             return Err(Status::unavailable("this node has just started and doesn't vote yet"));
         }
-        Ok((vote_call.into_request(), core))
+        let own_vote = core.vote();
+        let is_from_leader = own_vote.committed && own_vote.leader_id.node_id == call.from;
+        if is_from_leader && !vote_call.transfer && !core.contact_log.can_reelect(Instant::now()) {
+            return Err(Status::unavailable("the lease of the candidate's last term hasn't expired"));
+        }
+        Ok((vote_call.into_request(own_vote), core))
     }
 }
 

@@ -2,11 +2,15 @@
 //!
 //! New fields must be `#[serde(default)]`, because nodes of different releases call each other during an upgrade.
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::state::{Command, CommandError, NodeId, Response};
-use crate::types::{EntryRecord, LogPosition, SnapshotMeta, SnapshotRecord, SupportedVersions, TypeConfig, VoteRecord};
+use crate::types::{
+    EntryRecord, LogPosition, SnapshotMeta, SnapshotRecord, SupportedVersions, TypeConfig, Vote, VoteRecord,
+};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct AppendCall {
@@ -40,30 +44,28 @@ impl AppendCall {
 #[serde(rename_all = "snake_case")]
 pub enum AppendReply {
     Success,
-    Partial(Option<LogPosition>),
     Conflict,
     HigherVote(VoteRecord),
 }
 
-impl From<AppendEntriesResponse<TypeConfig>> for AppendReply {
-    fn from(response: AppendEntriesResponse<TypeConfig>) -> Self {
-        match response {
-            AppendEntriesResponse::Success => Self::Success,
-            AppendEntriesResponse::PartialSuccess(at) => Self::Partial(at.map(Into::into)),
-            AppendEntriesResponse::Conflict => Self::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => Self::HigherVote(vote.into()),
+impl From<AppendResult<TypeConfig>> for AppendReply {
+    fn from(result: AppendResult<TypeConfig>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<AppendReply> for AppendEntriesResponse<TypeConfig> {
-    fn from(answer: AppendReply) -> Self {
-        match answer {
-            AppendReply::Success => Self::Success,
-            AppendReply::Partial(at) => Self::PartialSuccess(at.map(Into::into)),
-            AppendReply::Conflict => Self::Conflict,
-            AppendReply::HigherVote(vote) => Self::HigherVote(vote.into()),
-        }
+impl AppendReply {
+    /// Adds the log positions of `request`. Returns `None` for a conflict at the start of the log, which is invalid.
+    pub fn into_result(self, request: &AppendEntriesRequest<TypeConfig>) -> Option<AppendResult<TypeConfig>> {
+        Some(match self {
+            Self::Success => Ok(request.last_log_id()),
+            Self::Conflict => Err(AppendError::Conflict { log_id: request.prev_log_id?, hint: None }),
+            Self::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
+        })
     }
 }
 
@@ -82,13 +84,15 @@ impl VoteCall {
         Self {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
-            transfer: request.leadership_transfer,
+            transfer: request.leadership_transfer_from.is_some(),
         }
     }
 
-    pub fn into_request(self) -> VoteRequest<TypeConfig> {
+    /// `own_vote` is the receiver's. A transfer counts as requested by its leader if the election is for the next term.
+    pub fn into_request(self, own_vote: Vote) -> VoteRequest<TypeConfig> {
         let mut request = VoteRequest::new(self.vote.into(), self.last.map(Into::into));
-        request.leadership_transfer = self.transfer;
+        let is_next_term = self.vote.term.checked_sub(1) == Some(own_vote.leader_id.term);
+        request.leadership_transfer_from = (self.transfer && is_next_term).then_some(own_vote);
         request
     }
 }
@@ -307,4 +311,21 @@ pub enum AdminReply {
     Done,
     NotLeader(Option<PeerAddress>),
     Refused(String),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn transfer_overrides_only_the_lease_of_the_term_before() {
+        let requested_by = |transfer, own_vote| {
+            let call = VoteCall { vote: Vote::new(5, 2).into(), last: None, transfer };
+            call.into_request(own_vote).leadership_transfer_from
+        };
+        let leader = Vote::new_committed(4, 1);
+        assert_eq!(requested_by(true, leader), Some(leader));
+        assert_eq!(requested_by(false, leader), None);
+        assert_eq!(requested_by(true, Vote::new_committed(5, 1)), None, "a delayed request");
+    }
 }
