@@ -24,11 +24,11 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Returns the status of the group as seen by the node at `address` (`host:port`).
 ///
 /// # Errors
-/// [`RaftError::Certificate`], or [`RaftError::NotAdmitted`] with the reason if the node can't be reached or rejects
+/// [`RaftError::Certificate`], or [`RaftError::Admin`] with the reason if the node can't be reached or rejects
 /// the call.
 pub async fn status(address: &str, tls: &TlsFiles) -> Result<Status, RaftError> {
     let status = call_node(address, tls, AdminRequest::Status).await?;
-    status.map(|status| *status).ok_or_else(|| RaftError::NotAdmitted("unexpected response".to_owned()))
+    status.map(|status| *status).ok_or_else(|| RaftError::Admin("unexpected response".to_owned()))
 }
 
 /// Removes a node through any member; see [`RaftGroup::remove_node`](crate::RaftGroup::remove_node).
@@ -54,7 +54,7 @@ async fn call_node(address: &str, tls: &TlsFiles, call: AdminRequest) -> Result<
     let tls = Arc::new(blocking(move || Tls::load(files, false)).await?);
     let peers = PeerPool::new(0, tls.name(), String::new(), tls, Handle::current());
     let method = async |mut client: Client, request| client.admin(request).await;
-    let rejected = |address: &str, error: CallError| RaftError::NotAdmitted(format!("{address}: {error}"));
+    let rejected = |address: &str, error: CallError| RaftError::Admin(format!("{address}: {error}"));
     let deadline = Instant::now() + LEADER_TIMEOUT;
     loop {
         let first = peers.call_address(address, 0, &call, CALL_TIMEOUT, method).await;
@@ -72,7 +72,7 @@ async fn call_node(address: &str, tls: &TlsFiles, call: AdminRequest) -> Result<
         match reply {
             AdminReply::Done => return Ok(None),
             AdminReply::Status(status) => return Ok(Some(status)),
-            AdminReply::Refused(reason) => return Err(RaftError::NotAdmitted(reason)),
+            AdminReply::Refused(reason) => return Err(RaftError::Admin(reason)),
             AdminReply::NotLeader(_) if Instant::now() < deadline => tokio::time::sleep(RETRY_DELAY).await,
             AdminReply::NotLeader(_) => return Err(RaftError::NoLeader { seconds: LEADER_TIMEOUT.as_secs(), reason }),
         }

@@ -38,6 +38,9 @@ pub enum RaftError {
     NotAgreed { needs: u16, agreed: u16 },
     #[error("the raft group rejected this node: {0}")]
     NotAdmitted(String),
+    /// An operator's request was rejected, or didn't reach the node.
+    #[error("{0}")]
+    Admin(String),
     /// This node was removed from the group. It can join again as a new node, with an empty data directory and a new
     /// certificate.
     #[error(
@@ -59,6 +62,7 @@ impl RaftError {
             | Self::Timeout(_)
             | Self::NoSession
             | Self::NotAgreed { .. }
+            | Self::Admin(_)
             | Self::NotAdmitted(_) => true,
             Self::Refused(refusal) => refusal.is_retryable(),
             Self::Option { .. }

@@ -127,7 +127,14 @@ async fn leadership_is_transferred_to_the_given_node() {
     }
     let seen = admin::status(&cluster.address(1).to_string(), &cluster.tls(2)).await.unwrap();
     assert_eq!((seen.node_name.as_str(), seen.members.len()), ("n1", 3));
-    assert!(groups[0].transfer_leader(Some("nobody")).await.unwrap_err().to_string().contains("not a member"));
+    // A transfer can time out on a busy machine.
+    let mut successors = Vec::new();
+    for group in groups.iter().cycle().take(12) {
+        successors.extend(group.transfer_leader(None).await);
+    }
+    assert!(!successors.is_empty());
+    assert!(successors.iter().all(|name| ["n0", "n1", "n2"].contains(&name.as_str())), "{successors:?}");
+    assert_eq!(groups[0].transfer_leader(Some("nobody")).await.unwrap_err().to_string(), "'nobody' is not a member");
     stop_all(&groups).await;
 }
 

@@ -99,15 +99,13 @@ impl Cluster for Membership {
         if let Some(to) = to {
             self.is_member(to)?;
         }
-        self.group.transfer_leader(to).await.map_err(failed)?;
-        let leader = self.group.status().leader;
-        Ok(leader.or_else(|| to.map(str::to_owned)).unwrap_or_default())
+        self.group.transfer_leader(to).await.map_err(failed)
     }
 }
 
 fn failed(error: RaftError) -> ClusterError {
     match error {
-        RaftError::NotAdmitted(reason) => ClusterError::Refused(reason),
+        RaftError::Admin(reason) => ClusterError::Refused(reason),
         error if error.is_retryable() => ClusterError::Unavailable(error.to_string()),
         error => ClusterError::Refused(error.to_string()),
     }

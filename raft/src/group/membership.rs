@@ -187,6 +187,21 @@ pub async fn admin(inner: &Arc<Inner>, by: &str, call: AdminRequest) -> AdminRep
     }
 }
 
+/// Asks the leader for a transfer, and returns the name of its successor.
+pub async fn request_transfer(inner: &Arc<Inner>, to: Option<&str>) -> Result<String, RaftError> {
+    let term = inner.live_core()?.term();
+    forward_to_leader(inner, AdminRequest::Transfer { to: to.map(str::to_owned) }).await?;
+    if let Some(name) = to {
+        return Ok(name.to_owned());
+    }
+    // The former leader's reply can arrive before its successor's first heartbeat.
+    let wait = inner.live_core()?.raft.wait(Some(TRANSFER_TIMEOUT));
+    let elected = wait.metrics(|metrics| metrics.current_term > term && metrics.current_leader.is_some(), "successor");
+    let leader = elected.await.ok().and_then(|metrics| metrics.current_leader);
+    let core = inner.live_core()?;
+    leader.and_then(|id| core.member_name(id)).ok_or_else(|| super::timed_out(TRANSFER_TIMEOUT))
+}
+
 async fn transfer(core: &Core, to: Option<&str>) -> AdminReply {
     let wanted = match to {
         Some(name) => match core.members().into_iter().find(|member| member.name == name) {
@@ -204,7 +219,10 @@ async fn transfer(core: &Core, to: Option<&str>) -> AdminReply {
             let name = core.member_name(leader).unwrap_or_default();
             AdminReply::Refused(format!("'{name}' took over instead"))
         }
-        Ok(None) => AdminReply::Refused("no voter took over in time".to_owned()),
+        Ok(None) => AdminReply::Refused(match to {
+            Some(name) => format!("'{name}' didn't take over in time; check that it is a running voter"),
+            None => "no voter took over in time".to_owned(),
+        }),
         Err(error) => AdminReply::Refused(error.to_string()),
     }
 }
@@ -279,7 +297,7 @@ pub async fn forward_to_leader(inner: &Arc<Inner>, call: AdminRequest) -> Result
         };
         match reply {
             Some(AdminReply::Done) => Ok(()),
-            Some(AdminReply::Refused(reason)) => Err(RaftError::NotAdmitted(reason)),
+            Some(AdminReply::Refused(reason)) => Err(RaftError::Admin(reason)),
             Some(AdminReply::NotLeader(_) | AdminReply::Status(_)) | None => Err(NOT_LEADER),
         }
     });

@@ -236,14 +236,14 @@ impl RaftGroup {
     /// only as a new node with an empty data directory. For nodes that won't come back.
     ///
     /// # Errors
-    /// [`RaftError::NotAdmitted`] with the reason if the node is unknown or the last voter.
+    /// [`RaftError::Admin`] with the reason if the node is unknown or the last voter.
     pub async fn remove_node(&self, name: &str) -> Result<(), RaftError> {
         membership::forward_to_leader(&self.inner, AdminRequest::Remove { node: name.to_owned() }).await
     }
 
-    /// Makes another voter the leader: the given one, or the one with the longest log.
-    pub async fn transfer_leader(&self, to: Option<&str>) -> Result<(), RaftError> {
-        membership::forward_to_leader(&self.inner, AdminRequest::Transfer { to: to.map(str::to_owned) }).await
+    /// Makes another voter the leader: the given one, or the one with the longest log. Returns its name.
+    pub async fn transfer_leader(&self, to: Option<&str>) -> Result<String, RaftError> {
+        membership::request_transfer(&self.inner, to).await
     }
 
     /// Blocks or restores this node's connections with the given one in both directions. For tests of partitions.
