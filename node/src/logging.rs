@@ -22,7 +22,7 @@ const NOISE: &[(&str, &[&str])] = &[
     ("openraft::core::raft_core", &["msg sent by vote: <T0-", "(LocalIO Notification)"]),
     // Each failed call to another node, many times a second. The group reports such a node itself, at a limited rate.
     ("openraft::core::raft_core", &["while requesting pre-vote, error"]),
-    ("openraft::core::heartbeat::worker", &["failed to send a heartbeat"]),
+    ("openraft::core::heartbeat::failure_log", &["heartbeat failed"]),
     ("openraft::replication", &["recv RPCError"]),
     ("openraft::engine::handler::replication_handler", &["update progress error"]),
     // Calls that are under way when the consensus stops. If it has failed, other lines have the cause.
