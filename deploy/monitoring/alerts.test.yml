@@ -19,6 +19,23 @@ tests:
               runbook: docs/operations/alerts.md#squallnodedown
   - interval: 1m
     input_series:
+      - series: up{job="squall",instance="n1"}
+        values: 1x9 0 1 0 1 1x9
+      - series: up{job="squall",instance="restarted"}
+        values: 1x9 0 0 1x9
+    alert_rule_test:
+      - {alertname: SquallNodeFlapping, eval_time: 9m}
+      - {alertname: SquallNodeDown, eval_time: 12m}
+      - alertname: SquallNodeFlapping
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: squall, instance: n1}
+            exp_annotations:
+              summary: "n1 responds only intermittently"
+              runbook: docs/operations/alerts.md#squallnodeflapping
+      - {alertname: SquallNodeFlapping, eval_time: 16m}
+  - interval: 1m
+    input_series:
       - series: squall_dependency_up{instance="n1",dependency="bus"}
         values: 1x9 0x9
     alert_rule_test:
@@ -43,6 +60,21 @@ tests:
             exp_annotations:
               summary: "MongoDB responds slowly to n1"
               runbook: docs/operations/alerts.md#squallstoreslow
+  # Two of three scrapes fail.
+  - interval: 1m
+    input_series:
+      - series: squall_store_round_trip_seconds{instance="n1"}
+        values: 0.002x9 0.12 stale _ 0.12 stale _ 0.002
+    alert_rule_test:
+      - {alertname: SquallStoreSlow, eval_time: 9m}
+      - alertname: SquallStoreSlow
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations:
+              summary: "MongoDB responds slowly to n1"
+              runbook: docs/operations/alerts.md#squallstoreslow
+      - {alertname: SquallStoreSlow, eval_time: 16m}
   - interval: 1m
     input_series:
       - series: squall_store_read_seconds_count{instance="n1"}

@@ -11,6 +11,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} doesn't answer"
           runbook: docs/operations/alerts.md#squallnodedown
+      - alert: SquallNodeFlapping
+        # A successful scrape restarts the `for` of SquallNodeDown, and a failed one that of the node's other alerts.
+        expr: resets(up{job="squall"}[5m]) > 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} responds only intermittently"
+          runbook: docs/operations/alerts.md#squallnodeflapping
       - alert: SquallDependencyDown
         expr: squall_dependency_up == 0
         for: 1m
@@ -21,8 +29,9 @@ groups:
           runbook: docs/operations/alerts.md#squalldependencydown
       - alert: SquallStoreSlow
         # Latency slows down all reads. Packet loss slows down some, each by a retransmission timeout.
+        # Both can fail scrapes too, which `last_over_time` bridges.
         expr: |
-          squall_store_round_trip_seconds > 0.025
+          last_over_time(squall_store_round_trip_seconds[3m]) > 0.025
             or rate(squall_store_read_seconds_bucket{le="0.1"}[3m]) / ignoring (le) rate(squall_store_read_seconds_count[3m]) < 0.95
         for: 1m
         labels:
