@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
 use workflow::engine::{ChildExecutionRequest, EngineError, awaited_executions, message};
 use workflow_state::limits::MAX_PAGE;
-use workflow_state::{StateError, WorkflowRow};
+use workflow_state::{Message, StateError, WorkflowRow};
 
 use super::host::status_path;
 use super::{Workflows, domain_error};
@@ -74,14 +74,15 @@ impl Workflows {
             awaited => awaited.map_err(domain_error)?,
         };
         // Each is read after what leads to it, so nothing is missed on its way from one to the next.
-        let inbox = self.state.inbox(head.id, 1).await.map_err(domain_error)?;
         let outbox = self.state.outbox(head.id, MAX_PAGE).await.map_err(domain_error)?;
         let (unheard, mut missing) = self.find_children(&awaited).await?;
+        let inbox = self.state.inbox(head.id, 1).await.map_err(domain_error)?;
         let stored = self.services.store.get(Execution::COLLECTION, id).await?;
         let execution = stored.is_some_and(|now| now.rev == before.rev).then_some(before);
         let is_settled = inbox.is_empty() && outbox.len() < MAX_PAGE as usize && self.is_at(&head).await?;
         let Some(execution) = execution.filter(|_| is_settled) else { return Ok(false) };
 
+        let mut has_missed = false;
         for child in unheard {
             let Some(child) = self.services.store.read::<Execution>(child).await? else { continue };
             for mut notice in self.notices(&child).await? {
@@ -89,23 +90,34 @@ impl Workflows {
                 if child.status.is_completed() {
                     notice.kind = format!("{}@{}", notice.kind, head.rev);
                 }
-                self.deliver(head.id, notice).await?;
+                has_missed |= self.redeliver(head.id, notice).await?;
             }
         }
         for entry in &outbox {
             missing.remove(&entry.launch.id);
         }
         for child in missing {
-            self.deliver(head.id, message::refused(child, LOST_TASK, true, self.services.now())).await?;
+            has_missed |=
+                self.redeliver(head.id, message::refused(child, LOST_TASK, true, self.services.now())).await?;
         }
         if !self.is_at(&head).await? {
-            note_repair(id, "it had missed updates from its executions");
-            return Ok(true);
+            // An ordinary step changes the revision too.
+            if has_missed {
+                note_repair(id, "it had missed updates from its executions");
+            }
+            return Ok(has_missed);
         }
         if outbox.is_empty() {
             self.reconcile_status(execution, &head).await?;
         }
         Ok(false)
+    }
+
+    /// Delivers a message and has it processed. Returns `false` if the workflow got it before.
+    async fn redeliver(&self, workflow: Id, message: Message) -> Result<bool> {
+        let is_new = self.state.deliver_quietly(workflow, &message).await.map_err(domain_error)?;
+        self.deliver(workflow, message).await?;
+        Ok(is_new)
     }
 
     async fn is_at(&self, head: &WorkflowRow) -> Result<bool> {

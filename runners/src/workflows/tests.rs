@@ -1,6 +1,7 @@
 //! Tests of the engine's host on real stores.
 
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
@@ -379,6 +380,49 @@ async fn a_workflow_has_begun_though_its_launches_are_not_marked() {
     let state = Bench::open(&bench.dir).await;
     assert!(state.head(execution.workflow_id()).await.unwrap().is_some());
     assert!(!state.outbox(execution.workflow_id(), 10).await.unwrap().is_empty(), "a relay launches it again");
+}
+
+/// A task completes at each point at which reconciliation waits. The workflow takes its step at once, or later.
+#[tokio::test]
+async fn a_task_that_completes_during_reconciliation_needs_no_repair() {
+    let bench = Bench::new().await;
+    let services = &bench.services;
+    let workflows = Workflows::new(services, bench.state.clone());
+    for (polls, is_queued) in (0..30).flat_map(|polls| [(polls, false), (polls, true)]) {
+        let execution = bench.running(None).await;
+        let begin = Begin {
+            id: execution.workflow_id(),
+            execution: execution.id,
+            document: Document::load("tasks:\n  a: {action: p.plain}\n  b: {action: p.plain}\n").unwrap(),
+            context: Object::new(),
+            inputs: Object::new(),
+            untrusted: [].into(),
+        };
+        workflows.engine.begin(begin).await.unwrap();
+        executions::detach_from_runner(services, &execution).await.unwrap();
+        let head = workflows.head(execution.id).await.unwrap().unwrap();
+        let task = workflow::engine::awaited_executions(&*bench.state, &head).await.unwrap()[0];
+
+        let mut step = Box::pin(futures::future::maybe_done(workflows.reconcile_step(execution.id)));
+        let mut left = 0..polls;
+        std::future::poll_fn(|context| left.next().map_or(Poll::Ready(()), |_| step.as_mut().poll(context))).await;
+
+        let completed = Execution { status: Status::Succeeded, ..bench.read(task).await.unwrap() };
+        let notice = super::status_message(&completed, now());
+        if is_queued {
+            bench.state.deliver(head.id, &notice).await.unwrap();
+        } else {
+            workflows.deliver(head.id, notice).await.unwrap();
+        }
+        let complete = |task: &mut Execution, _| {
+            task.status = Status::Succeeded;
+            Ok(true)
+        };
+        executions::change_stored(services, task, None, None, complete).await.unwrap();
+
+        step.as_mut().await;
+        assert_eq!(step.as_mut().take_output(), Some(Ok(false)), "after {polls} polls, queued: {is_queued}");
+    }
 }
 
 #[tokio::test]
