@@ -25,7 +25,7 @@ dictionary() {
     jinja) sources=core/expr/src ;;
     yaql) sources=core/expr/src/yaql ;;
     schema) sources=core/model/src/schema ;;
-    workflow) sources=core/workflow/src ;;
+    workflow) sources=operations/workflow/src ;;
     esac
     # Strings of one word, and the names in the signatures of YAQL's functions.
     grep -rhoP --exclude=tests.rs '"\K[\w-]{2,30}(?=")|\("(function|method|both) \K[\w,]+' "$sources" |

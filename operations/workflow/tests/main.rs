@@ -5,7 +5,7 @@
 mod conformance;
 mod engine;
 mod engine_crashes;
-#[path = "../../expr/tests/recorded/mod.rs"]
+#[path = "../../../core/expr/tests/recorded/mod.rs"]
 mod expressions;
 mod inspection;
 mod mistral;
