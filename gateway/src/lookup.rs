@@ -1,7 +1,7 @@
 //! Look-up of resources by what paths and bodies call them.
 
 use domain::Services;
-use domain::jobs::memory_for;
+use domain::cluster::jobs::memory_for;
 use model::{ApiKey, Execution, Id, Resource, Versioned};
 use store::{Document, Order, Query, StoreError, StoreExt};
 
@@ -21,7 +21,7 @@ pub async fn parse<T: Resource>(document: Document) -> Result<Versioned<T>, Stor
     }
     let parsing = async {
         budget::reserve(bytes).await;
-        domain::jobs::parse(&document)
+        domain::cluster::jobs::parse(&document)
     };
     budget::unit(parsing).await
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::cluster::ClusterStatus;
 use async_trait::async_trait;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::{ChatReceiver, Services};
 pub use model::Dependency;
 use model::{NodeState, Timestamp};

@@ -10,8 +10,8 @@ use axum::extract::{OriginalUri, Request};
 use axum::response::{IntoResponse, Response};
 use budget::{Budget, LimitExceeded};
 use bytes::Bytes;
-use domain::conflict_retries::ConflictRetries;
-use domain::flow_control::lineage::on_behalf_of;
+use domain::rules::flow_control::lineage::on_behalf_of;
+use domain::storage::conflict_retries::ConflictRetries;
 use http::header::{CACHE_CONTROL, ETAG, IF_NONE_MATCH, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, Method, StatusCode, Uri};
@@ -117,14 +117,14 @@ async fn serve(
     drop(large_upload);
     let gateway = shared.clone();
     let work = async move {
-        let reply =
-            match (budget.run(domain::jobs::beside_other_tasks(Box::pin(call(ctx, &uri)))).await, budget.exceeded()) {
-                // Whatever the handler made of it, the same request may succeed later.
-                (Err(error), Some(limit @ LimitExceeded::Node)) if error.status.is_client_error() => {
-                    Err(body::over(limit))
-                }
-                (reply, _) => reply,
-            };
+        let reply = match (
+            budget.run(domain::cluster::jobs::beside_other_tasks(Box::pin(call(ctx, &uri)))).await,
+            budget.exceeded(),
+        ) {
+            // Whatever the handler made of it, the same request may succeed later.
+            (Err(error), Some(limit @ LimitExceeded::Node)) if error.status.is_client_error() => Err(body::over(limit)),
+            (reply, _) => reply,
+        };
         drop(budget);
         let status = reply.as_ref().map_or_else(|error| error.status, |reply| reply.status);
         gateway.audit.record(&audited, status).await;

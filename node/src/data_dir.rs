@@ -4,7 +4,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use nix::sys::statfs::{NFS_SUPER_MAGIC, statfs};
 use nix::unistd::{AccessFlags, access, geteuid};
 

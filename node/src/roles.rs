@@ -11,7 +11,7 @@ use auth::sso::Provider;
 use auth::{AuthBackend, HtpasswdBackend};
 use chatops::{ApiAddress, ChatOps};
 use content::install::BasePackages;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::{ChatReceiver, Services};
 use gateway::{Access, AuthMode, AuthOptions, Gateway, GatewayOptions, Limits, Metrics, Mount, RateLimit, Socket};
 use model::Duty;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use bus::Bus;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::{DomainError, Services, Settings};
 use gateway::StartupServer;
 use model::{CHAT_ROUTE, RoleAssignment, SensorType, Timestamp};
@@ -259,7 +259,8 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     let mounted = Box::pin(MountedFiles::load(config, &domain, &data)).await;
     check_store(config, services.store.as_ref(), board).await?;
     if crate::pools::serves_pools(config) {
-        retry_until_ready(board, "store", StoreError::is_retryable, || domain::pools::register(services)).await?;
+        retry_until_ready(board, "store", StoreError::is_retryable, || domain::cluster::pools::register(services))
+            .await?;
     }
     let read_cordon = || cordon::read(&*services.store, &name);
     let cordoned_at = retry_until_ready(board, "store", StoreError::is_retryable, read_cordon).await?;

@@ -7,8 +7,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
-use domain::action_token::ActionTokens;
-use domain::crypto::Crypto;
+use domain::access::action_token::ActionTokens;
+use domain::secrets::crypto::Crypto;
 use serde::{Deserialize, Serialize};
 
 use crate::config::{Config, read_file};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use content::install::BasePackages;
 use domain::Settings;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 
 use crate::http_request::Connector;
 use crate::process::spawn::{Environment, own_environment};

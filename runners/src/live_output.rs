@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::executions::{self, OutputPosition};
-use domain::masking::{MaskedStream, Masker, SecretTexts};
+use domain::secrets::masking::{MaskedStream, Masker, SecretTexts};
 use encoding_rs::{Decoder, UTF_8};
 use model::{Execution, OutputType, Versioned};
 use parking_lot::Mutex;

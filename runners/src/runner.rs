@@ -4,10 +4,11 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use domain::Services;
+use domain::access::token_permissions;
 use domain::executions::draft;
-use domain::external_secrets::SecretValues;
-use domain::masking::SecretTexts;
-use domain::{Services, token_permissions};
+use domain::secrets::external_secrets::SecretValues;
+use domain::secrets::masking::SecretTexts;
 use expr::params::FinalParameters;
 use model::{Action, Execution, Object, Status, Versioned};
 use parking_lot::Mutex;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bus::Queue;
 use domain::Services;
-use domain::crash_guard::{Work, guard};
+use domain::cluster::crash_guard::{Work, guard};
 use domain::executions::post_run::follow_up;
 use model::GuardOutcome;
 use tokio_util::sync::CancellationToken;

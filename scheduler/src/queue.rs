@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
-use domain::{DomainError, Services, jobs};
+use domain::cluster::jobs;
+use domain::{DomainError, Services};
 use model::{Execution, Versioned};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;

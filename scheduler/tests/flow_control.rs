@@ -7,9 +7,9 @@ use std::time::Duration;
 use domain::Parts;
 use domain::executions::post_run::{ACTION_TRIGGER, follow_up};
 use domain::executions::{Outcome, cancel, claim, finish};
-use domain::flow_control::impact::{self, RuleChange};
-use domain::flow_control::{brakes, settings};
 use domain::rules::RuleInput;
+use domain::rules::flow_control::impact::{self, RuleChange};
+use domain::rules::flow_control::{brakes, settings};
 use model::{AuditEntry, EnforcementStatus, Execution, Object, Rule, RuleEnforcement, RuleKey, RuleMute, Status};
 use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine, run_scheduler};
 use serde_json::{Value, json};
@@ -425,7 +425,7 @@ async fn rule_that_triggers_itself_is_suspended() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn fan_out_is_no_loop_until_its_chain_gets_deep() {
-    use domain::flow_control::lineage::{Lineage, on_behalf_of};
+    use domain::rules::flow_control::lineage::{Lineage, on_behalf_of};
 
     let bench = Bench::new().await;
     let bench = bench.with_parts(Parts { clock: Arc::new(TestClock::new(bench.services.now())), ..bench.parts() });

@@ -280,7 +280,7 @@ struct Kept {
 }
 
 #[async_trait::async_trait]
-impl domain::workflows::WorkflowService for Kept {
+impl domain::executions::workflows::WorkflowService for Kept {
     async fn on_child_completed(&self, _: &Versioned<Execution>) -> Result<(), DomainError> {
         Ok(())
     }
@@ -315,7 +315,7 @@ impl domain::workflows::WorkflowService for Kept {
         _: Option<&str>,
         _: Vec<String>,
         _: bool,
-    ) -> Result<Option<domain::workflows::PastValues>, DomainError> {
+    ) -> Result<Option<domain::executions::workflows::PastValues>, DomainError> {
         Ok(None)
     }
 

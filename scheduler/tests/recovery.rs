@@ -10,10 +10,10 @@ use crate::common::{Bench, PATIENCE, Role, eventually, fast_forward, holder, lea
 use crate::intercept::{Intercept, Intercepted};
 use bus::Queue;
 use domain::Settings;
+use domain::executions::permits::mark_waiting;
 use domain::executions::{
     Outcome, cancel, claim, detach_from_runner, finish, hand_over, invalidate_claim, next_check, update,
 };
-use domain::permits::mark_waiting;
 use model::{Collection, Id, InstanceStatus, Resource, Session, Status, Versioned};
 use parking_lot::Mutex;
 use scheduler::{
@@ -235,7 +235,7 @@ struct Begun {
 }
 
 #[async_trait::async_trait]
-impl domain::workflows::WorkflowService for Begun {
+impl domain::executions::workflows::WorkflowService for Begun {
     async fn on_child_completed(&self, execution: &Versioned<model::Execution>) -> Result<(), domain::DomainError> {
         self.told.lock().push(execution.status);
         Ok(())
@@ -266,7 +266,7 @@ impl domain::workflows::WorkflowService for Begun {
         _: Option<&str>,
         _: Vec<String>,
         _: bool,
-    ) -> Result<Option<domain::workflows::PastValues>, domain::DomainError> {
+    ) -> Result<Option<domain::executions::workflows::PastValues>, domain::DomainError> {
         Ok(None)
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::common::{Bench, Role};
 use api::rules::TrialResult;
-use domain::rule_trials::{Trial, TriedRule, try_rules};
+use domain::rules::trials::{Trial, TriedRule, try_rules};
 use model::schema::MASK;
 use model::{Execution, Id, Invocation, KeyValue, Object, Rule, RuleEnforcement, Scope};
 use rand::prelude::*;

@@ -113,7 +113,7 @@ async fn large_events_share_the_memory_of_the_node() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn event_during_which_the_node_keeps_dying_fails_with_that_reason() -> Result<()> {
-    let env = [("SQUALL_LIMITS__WORK_TIME", "1d"), ("SQUALL_LOG__LEVEL", "warn,domain::crash_guard=debug")];
+    let env = [("SQUALL_LIMITS__WORK_TIME", "1d"), ("SQUALL_LOG__LEVEL", "warn,domain::cluster::crash_guard=debug")];
     let env = env.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let mut node = Node::start_with(NodeOptions { env }).await?;
     let api = node.admin().await?;

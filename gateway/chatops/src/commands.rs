@@ -8,7 +8,7 @@ use api::aliases::{
     AliasCommandInput, AliasExecution, AliasHelp, AliasHelpEntry, AliasHelpQuery, GetAliasHelp, MatchAndExecuteAlias,
 };
 use api_client::IntoRequest;
-use domain::aliases::MAX_COMMAND_BYTES;
+use domain::chat::aliases::MAX_COMMAND_BYTES;
 use domain::executions::approval;
 use domain::{DomainError, Services};
 use model::{ActionAlias, Backoff, CHAT_ROUTE, Execution, Id, Object, User};

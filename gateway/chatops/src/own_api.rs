@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::Endpoint;
 use api_client::{Client, ClientError, Credential, Options, Request, ServiceUrls};
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use model::{Id, Timestamp};
 use serde::de::DeserializeOwned;
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use domain::action_token::ActionTokens;
-use domain::duty::{fence, run_while_leased};
+use domain::access::action_token::ActionTokens;
+use domain::cluster::duty::{fence, run_while_leased};
 use domain::{ChatReceiver, Services};
 use futures::StreamExt;
 use futures::future::BoxFuture;

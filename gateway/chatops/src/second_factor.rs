@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use data_encoding::BASE32_NOPAD;
-use domain::conflict_retries::ConflictRetries;
+use domain::storage::conflict_retries::ConflictRetries;
 use domain::{Services, datastore};
 use hmac::{Hmac, Mac};
 use model::{Scope, SecondFactorUse, Timestamp, Versioned};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use chatops::stand_in::{StandIn, start_api};
 use chatops::{ChatOps, ServiceKind};
 use domain::Services;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use model::ChatMessage;
 use reqwest::StatusCode;
 use serde_json::Value;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use chatops::stand_in::{KINDS, StandIn, rendered_by_teams, start_echo_api};
 use chatops::{ChatOps, ServiceKind};
 use domain::ChatReceiver;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use model::Lease;
 use serde_json::{Value, json};
 use tokio::sync::watch;

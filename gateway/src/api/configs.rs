@@ -4,8 +4,8 @@ use api::configs::{Config, ConfigSchema, GetConfig, GetConfigSchema, ListConfigS
 use api::list::SecretsQuery;
 use auth::Permission;
 use content::checks;
-use domain::masking::{Masker, SecretTexts};
-use domain::pack_config::mask_config;
+use domain::rendering::pack_config::mask_config;
+use domain::secrets::masking::{Masker, SecretTexts};
 use http::header::IF_MATCH;
 use model::{FormerSecrets, Object, Resource, Versioned};
 use serde_json::Value;

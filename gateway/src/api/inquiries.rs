@@ -7,10 +7,11 @@ use api::inquiries::{
     RejectInquiry, RespondToInquiry,
 };
 use auth::{Permission, Target};
+use domain::DomainError;
 use domain::executions::approval::{self, Decision};
 use domain::executions::inquiry::{self, Inquiry};
-use domain::masking::Masker;
-use domain::{DomainError, execution_view};
+use domain::executions::view;
+use domain::secrets::masking::Masker;
 use model::schema::validate;
 use model::{Action, Execution, Id, Key, Resource, Status, Versioned};
 use serde_json::Value;
@@ -118,7 +119,7 @@ impl Handler for RejectInquiry {
 }
 
 async fn masker(ctx: &RequestContext, execution: &Execution) -> Result<Masker> {
-    Ok(execution_view::masked_parameters(ctx.services(), execution).await?.1)
+    Ok(view::masked_parameters(ctx.services(), execution).await?.1)
 }
 
 /// Masks the secrets in a question. The runner has already masked the title and details of an approval.

@@ -6,7 +6,7 @@ use api::Empty;
 use api::keys::{DeleteKey, GetKey, KeyScopeQuery, KeyValuePair, ListKeys, RotateSecrets, Rotation, SetKey};
 use auth::{Permission, Target};
 use domain::datastore::{self, KeyFilter, KeyValueInput, Precondition};
-use domain::key_rotation::advance;
+use domain::secrets::key_rotation::advance;
 use model::{KeyValue, Scope};
 
 use crate::http::duration::checked_seconds;

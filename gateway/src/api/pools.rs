@@ -2,7 +2,8 @@
 
 use api::pools::{GetPool, ListPools, Pool};
 use auth::{Permission, Target};
-use domain::{Services, pools};
+use domain::Services;
+use domain::cluster::pools;
 use model::PoolName;
 
 use crate::auth::authorization::{require_on, require_usable};

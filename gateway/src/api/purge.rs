@@ -2,7 +2,7 @@
 //! is Squall's own.
 
 use api::purge::{GetPurgeProgress, HistoryKind, OldHistory, PendingPurge, Purge, PurgeOutcome, PurgeProgress};
-use domain::conflict_retries::{ConflictRetries, is_overtaken};
+use domain::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use model::{Execution, GarbageClock, Resource, RuleEnforcement, Timestamp, Token, TriggerInstance};
 use store::{Batch, Condition, Query, StoreExt};
 

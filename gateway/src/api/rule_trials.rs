@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use api::rules::{RuleTrial, RuleTrialInput, RuleTrials, TryRules};
 use auth::{Permission, Target};
-use domain::flow_control::replay::replay;
-use domain::rule_trials::{Trial, TriedRule, try_rules};
 use domain::rules::draft;
+use domain::rules::flow_control::replay::replay;
+use domain::rules::trials::{Trial, TriedRule, try_rules};
 use model::{AuditEvent, Object, Rule, Trigger, TriggerInstance};
 use serde::Serialize;
 use serde_json::Value;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
-use domain::audit::write_line;
+use domain::access::audit::write_line;
 use http::StatusCode;
 use model::{AuditEntry, AuditedRequest, Backoff, Id};
 use store::Batch;

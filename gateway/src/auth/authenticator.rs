@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use auth::{Grants, TtlCache};
-use domain::action_token::{ActionTokenError, PREFIX};
+use domain::access::action_token::{ActionTokenError, PREFIX};
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, StatusCode};
 use model::{ApiKey, Execution, Timestamp, Token, User};

@@ -111,7 +111,7 @@ pub struct Identity {
     pub execution: Option<model::Id>,
     /// The only webhooks that the caller's API key may send to; empty for callers without this limit.
     pub webhooks: Arc<[String]>,
-    /// The only permissions that the caller's token may use ([`domain::token_permissions`]).
+    /// The only permissions that the caller's token may use ([`domain::access::token_permissions`]).
     pub permissions: Option<Arc<[String]>>,
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::BoxError;
-use domain::conflict_retries::ConflictRetries;
+use domain::storage::conflict_retries::ConflictRetries;
 use model::{ProviderAccess, Secret, User, Versioned};
 use store::{Query as Find, StoreError, StoreExt};
 

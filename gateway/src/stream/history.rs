@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use budget::json::{VALUE_BYTES, footprint};
 use bus::Event;
-use domain::jobs::JobDocument;
+use domain::cluster::jobs::JobDocument;
 use model::{Id, Timestamp};
 use parking_lot::Mutex;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::stream::{AnnouncementEvent, ChangedCollection};
 use bus::{Change, Event, SubscriptionItem, Topic};
 use bytes::Bytes;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use model::{Collection, Execution, Id, Resource};
@@ -243,11 +243,9 @@ async fn render(gateway: Arc<GatewayOptions>, event: Arc<Event>, meta: Arc<Meta>
         Event::Execution(change, execution) => {
             let options = ViewOptions { fresh: *change == Change::Create, ..ViewOptions::default() };
             let encoded = match meta.about {
-                EventKind::Liveaction => {
-                    execution_view::liveaction(services, execution).await.map(|live| frame(name, &live))
-                }
+                EventKind::Liveaction => view::liveaction(services, execution).await.map(|live| frame(name, &live)),
                 EventKind::Row => row::read(services, execution).await.map(|row| frame(name, &row)),
-                _ => execution_view::execution(services, execution, options).await.map(|shown| frame(name, &shown)),
+                _ => view::execution(services, execution, options).await.map(|shown| frame(name, &shown)),
             };
             let encoded = encoded.inspect_err(|error| {
                 tracing::warn!(execution = %execution.id, %error, "an event could not be shown on the stream");

@@ -6,8 +6,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use auth::{AuthBackend, HtpasswdBackend};
 use bus::LocalBus;
-use domain::action_token::ActionTokens;
-use domain::crypto::Crypto;
+use domain::access::action_token::ActionTokens;
+use domain::secrets::crypto::Crypto;
 use domain::{Parts, Services, Settings};
 use gateway::{
     Access, AuthMode, AuthOptions, Dependency, Gateway, GatewayOptions, Limits, Mount, Readiness, SameSite, Socket,

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use store::sqlite::snapshot;
 
 use crate::layout::{self, DATABASES, DIVERGED, INCOMPLETE, KEY, Kind, SEALED, STORE, WORKFLOWS};

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use model::{Clock, StoreOwner, SystemClock};
 use store::sqlite::snapshot;
 use store::{SqliteStore, Store};

@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use model::{Config, Resource};
 use serde::{Deserialize, Serialize};
 use store::{Query, Store, StoreExt};

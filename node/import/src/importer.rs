@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use domain::Services;
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use model::{Collection, Config, ConfigDuration, Id, Key, Object, Resource, Timestamp};
 use serde_json::Value;
 use store::{Batch, Condition, Query, Store, StoreExt};

@@ -2,7 +2,7 @@
 
 use api::cluster::ClusterStatus;
 use async_trait::async_trait;
-use domain::pools::PoolNodes;
+use domain::cluster::pools::PoolNodes;
 use gateway::{Cluster, ClusterError};
 use model::PoolName;
 use raft::RaftError;

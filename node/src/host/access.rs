@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result, anyhow};
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use model::{Clock, SystemClock};
 
 use super::LocalNode;

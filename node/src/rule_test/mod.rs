@@ -50,7 +50,7 @@ async fn decide(test: &RuleTestArguments) -> Result<(String, bool)> {
         (None, None) => bail!("specify a rule with --rule or --rule-ref"),
     };
     let definition = rule.as_object().context("the rule is not an object")?;
-    let flow = domain::flow_control::settings::parse(definition)?;
+    let flow = domain::rules::flow_control::settings::parse(definition)?;
     let instance = match (&test.trigger_instance, &test.trigger_instance_id) {
         (Some(file), _) => read(file)?,
         (None, Some(id)) if flow.is_empty() => api()?.send(GetTriggerInstance { id: id.clone() }).await?.document(),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use domain::conflict_retries::ConflictRetries;
+use domain::storage::conflict_retries::ConflictRetries;
 use domain::{DomainError, Result, Services};
 use futures::future::BoxFuture;
 use model::{Backoff, Id, RunnerType};

@@ -107,7 +107,7 @@ pub async fn configure(
     if !is_pack_ref(pack) {
         return Err(DomainError::Invalid(format!("\"{pack}\" is not a valid pack name")));
     }
-    if values.values().any(domain::external_secrets::has_reference) {
+    if values.values().any(domain::secrets::external_secrets::has_reference) {
         services.require_upgraded_nodes("Secret references")?;
     }
     let query = Query::eq("pack", pack);

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use domain::catalog::Plan;
+use domain::services::catalog::Plan;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::{ActionAlias, Execution, Id, Object, Resource, mentions};

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::OnceLock;
 
 use domain::rules::RuleInput;
-use domain::{DomainError, Missing, Result, Services, rules, triggers, webhooks};
+use domain::triggers::webhooks;
+use domain::{DomainError, Missing, Result, Services, rules, triggers};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
 use model::{
@@ -219,7 +220,7 @@ impl<'a> PackRegistration<'a> {
     async fn manifest(&self) -> Result<()> {
         self.overrides.clone()?;
         let pack = self.pack()?;
-        domain::pools::require_support(self.services, pack.pool.is_some())?;
+        domain::cluster::pools::require_support(self.services, pack.pool.is_some())?;
         self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack, self.dry).await
     }
 
@@ -289,7 +290,7 @@ impl<'a> PackRegistration<'a> {
             PackResource::Sensor(sensor) => sensor.pool.is_some(),
             _ => false,
         };
-        domain::pools::require_support(services, has_pool)?;
+        domain::cluster::pools::require_support(services, has_pool)?;
         for mut resource in resources {
             if let Some(&enabled) = self.kept_states.get(&resource.key()) {
                 resource.set_enabled(enabled);

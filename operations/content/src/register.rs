@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use api::packs::{RegisteredCounts, ResourceChanges};
-use domain::conflict_retries::ConflictRetries;
-use domain::transaction::Transaction;
+use domain::storage::conflict_retries::ConflictRetries;
+use domain::storage::transaction::Transaction;
 use domain::{DomainError, Result, Services, triggers};
 use futures::future::BoxFuture;
 use model::{Id, Pack, PackDeployment, RunnerType};

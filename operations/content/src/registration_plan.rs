@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::packs::{ChangedResource, ResourceChanges};
-use domain::flow_control::impact::{self, RuleChange};
 use domain::rules::RuleInput;
+use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Result, Services, rules};
 use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, RuleKey, Trigger};
 use store::{Query, StoreExt};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use api::packs::ChangedResource;
-use domain::conflict_retries::{ConflictRetries, is_overtaken};
+use domain::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use domain::{Result, Services};
 use model::{Action, Id, Pack, PackResourceKind, ResourceOrigin};
 use store::{Batch, Condition, Query, StoreExt};

@@ -1,6 +1,7 @@
 //! Removal of a pack's resources from the store. Its files, its configuration file and its datastore keys stay.
 
-use domain::{DomainError, Result, Services, former_secrets, rules};
+use domain::secrets::former_secrets;
+use domain::{DomainError, Result, Services, rules};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, DroppedAction, Id, Pack, Policy, Resource, ResourceOrigin, Rule,
     SensorOutput, SensorType, Trigger, TriggerType, WebhookSettings,

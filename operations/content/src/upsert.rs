@@ -1,7 +1,8 @@
 //! Inserts or replaces a resource and keeps its id. If nothing differs, nothing is written or published.
 
-use domain::conflict_retries::{ConflictRetries, is_overtaken};
-use domain::{Result, Services, former_secrets};
+use domain::secrets::former_secrets;
+use domain::storage::conflict_retries::{ConflictRetries, is_overtaken};
+use domain::{Result, Services};
 use model::{Pack, Resource};
 use store::{Batch, Query, StoreExt};
 

@@ -267,7 +267,7 @@ async fn plan_names_the_mutes_of_renamed_and_pruned_rules() {
     for rule in ["shop.only1", "shop.steady", "only1.own"] {
         let (id, until) = (Id::fresh(now), now.saturating_add(Duration::from_secs(3600)));
         let mute = json!({"id": id, "rule": rule, "reason": "r", "author": "ana", "created_at": now, "until": until});
-        domain::flow_control::brakes::mute(&node.context.services, &serde_json::from_value(mute).unwrap())
+        domain::rules::flow_control::brakes::mute(&node.context.services, &serde_json::from_value(mute).unwrap())
             .await
             .unwrap();
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::Bench;
-use domain::crash_guard::{Work, guard};
+use domain::cluster::crash_guard::{Work, guard};
 use domain::{Parts, Rbac, Services};
 use model::{GuardOutcome, Id, RecoveryAttempt, Session, Timestamp};
 use parking_lot::Mutex;

@@ -6,12 +6,12 @@ use std::time::Duration;
 use crate::common;
 use crate::common::Bench;
 use bus::{Change, Event, SubscriptionItem, Topic};
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::permits::{AdmitOutcome, Limit, admit, assign_free_slots};
+use domain::executions::view::{self, ViewOptions};
 use domain::executions::{
     CancelOutcome, Outcome, Requester, Rerun, RerunOptions, add_mistral_workflow, cancel, claim, claim_and_finish,
     detach_from_runner, finish, request,
 };
-use domain::permits::{AdmitOutcome, Limit, admit, assign_free_slots};
 use domain::{DomainError, Settings};
 use model::{Action, Claim, Execution, GrantedPermit, Id, Object, RunnerInfo, RunnerType, Status, Versioned};
 use serde_json::{Value, json};
@@ -209,7 +209,7 @@ async fn a_result_after_the_end_or_of_another_holder_is_refused() {
     let refused = finish(&bench.services, &running, success(json!({"who": "second"}))).await;
     assert!(matches!(refused, Err(DomainError::Superseded(_))));
     let stored = bench.reread(running.id).await;
-    let shown = execution_view::result(&bench.services, &stored).await.unwrap();
+    let shown = view::result(&bench.services, &stored).await.unwrap();
     assert_eq!(shown, json!({"who": "first"}));
 }
 
@@ -236,7 +236,7 @@ async fn cancel_before_during_and_after() {
     // The runner doesn't know of the cancellation yet and reports a result, which is ignored.
     let done = finish(&bench.services, &running, success(json!({"late": true}))).await.unwrap();
     assert_eq!(done.status, Status::Canceled);
-    let shown = execution_view::result(&bench.services, &done).await.unwrap();
+    let shown = view::result(&bench.services, &done).await.unwrap();
     assert_eq!(shown, json!({"message": "Action canceled by user.", "user": "ana"}));
     assert_eq!(done.context.to_object()["cancelled_by"], "ana");
 
@@ -252,16 +252,16 @@ async fn large_results_lie_in_blobs_and_huge_ones_fail() {
     let big = json!({"text": "é".repeat(200)});
     let running = claimed(&bench, &*bench.requested().await).await;
     let done = finish(&bench.services, &running, success(big.clone())).await.unwrap();
-    assert_eq!(execution_view::result(&bench.services, &done).await.unwrap(), big);
-    let listed = execution_view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
+    assert_eq!(view::result(&bench.services, &done).await.unwrap(), big);
+    let listed = view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
     assert!(listed.result.is_none());
     let single = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-    assert_eq!(execution_view::execution(&bench.services, &done, single).await.unwrap().result, Some(big));
+    assert_eq!(view::execution(&bench.services, &done, single).await.unwrap().result, Some(big));
 
     let running = claimed(&bench, &*bench.requested().await).await;
     let done = finish(&bench.services, &running, success(json!("x".repeat(2000)))).await.unwrap();
     assert_eq!(done.status, Status::Failed);
-    let shown = execution_view::result(&bench.services, &done).await.unwrap();
+    let shown = view::result(&bench.services, &done).await.unwrap();
     assert!(shown["error"].as_str().unwrap().contains("max_result_size = 1000"), "{shown}");
 }
 
@@ -270,15 +270,14 @@ async fn secrets_are_masked_unless_asked_for() {
     let bench = Bench::new().await;
     let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let execution = request(&bench.services, asking).await.unwrap();
-    let shown =
-        execution_view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
+    let shown = view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
     assert_eq!(shown["parameters"], json!({"name": "a", "password": "********"}));
     assert_eq!(shown["liveaction"]["parameters"]["password"], "********");
     assert!(!Value::Object(shown).to_string().contains("hunter2"));
     let clear = ViewOptions { show_secrets: true, ..ViewOptions::default() };
-    let shown = execution_view::execution(&bench.services, &execution, clear).await.unwrap().into_object();
+    let shown = view::execution(&bench.services, &execution, clear).await.unwrap().into_object();
     assert_eq!(shown["parameters"]["password"], "hunter2");
-    let live = execution_view::liveaction(&bench.services, &execution).await.unwrap();
+    let live = view::liveaction(&bench.services, &execution).await.unwrap();
     assert!(!json!(live).to_string().contains("hunter2"));
 }
 
@@ -326,10 +325,10 @@ async fn secret_outputs_are_masked_in_every_shape() {
     let running = claimed(&bench, &*bench.requested().await).await;
     let done =
         finish(&bench.services, &running, success(json!({"result": {"pin": "1234", "name": "a"}}))).await.unwrap();
-    let execution = execution_view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
+    let execution = view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
     let result = execution.result.unwrap();
     assert_eq!(result["result"], json!({"pin": "********", "name": "a"}));
-    let live = execution_view::liveaction(&bench.services, &done).await.unwrap();
+    let live = view::liveaction(&bench.services, &done).await.unwrap();
     let shown: Value = serde_json::from_str(&live.result).unwrap();
     assert_eq!(shown, result);
 }

@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use domain::flow_control::decider::{Decider, Decision, Outcome, next_deadline};
-use domain::flow_control::settings::parse;
+use domain::rules::flow_control::decider::{Decider, Decision, Outcome, next_deadline};
+use domain::rules::flow_control::settings::parse;
 use expr::criteria::{Effect, Selection};
 use model::rule_key::{EventRef, KeyState};
 use model::{FlowControl, Id, Timestamp};

@@ -1,7 +1,7 @@
 //! Reading the document of a job charges the memory that work on it takes.
 
+use domain::cluster::jobs;
 use domain::executions::request;
-use domain::jobs;
 use model::Execution;
 use serde_json::json;
 

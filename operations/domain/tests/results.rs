@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::Bench;
 use async_trait::async_trait;
+use domain::executions::view;
 use domain::executions::{Outcome, cancel, claim, detach_from_runner, finish};
-use domain::{DomainError, Settings, execution_view};
+use domain::{DomainError, Settings};
 use model::{Claim, Collection, Execution, Id, Key, Object, RunnerInfo, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -120,7 +121,7 @@ async fn end(
 
 async fn stored_result(bench: &Bench, id: Id) -> Value {
     let stored = bench.reread(id).await;
-    execution_view::result(&bench.services, &stored).await.unwrap()
+    view::result(&bench.services, &stored).await.unwrap()
 }
 
 #[tokio::test]

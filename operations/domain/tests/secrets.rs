@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::Bench;
 use async_trait::async_trait;
-use domain::crypto::{KeyFile, KeyStage};
 use domain::datastore::{self, KeyValueInput};
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request};
-use domain::key_rotation::{KeyDistribution, Rotation, advance};
-use domain::protection::{Position, protect_page};
+use domain::secrets::crypto::{KeyFile, KeyStage};
+use domain::secrets::key_rotation::{KeyDistribution, Rotation, advance};
+use domain::secrets::protection::{Position, protect_page};
 use domain::{ClusterNodes, DomainError, Parts, Services};
 use model::{Claim, Execution, Id, Object, RunnerInfo, Scope, Status, Token, Versioned};
 use parking_lot::Mutex;
@@ -64,7 +64,7 @@ async fn finished(bench: &Bench, execution: &Versioned<Execution>, result: Value
 
 async fn shown(bench: &Bench, execution: &Execution, show_secrets: bool) -> Value {
     let options = ViewOptions { show_secrets, ..ViewOptions::default() };
-    json!(execution_view::execution(&bench.services, execution, options).await.unwrap())
+    json!(view::execution(&bench.services, execution, options).await.unwrap())
 }
 
 async fn protect_all(services: &Services) -> u64 {
@@ -86,9 +86,9 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     let seen = shown(&bench, &done, false).await;
     assert_eq!(seen["parameters"], json!({"name": "I am ********", "password": MASK}));
     assert_eq!(seen["result"], json!({"stdout": "welcome ********", "code": 0}));
-    let result = execution_view::shown_result(&bench.services, &done, false).await.unwrap();
+    let result = view::shown_result(&bench.services, &done, false).await.unwrap();
     assert_eq!(result, seen["result"]);
-    let live = json!(execution_view::liveaction(&bench.services, &done).await.unwrap());
+    let live = json!(view::liveaction(&bench.services, &done).await.unwrap());
     assert!(!live.to_string().contains("hunter2"), "{live}");
     let seen = shown(&bench, &done, true).await;
     assert_eq!(seen["parameters"]["password"], "hunter2");
@@ -106,7 +106,7 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
 
     // Without the key, nothing is shown rather than everything.
     let services = &bench.services;
-    services.crypto.as_ref().unwrap().replace(&domain::crypto::Crypto::generate_key_file()).unwrap();
+    services.crypto.as_ref().unwrap().replace(&domain::secrets::crypto::Crypto::generate_key_file()).unwrap();
     let seen = shown(&bench, &done, false).await;
     assert_eq!(seen["result"], MASK);
     assert!(!seen.to_string().contains("hunter2"));

@@ -1,6 +1,6 @@
 //! Secrets of four or five bytes are masked where they stand alone.
 
-use domain::masking::{MaskedStream, Masker, SecretTexts};
+use domain::secrets::masking::{MaskedStream, Masker, SecretTexts};
 use model::schema::MASK;
 use serde_json::json;
 

@@ -24,7 +24,7 @@ pub(crate) fn start_time(now: Option<&str>) -> Result<Timestamp> {
 /// Returns the variables that the templates in an action's parameters can read.
 pub(crate) fn template_variables(pack: &TestedPack, config: Option<&Object>, action_context: Value) -> Object {
     let mut config = config.cloned().unwrap_or_default();
-    domain::pack_config::fill_defaults(&mut config, &pack.config_schema);
+    domain::rendering::pack_config::fill_defaults(&mut config, &pack.config_schema);
     Object::from_iter([("action_context".to_owned(), action_context), ("config_context".to_owned(), config.into())])
 }
 

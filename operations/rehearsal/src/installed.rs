@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use api::test_files::WORKFLOW_TESTS;
 use api::workflow_tests::WorkflowTestReport;
-use domain::catalog::Plan;
+use domain::services::catalog::Plan;
 use domain::{DomainError, Result, Services};
 use model::{Action, WorkflowLanguage};
 use store::{Query, StoreExt};

@@ -6,7 +6,7 @@ use std::path::{Component, Path};
 use std::sync::Arc;
 
 use content::{PackDir, checks, pack_dir};
-use domain::catalog::Plan;
+use domain::services::catalog::Plan;
 use model::{Action, Object, RunnerType, Timestamp};
 use serde_json::Value;
 use walkdir::{DirEntry, WalkDir};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use domain::catalog::Plan;
-use domain::external_secrets::has_reference;
+use domain::secrets::external_secrets::has_reference;
+use domain::services::catalog::Plan;
 use model::Object;
 use model::schema::MASK;
 use serde_json::{Value, json};

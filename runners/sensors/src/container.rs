@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::triggers::{NewTriggerInstance, dispatch};
 use futures::FutureExt;
 use futures::future::BoxFuture;

@@ -8,10 +8,10 @@ use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use domain::Services;
-use domain::action_token::ActionTokens;
-use domain::external_secrets::SecretValues;
-use domain::masking::SecretTexts;
-use domain::pack_config::{config_secrets, fetch_secrets, pack_config_with};
+use domain::access::action_token::ActionTokens;
+use domain::rendering::pack_config::{config_secrets, fetch_secrets, pack_config_with};
+use domain::secrets::external_secrets::SecretValues;
+use domain::secrets::masking::SecretTexts;
 use runners::process::spawn::{Environment, own_environment};
 use runners::process::{Command, SystemUser};
 use runners::python_script::control;
@@ -69,9 +69,9 @@ impl Launcher {
     /// Starts the process. The caller adds `lease_until` to the first message, as the lease may be renewed meanwhile.
     pub async fn launch(&self, services: &Services, spec: &Spec) -> Result<Launched, AttemptError> {
         let row = &spec.row;
-        let pool = domain::pools::sensor_pool(services, row).await?;
+        let pool = domain::cluster::pools::sensor_pool(services, row).await?;
         if !services.settings.pools.contains(&pool) {
-            domain::pools::require_known(services, &pool).await?;
+            domain::cluster::pools::require_known(services, &pool).await?;
             return Err(AttemptError(format!("the sensor waits for a node of pool \"{pool}\"")));
         }
         let pack_directory = pack_directory(services, spec).await?;

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::{DomainError, Services, pools};
+use domain::cluster::pools;
+use domain::{DomainError, Services};
 use model::{Config, Pack, PoolName, SensorType};
 use store::{Query, StoreError, StoreExt};
 

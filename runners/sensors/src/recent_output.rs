@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use domain::Services;
-use domain::masking::{Masker, SecretTexts};
+use domain::secrets::masking::{Masker, SecretTexts};
 use model::{Clock, Id, Resource, SensorLine, SensorLogLevel, SensorOutput, Versioned};
 use parking_lot::Mutex;
 use store::{Order, Query, StoreError, StoreExt};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
-use domain::external_secrets::SecretValues;
+use domain::secrets::external_secrets::SecretValues;
 
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 

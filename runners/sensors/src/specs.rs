@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::{Services, token_permissions};
+use domain::Services;
+use domain::access::token_permissions;
 use model::{Config, ConfigSchema, Id, Key, Pack, Resource, SensorType, Trigger, Versioned};
 use serde_json::json;
 use store::{Condition, Query, StoreError, StoreExt};

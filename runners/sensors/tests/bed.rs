@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::{Change, Event};
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::triggers::register_type;
 use domain::{Parts, Rbac, Services, Settings};
 use model::{

@@ -3,7 +3,7 @@
 use api::inquiries::Approval;
 use async_trait::async_trait;
 use domain::executions::approval::is_requester;
-use domain::masking::Masker;
+use domain::secrets::masking::Masker;
 use expr::params::has_template;
 use model::Status;
 use model::resource::to_object;

@@ -4,7 +4,7 @@
 mod message;
 
 use async_trait::async_trait;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use expr::{Context, EmptyKeySource, render_lenient};
 use model::{ActionAlias, Execution, Id, Object, Status};
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ impl Runner for ChatResult {
         };
         let alias = alias_of(run, &execution).await?;
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-        let mut shown = execution_view::execution(run.services, &execution, options).await?.into_object();
+        let mut shown = view::execution(run.services, &execution, options).await?.into_object();
         shown.retain(|name, _| !HIDDEN.contains(&name.as_str()));
         let formatted = formatted(&shown, alias.as_ref());
         let status = if formatted.is_ok() { Status::Succeeded } else { Status::Failed };
@@ -47,7 +47,7 @@ async fn alias_of(run: &Attempt<'_>, execution: &Execution) -> Result<Option<Act
     let id = execution.context.action_alias.get().and_then(|link| link.id.as_deref());
     let Some(id) = id.and_then(|id| id.parse::<Id>().ok()) else { return Ok(None) };
     let Some(alias) = run.services.store.read::<ActionAlias>(id).await? else { return Ok(None) };
-    Ok(Some(domain::aliases::masked(run.services, &alias).await?))
+    Ok(Some(domain::chat::aliases::masked(run.services, &alias).await?))
 }
 
 fn formatted(execution: &Object, alias: Option<&ActionAlias>) -> Result<Object, String> {

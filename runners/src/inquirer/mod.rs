@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use domain::executions::admission::fractional_ttl;
-use domain::flow_control::lineage::on_behalf_of;
+use domain::rules::flow_control::lineage::on_behalf_of;
 use domain::triggers::{NewTriggerInstance, dispatch};
 use model::{Id, Status};
 use serde_json::{Value, json};

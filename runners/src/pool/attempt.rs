@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
-use domain::catalog::Plan;
+use domain::cluster::jobs::{JobDocument, memory_for};
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
-use domain::external_secrets::AttemptSecrets;
-use domain::jobs::{JobDocument, memory_for};
-use domain::masking::SecretTexts;
+use domain::secrets::external_secrets::AttemptSecrets;
+use domain::secrets::masking::SecretTexts;
+use domain::services::catalog::Plan;
 use domain::{DomainError, Missing};
 use futures::FutureExt;
 use model::{Backoff, Execution, Object, Resource, Status, Versioned};
@@ -74,7 +74,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         return delivery.ack();
     };
     budget::reserve(bytes).await;
-    let known = stored.and_then(|stored| stored.as_ref().map(domain::jobs::parse).transpose());
+    let known = stored.and_then(|stored| stored.as_ref().map(domain::cluster::jobs::parse).transpose());
     let known = known.map(|known| known.map(Arc::new).or_else(|| hint.clone()));
     if matches!(&known, Ok(Some(known)) if !shared.services.settings.pools.contains(&known.pool)) {
         // Recovery enqueues it again when its pool has a runner.

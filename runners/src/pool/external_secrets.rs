@@ -1,10 +1,10 @@
 //! External secrets of an attempt. They are read before the claim, because a claimed execution can't be delayed.
 
 use domain::DomainError;
-use domain::catalog::Plan;
 use domain::executions;
-use domain::external_secrets::{AttemptSecrets, FetchError, WaitOutcome, wait_for_source};
-use domain::masking::Masker;
+use domain::secrets::external_secrets::{AttemptSecrets, FetchError, WaitOutcome, wait_for_source};
+use domain::secrets::masking::Masker;
+use domain::services::catalog::Plan;
 use model::Execution;
 use serde_json::Value;
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use bus::{BusError, Consumer, Event, Queue, SubscriptionItem, Topic};
 use domain::Services;
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::executions::RunningClaims;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -167,7 +167,7 @@ impl RunnerPool {
             let shared = self.shared.clone();
             let span = tracing::info_span!("execution", id = %delivery.job.id());
             let attempt = async move {
-                let work = domain::jobs::beside_other_tasks(Box::pin(attempt::serve(&shared, delivery, slot)));
+                let work = domain::cluster::jobs::beside_other_tasks(Box::pin(attempt::serve(&shared, delivery, slot)));
                 // Its claim, if there is one, is released by `release_stale_claims`.
                 if AssertUnwindSafe(budget::unit(work)).catch_unwind().await.is_err() {
                     tracing::error!("the execution's task panicked");

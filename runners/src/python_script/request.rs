@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use domain::pack_config;
+use domain::rendering::pack_config;
 use serde_json::{Value, json};
 
 use super::interpreter::{Interpreter, is_system};

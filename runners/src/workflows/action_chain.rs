@@ -2,7 +2,7 @@
 
 use domain::executions::rights;
 use domain::executions::secrets::store_texts;
-use domain::pack_config::{config_secrets, limited_config_context, pack_config_with};
+use domain::rendering::pack_config::{config_secrets, limited_config_context, pack_config_with};
 use model::{Object, texts};
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
@@ -33,7 +33,7 @@ impl Workflows {
         if definition.first().is_none() {
             return Err(refused(&format!("Failed to find default node in {}.", run.action.name)));
         }
-        domain::pools::require_support(run.services, definition.chain.iter().any(|node| node.pool.is_some()))?;
+        domain::cluster::pools::require_support(run.services, definition.chain.iter().any(|node| node.pool.is_some()))?;
         Ok(self.engine.begin_chain(begin(run, definition, &authors).await?).await?)
     }
 }

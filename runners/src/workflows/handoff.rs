@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use domain::crash_guard::{Work, guard};
+use domain::cluster::crash_guard::{Work, guard};
 use domain::{DomainError, executions};
 use model::context::ServerContext;
 use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
@@ -92,7 +92,7 @@ impl Workflows {
         }
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
-        domain::pools::require_support(run.services, has_pool)?;
+        domain::cluster::pools::require_support(run.services, has_pool)?;
         let unknown = unknown_tasks(&document, run.parameters.runner.get("notify"));
         if !unknown.is_empty() {
             return Err(HandoffError::refused(&format!(

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use domain::catalog::Plan;
-use domain::conflict_retries::ConflictRetries;
-use domain::crash_guard::{Work, guard};
+use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
+use domain::executions::view;
 use domain::executions::{self, CancelOutcome, Outcome, hold, inquiry, rights};
-use domain::masking::SecretTexts;
-use domain::{DomainError, Services, execution_view, rendering};
+use domain::secrets::masking::SecretTexts;
+use domain::services::catalog::Plan;
+use domain::storage::conflict_retries::ConflictRetries;
+use domain::{DomainError, Services, rendering};
 use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::PauseOrigin;
@@ -385,7 +386,7 @@ impl WorkflowHost for NodeHost {
 
     async fn result(&self, execution: Id) -> Result<Value, HostError> {
         match self.execution(execution).await? {
-            Some(execution) => match execution_view::result(&self.services, &execution).await {
+            Some(execution) => match view::result(&self.services, &execution).await {
                 Err(DomainError::Store(StoreError::Corrupt { reason, .. })) => {
                     Ok(json!({"error": format!("The result is lost: {reason}")}))
                 }

@@ -22,8 +22,9 @@ use std::sync::Arc;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use domain::executions::untrusted::has_untrusted_result;
-use domain::workflows::PastValues;
-use domain::{DomainError, Services, execution_view};
+use domain::executions::view;
+use domain::executions::workflows::PastValues;
+use domain::{DomainError, Services};
 use futures::future::BoxFuture;
 use model::{Execution, Id, Status, Timestamp, Versioned};
 use serde_json::Value;
@@ -118,7 +119,7 @@ fn status_message(execution: &Execution, at: Timestamp) -> Message {
 }
 
 #[async_trait]
-impl domain::workflows::WorkflowService for Workflows {
+impl domain::executions::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
         let Some(workflow) = execution.workflow_execution else { return Ok(()) };
         if execution.is_held && !execution.status.is_completed() {
@@ -167,7 +168,7 @@ impl domain::workflows::WorkflowService for Workflows {
         if !show_secrets && self.services.settings.mask_secrets {
             let program = conductor.program().clone();
             refuse_marked_results(&self.services, &program.definition).await?;
-            let (shown, by_value) = execution_view::masked_parameters(&self.services, execution).await?;
+            let (shown, by_value) = view::masked_parameters(&self.services, execution).await?;
             conductor.amend_context(hidden(&execution.parameters, &shown));
             masker = Some(by_value);
         }

@@ -5,8 +5,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use budget::LimitExceeded;
+use domain::cluster::jobs::{self, JobDocument as _};
 use domain::executions::StoredExecution;
-use domain::jobs::{self, JobDocument as _};
 use model::{Execution, Id, Resource as _, Timestamp};
 use parking_lot::Mutex;
 use quick_cache::sync::Cache;

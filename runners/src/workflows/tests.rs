@@ -5,8 +5,8 @@ use std::task::Poll;
 use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
+use domain::executions::workflows::WorkflowService as _;
 use domain::executions::{self, Call};
-use domain::workflows::WorkflowService as _;
 use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{
     Action, Claim, Execution, Id, Object, Policy, RunnerInfo, RunnerType, Status, SystemClock, Timestamp,

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use bus::local::LocalBus;
 use bus::{Bus, Job, Queue};
-use domain::action_token::ActionTokens;
+use domain::access::action_token::ActionTokens;
 use domain::executions::{self, Call, request};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, RunnerType, Session, Status, Versioned};

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
-use domain::duty::{fence, run_while_leased};
+use domain::cluster::duty::{fence, run_while_leased};
 use model::{Duty, Lease, Timestamp};
 use store::{Fence, StoreError};
 use tokio::sync::watch;

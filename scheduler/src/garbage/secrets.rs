@@ -1,6 +1,6 @@
 //! Protection of secrets that an earlier release stored in clear.
 
-use domain::protection::{Position, protect_page};
+use domain::secrets::protection::{Position, protect_page};
 
 use super::{Collector, MIN_COLLECTION_INTERVAL, Result};
 use crate::queue::pause;

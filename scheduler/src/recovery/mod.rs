@@ -9,7 +9,7 @@
 //! |---|---|---|
 //! | requested, scheduled, delayed | `check_at` has passed | queued for the scheduler again |
 //! | waiting for a runner | its pool has had none for `runners.pool_timeout` | `failed` |
-//! | running, pausing, resuming | the claim's session is dead, and its [lease](domain::runner_leases) has ended | `abandoned`, by compare-and-set on that very claim |
+//! | running, pausing, resuming | the claim's session is dead, and its [lease](domain::cluster::runner_leases) has ended | `abandoned`, by compare-and-set on that very claim |
 //! | the same, of a workflow that has begun | the same | its claim is removed: the workflow engine ends it |
 //! | the same, of a workflow that hasn't | the same | its claim is removed, and it is queued for a runner again |
 //! | canceling | the claim's session is dead, or it has no claim | `canceled` |
@@ -44,7 +44,7 @@ mod workflows;
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::duty::{fence, run_while_leased};
+use domain::cluster::duty::{fence, run_while_leased};
 use domain::{DomainError, Services};
 use model::{Duty, Lease, Session, Status};
 use tokio::sync::watch;

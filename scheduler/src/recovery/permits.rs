@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
+use domain::executions::permits::{PermitError, reconcile_all};
 use domain::executions::unfinished;
-use domain::permits::{PermitError, reconcile_all};
 use model::{Permit, Versioned};
 use store::{Batch, Fence, Query, StoreExt};
 use tokio::time::Instant;

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{BusError, Event, Job, Queue};
+use domain::Services;
+use domain::cluster::jobs::{execution_job, instance_job};
+use domain::cluster::pools;
+use domain::cluster::runner_leases::LeaseObserver;
 use domain::executions::{RunningClaims, can_restart_workflow, is_external, unfinished};
-use domain::jobs::{execution_job, instance_job};
-use domain::runner_leases::LeaseObserver;
-use domain::{Services, pools};
 use model::{Claim, Execution, PoolName, Resource, Session, Status, Timestamp, TriggerInstance, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
 use tokio::sync::watch;
@@ -419,7 +420,7 @@ impl Sweep {
             let mut page = Vec::with_capacity(found.len());
             for document in found {
                 let id = document.id;
-                match domain::jobs::parse::<T>(&document) {
+                match domain::cluster::jobs::parse::<T>(&document) {
                     Ok(readable) => page.push(readable),
                     Err(error) if self.backoff.allows(id, Instant::now()) => {
                         tracing::error!(%error, "skipping an unreadable document")

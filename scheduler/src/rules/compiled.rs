@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use domain::Services;
-use domain::catalog::Plan;
-use domain::compiled::{Compile, Compiled};
+use domain::services::catalog::Plan;
+use domain::services::compiled::{Compile, Compiled};
 use expr::criteria::{CompiledCriteria, Selector};
 use model::resource::to_object;
 use model::{Id, ResourceSnapshot, Rule, Trigger, TriggerType};

@@ -2,8 +2,8 @@
 
 use domain::Services;
 use domain::executions::{AdmittedExecution, RuleFiring};
-use domain::flow_control::lineage::Lineage;
-use domain::rule_matching::prepare_execution;
+use domain::rules::flow_control::lineage::Lineage;
+use domain::rules::matching::prepare_execution;
 use model::resource::to_object;
 use model::rule_key::EventRef;
 use model::{EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};

@@ -15,8 +15,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Job, Queue};
-use domain::crash_guard::{Work, guard};
-use domain::{Services, jobs};
+use domain::Services;
+use domain::cluster::crash_guard::{Work, guard};
+use domain::cluster::jobs;
 use model::{GuardOutcome, Id, TriggerInstance};
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;

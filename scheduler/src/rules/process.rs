@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use domain::executions::{AdmittedExecution, submit};
-use domain::flow_control::brakes::rate_of;
-use domain::flow_control::lineage::Lineage;
-use domain::rule_matching::execution_request;
+use domain::rules::flow_control::brakes::rate_of;
+use domain::rules::flow_control::lineage::Lineage;
+use domain::rules::matching::execution_request;
 use domain::{DomainError, Services};
 use expr::criteria::{Element, Selection};
 use model::{EnforcementStatus, InstanceStatus, RuleEnforcement, TriggerInstance, Versioned};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use budget::LimitExceeded;
 use domain::DomainError;
-use domain::rule_matching::with_payload;
+use domain::rules::matching::with_payload;
 use expr::FetchedKeys;
 use expr::criteria::{Element, MatchError, MatchInput, MatchOutcome};
 use model::{RuleEnforcement, Timestamp, TriggerInstance, Versioned};

@@ -25,8 +25,8 @@ use std::sync::Arc;
 
 use bus::{Delivery, Event, Queue, Subscription, SubscriptionItem, Topic};
 use coordinator::GrantStream;
+use domain::executions::permits::ReconcileReport;
 use domain::executions::{NextStep, delay, enqueue_for_run, hold, next_step};
-use domain::permits::ReconcileReport;
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};

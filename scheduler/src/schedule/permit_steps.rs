@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coordinator::CoordinatorError;
-use domain::executions::{enqueue_for_run, update};
-use domain::permits::{
+use domain::executions::permits::{
     AdmitOutcome, Limit, PermitError, ReconcileReport, admit, mark_waiting, needs_permits, reconcile,
 };
-use domain::results::StoredResult;
+use domain::executions::results::StoredResult;
+use domain::executions::{enqueue_for_run, update};
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Status, Versioned};
 use serde_json::json;

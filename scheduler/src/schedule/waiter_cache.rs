@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use budget::json::object_footprint;
-use domain::jobs::JobDocument;
+use domain::cluster::jobs::JobDocument;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::Stored;

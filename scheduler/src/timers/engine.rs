@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Event, Subscription, SubscriptionItem, Topic};
-use domain::duty::{fence, run_while_leased};
+use domain::Services;
+use domain::cluster::duty::{fence, run_while_leased};
+use domain::rules::stopped_timers;
 use domain::triggers::pending_instance;
-use domain::{Services, stopped_timers};
 use model::timer::{CatchUp, Schedule, TYPES, TimerCursor};
 use model::{Duty, Id, Lease, Object, Resource, Safeguard, Timestamp, Trigger, TriggerInstance, Versioned};
 use serde_json::json;

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::{Job, LocalBus, LocalBusOptions, Queue};
+use domain::executions::workflows::WorkflowService;
 use domain::executions::{Call, Outcome, claim, finish, request};
 use domain::rules::{RuleInput, create};
 use domain::triggers::{NewTriggerInstance, dispatch, register_type};
-use domain::workflows::WorkflowService;
 use domain::{Parts, Rbac, Services, Settings};
 use model::{
     Action, Claim, Execution, Id, Invocation, Lease, Object, Policy, Rule, RuleEnforcement, RunnerInfo, RunnerType,

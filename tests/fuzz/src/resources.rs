@@ -1,7 +1,7 @@
 //! Parts of the resources that packs define.
 
 use chrono::NaiveDate;
-use domain::aliases::{ChatCommand, Pattern};
+use domain::chat::aliases::{ChatCommand, Pattern};
 use model::timer::Schedule;
 use model::{Object, Timestamp};
 use serde_json::Value;

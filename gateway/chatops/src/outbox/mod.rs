@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::Topic;
-use domain::catalog::Plan;
+use domain::services::catalog::Plan;
 use domain::{DomainError, Services};
 use futures::StreamExt;
 use futures::future::BoxFuture;

@@ -7,9 +7,10 @@ use api::actions::{CreateAction, DeleteAction, UpdateAction};
 use api::definitions::ActionDefinition;
 use auth::{Permission, Target};
 use content::checks;
+use domain::DomainError;
 use domain::executions::authorship::SavedContent;
+use domain::secrets::former_secrets;
 use domain::triggers::{self, NewTriggerInstance};
-use domain::{DomainError, former_secrets};
 use model::{Action, Versioned};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -34,7 +35,7 @@ async fn parse(
     let find_runner = |_: &str| runner.as_deref().cloned();
     let action = checks::action(&body, default_pack, &find_runner, ctx.services().now())?;
     checks::runner_names::require_everywhere(ctx.services(), &action.runner_type)?;
-    domain::pools::require_support(ctx.services(), action.pool.is_some())?;
+    domain::cluster::pools::require_support(ctx.services(), action.pool.is_some())?;
     refuse_system_pack(&action.pack)?;
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));

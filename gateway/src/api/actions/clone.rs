@@ -50,7 +50,7 @@ impl Handler for CloneAction {
             let mut old = ownership.removals(&existing).await;
             old.retain(|old| files.iter().all(|new| Path::new(&new.path) != Path::new(&old.path)));
             files.extend(old);
-            domain::former_secrets::keep::<Action>(ctx.services(), existing.id).await?;
+            domain::secrets::former_secrets::keep::<Action>(ctx.services(), existing.id).await?;
             batch.delete::<Action>(existing.id, Some(existing.rev));
         }
         batch.insert(&clone);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::aliases::{AliasHelp, AliasHelpEntry, AliasHelpQuery, AliasMatch, GetAliasHelp, MatchAlias};
 use auth::Permission;
-use domain::aliases::{self, MAX_COMMAND_BYTES, Match};
+use domain::chat::aliases::{self, MAX_COMMAND_BYTES, Match};
 use model::{ActionAlias, AuditEvent};
 
 use crate::http::{ApiError, Handler, Page, RequestContext, Response, Result, Spec};

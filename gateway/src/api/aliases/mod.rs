@@ -15,7 +15,7 @@ use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::{Change, Event};
 use content::checks;
-use domain::aliases::{keep_secrets, masked};
+use domain::chat::aliases::{keep_secrets, masked};
 use model::Versioned;
 use store::Order;
 

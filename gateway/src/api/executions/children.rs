@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use api::executions::ListExecutionChildren;
 use auth::Permission;
-use domain::execution_view::{self, ViewOptions};
-use domain::jobs::JobDocument;
+use domain::cluster::jobs::JobDocument;
+use domain::executions::view::{self, ViewOptions};
 use futures::future::try_join_all;
 use model::{Execution, Id, Key, Timestamp, Versioned};
 use store::{Condition, Order, Query as Find};
@@ -42,12 +42,12 @@ impl Handler for ListExecutionChildren {
         if ordered.iter().any(|child| child.kept.is_none()) {
             let pages = DocumentPages::from_ids::<Execution>(services, ordered.iter().map(|child| child.id).collect());
             let show = move |ctx: Arc<RequestContext>, child: Versioned<Execution>| async move {
-                Ok(execution_view::execution(ctx.services(), &child, options).await?)
+                Ok(view::execution(ctx.services(), &child, options).await?)
             };
             return Ok(View::each(show).stream(ctx, pages));
         }
         let kept: Vec<_> = ordered.into_iter().filter_map(|child| child.kept).collect();
-        let shown = kept.iter().map(|execution| execution_view::execution(services, execution, options));
+        let shown = kept.iter().map(|execution| view::execution(services, execution, options));
         Response::json(&try_join_all(shown).await?)
     }
 }

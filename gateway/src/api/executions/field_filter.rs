@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Id, Versioned};
 use serde_json::Value;
 use store::Condition;
@@ -106,7 +106,7 @@ impl FieldFilter {
         // Secrets are masked here, so nobody can guess them by filtering.
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
         let wants = |name: &str| self.0.iter().any(|term| term.attribute == name);
-        let shown = execution_view::execution_parts(ctx.services(), execution, options, &wants).await?.into_object();
+        let shown = view::execution_parts(ctx.services(), execution, options, &wants).await?.into_object();
         let holds = |term: &Term| shown.get(&term.attribute).is_some_and(|value| has(value, &term.path, &term.value));
         Ok(self.0.iter().all(holds))
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::executions::{ExecutionEntry, ExecutionListQuery, ListExecutions};
 use auth::Permission;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Versioned};
 use store::Order;
 
@@ -90,7 +90,7 @@ async fn executions(ctx: RequestContext, mut list: List, show_secrets: bool) -> 
         let projection = projection.clone();
         async move {
             let wants = |name: &str| projection.shows(name);
-            let shown = execution_view::execution_parts(ctx.services(), &row, options, &wants).await?;
+            let shown = view::execution_parts(ctx.services(), &row, options, &wants).await?;
             Ok(ChosenAttributes::new(shown, &projection))
         }
     };

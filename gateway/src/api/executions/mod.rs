@@ -28,7 +28,7 @@ mod wait;
 use api::executions as endpoints;
 use api::list::SecretsQuery;
 use auth::Permission;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Versioned};
 
 use crate::http::{ApiError, RequestContext, Result, Route};
@@ -78,5 +78,5 @@ pub(crate) async fn show(
 ) -> Result<api::executions::Execution> {
     let show_secrets = ctx.shows_secrets(secrets);
     let options = ViewOptions { show_secrets, with_blobs: true, fresh, without_children: false };
-    Ok(execution_view::execution(ctx.services(), execution, options).await?)
+    Ok(view::execution(ctx.services(), execution, options).await?)
 }

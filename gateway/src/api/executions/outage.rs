@@ -1,7 +1,10 @@
 //! Missing parts of the cluster that keep an execution from going on.
 
 use api::executions::WaitReason;
-use domain::{Services, permits, pools, runner_leases};
+use domain::Services;
+use domain::cluster::pools;
+use domain::cluster::runner_leases;
+use domain::executions::permits;
 use model::{Dependency, Execution, PoolName, Status};
 
 use crate::http::Result;

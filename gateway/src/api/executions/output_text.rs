@@ -8,7 +8,8 @@ use api::executions::{GetExecutionOutput, GetExecutionResult, ResultQuery};
 use api::{Raw, Text};
 use auth::Permission;
 use axum::body::Body;
-use domain::{Services, execution_view};
+use domain::Services;
+use domain::executions::view;
 use futures::{StreamExt, stream};
 use http::header::{CONTENT_DISPOSITION, CONTENT_ENCODING};
 use model::{Id, OutputChunk, OutputType, Timestamp};
@@ -106,7 +107,7 @@ impl Handler for GetExecutionResult {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Raw>> {
         let ResultQuery { download, compress, pretty_format, secrets } = Self::query(&ctx)?;
         let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
-        let value = execution_view::shown_result(ctx.services(), &execution, ctx.shows_secrets(secrets)).await?;
+        let value = view::shown_result(ctx.services(), &execution, ctx.shows_secrets(secrets)).await?;
         let text = if pretty_format { serde_json::to_vec_pretty(&value) } else { serde_json::to_vec(&value) };
         let text = text.map_err(ApiError::internal)?;
         let mut name = format!("execution_{}_result.json", execution.id);

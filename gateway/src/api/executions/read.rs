@@ -2,7 +2,7 @@
 
 use api::executions::{Execution, GetExecution, GetExecutionAttribute, Verbatim};
 use auth::Permission;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use model::Object;
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ impl Handler for GetExecution {
         let show_secrets = ctx.shows_secrets(query.secrets);
         let options = ViewOptions { show_secrets, with_blobs: true, ..ViewOptions::default() };
         let wants = |name: &str| projection.shows(name) && (fits || name != "result");
-        let shown = execution_view::execution_parts(ctx.services(), &execution, options, &wants).await?;
+        let shown = view::execution_parts(ctx.services(), &execution, options, &wants).await?;
         Ok(Response::rendered(Response::versioned(&ChosenAttributes::new(shown, &projection), &execution)?.into()))
     }
 }
@@ -51,11 +51,11 @@ impl Handler for GetExecutionAttribute {
         let show_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let value = match name {
             "status" => Value::from(execution.status.as_str()),
-            "result" => execution_view::shown_result(ctx.services(), &execution, show_secrets).await?,
+            "result" => view::shown_result(ctx.services(), &execution, show_secrets).await?,
             _ => {
                 let options = ViewOptions { show_secrets, ..ViewOptions::default() };
                 let wants = |part: &str| part == name;
-                let shown = execution_view::execution_parts(ctx.services(), &execution, options, &wants).await?;
+                let shown = view::execution_parts(ctx.services(), &execution, options, &wants).await?;
                 shown.trigger_instance.map_or_else(|| Object::new().into(), Verbatim::into_value)
             }
         };

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
-use domain::execution_view::{self, ViewOptions};
 use domain::executions::approval;
+use domain::executions::view::{self, ViewOptions};
 use domain::{DomainError, Services};
 use model::{Execution, Object, Versioned};
 use serde_json::Value;
@@ -38,7 +38,7 @@ pub(super) async fn attributes(services: &Services, execution: &Execution) -> Re
     let with_blobs = is_failed && execution.result_size <= MAX_RESULT_BYTES;
     let options = ViewOptions { show_secrets: false, with_blobs, without_children: true, fresh: false };
     let wants = |name: &str| name == "parameters" || name == "rule" || name == "result" && is_failed;
-    execution_view::execution_parts(services, execution, options, &wants).await
+    view::execution_parts(services, execution, options, &wants).await
 }
 
 pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {

@@ -6,8 +6,8 @@ use api::executions::{CancelExecution, ExecutionUpdate, UpdateExecution, UpdateO
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::Event;
+use domain::executions::results::store_result;
 use domain::executions::{self, CancelOutcome};
-use domain::results::store_result;
 use http::StatusCode;
 use model::{Execution, Status, Versioned};
 use serde_json::Value;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
+use domain::cluster::pools;
 use domain::executions::inquiry;
-use domain::pools;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 

@@ -13,7 +13,7 @@ use api::rule_enforcements::{
 };
 use auth::Permission;
 use domain::Services;
-use domain::execution_view::{self, ViewOptions};
+use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Object, Versioned};
 use store::Order;
 
@@ -135,7 +135,7 @@ async fn views(
 
 async fn show_execution(services: &Services, execution: &Execution) -> Result<EnforcedExecution> {
     let wants = |name: &str| matches!(name, "action" | "runner" | "parameters");
-    let shown = execution_view::execution_parts(services, execution, ViewOptions::default(), &wants).await?;
+    let shown = view::execution_parts(services, execution, ViewOptions::default(), &wants).await?;
     Ok(EnforcedExecution {
         id: Some(shown.id),
         status: Some(shown.status),

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use domain::Services;
-use domain::jobs::{memory_for, parse};
+use domain::cluster::jobs::{memory_for, parse};
 use model::{Execution, Id, Resource, RuleEnforcement, TriggerInstance, Versioned};
 use store::{Condition, Document, Query, StoreError};
 

@@ -12,8 +12,8 @@ use api::rules::{
 use auth::{Permission, Target};
 use content::checks;
 use domain::Services;
+use domain::access::token_permissions::PERMISSIONS;
 use domain::rules::{self, RuleInput};
-use domain::token_permissions::PERMISSIONS;
 use model::{Object, Rule, Trigger, Versioned};
 use serde_json::Value;
 use store::Order;

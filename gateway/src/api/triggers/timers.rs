@@ -2,7 +2,7 @@
 
 use api::triggers::{GetTimer, ListTimers, Timer};
 use auth::Permission;
-use domain::stopped_timers;
+use domain::rules::stopped_timers;
 use model::timer::{self, Schedule};
 use model::{Timestamp, Trigger};
 

@@ -1,7 +1,7 @@
 //! Conversion of a request to the trigger instances of its URL.
 
 use domain::triggers::NewTriggerInstance;
-use domain::webhooks::{self, DeliveredEvent, DeliveryOutcome};
+use domain::triggers::webhooks::{self, DeliveredEvent, DeliveryOutcome};
 use http::StatusCode;
 use model::webhook::WebhookSender;
 use model::{Id, Object, WebhookDelivery};

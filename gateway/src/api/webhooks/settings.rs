@@ -7,8 +7,8 @@ use api::webhooks::{
 };
 use auth::{Permission, Target};
 use content::checks;
-use domain::external_secrets::reference;
-use domain::webhooks;
+use domain::secrets::external_secrets::reference;
+use domain::triggers::webhooks;
 use model::{KeyValue, Scope, Versioned, WebhookSettings};
 use store::Order;
 

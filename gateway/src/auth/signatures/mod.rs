@@ -7,7 +7,7 @@ mod formats;
 
 use std::sync::Arc;
 
-use domain::external_secrets::reference;
+use domain::secrets::external_secrets::reference;
 use domain::{Services, datastore, triggers};
 use http::{HeaderMap, StatusCode};
 use model::webhook::WebhookSender;

@@ -5,7 +5,7 @@ pub(crate) mod oslo;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use serde_json::Value;
 
 use self::oslo::{DEFAULT_BASE_PATH, OsloConfig};

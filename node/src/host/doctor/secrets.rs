@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use api::keys::{KeyListQuery, KeyValuePair, ListKeys};
 use api_client::IntoRequest;
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 
 use super::Finding;
 use crate::api_client::ApiClient;

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use domain::conflict_retries::ConflictRetries;
 use domain::rules::{self, RuleInput};
+use domain::storage::conflict_retries::ConflictRetries;
 use domain::{DomainError, Missing, Result, Services};
 use model::apply::Switch;
 use model::{Action, ActionAlias, Policy, Resource, Rule, SensorType, WebhookSettings};

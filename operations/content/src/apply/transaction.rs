@@ -221,7 +221,7 @@ impl Transaction<'_> {
         };
         self.lease.commit(batch, complete).await?;
         if let Some(entry) = &entry {
-            domain::audit::write_line(entry);
+            domain::access::audit::write_line(entry);
             tracing::info!(run = %run.id, manifest = run.name, error, "a run of `st2 apply` has completed");
         }
         services.publish_change::<ApplyRun>(run.id);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
-use domain::conflict_retries::is_overtaken;
+use domain::storage::conflict_retries::is_overtaken;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::apply::ApplyStatus;

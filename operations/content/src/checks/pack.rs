@@ -1,7 +1,7 @@
 //! Checks of pack manifests, configuration schemas and configurations.
 
 use api::definitions;
-use domain::external_secrets::reference;
+use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result};
 use model::resource::to_object;
 use model::schema::{SchemaError, ViolationKind, validate, validate_parameters};
@@ -21,7 +21,7 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
     }
     source.retain(|_, value| !value.is_null());
     validate(&definitions::PACK, &Value::Object(source.clone()))?;
-    domain::pools::check_setting(text(&source, "pool").as_deref())?;
+    domain::cluster::pools::check_setting(text(&source, "pool").as_deref())?;
     let reference = pack_ref(&source, &dir.name)?;
     let version = text(&source, "version").unwrap_or_default();
     if semver::Version::parse(&version).is_err() {
@@ -131,7 +131,7 @@ pub(crate) fn complete_config(schema: &Object, values: &Object) -> Result<Object
         }
     }
     let mut effective = values.clone();
-    domain::pack_config::fill_defaults(&mut effective, schema);
+    domain::rendering::pack_config::fill_defaults(&mut effective, schema);
     for (name, value) in &effective {
         if model::has_text(value, &reference::has_unknown_source) {
             tracing::warn!(

@@ -4,8 +4,8 @@ use std::path::{Component, Path};
 
 use api::definitions;
 use domain::Result;
+use domain::access::token_permissions::PERMISSIONS;
 use domain::rules::RuleInput;
-use domain::token_permissions::PERMISSIONS;
 use model::resource::to_object;
 use model::schema::{check_overrides, check_parameter_schemas, validate, validate_parameters};
 use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
@@ -46,7 +46,7 @@ pub fn action(
     now: Timestamp,
 ) -> Result<Action> {
     check(&definitions::ACTION, source)?;
-    domain::pools::check_setting(text(source, "pool").as_deref())?;
+    domain::cluster::pools::check_setting(text(source, "pool").as_deref())?;
     let runner_type = runner_names::current(&text(source, "runner_type").unwrap_or_default())?.to_owned();
     let Some(found) = runner(&runner_type) else {
         return Err(invalid(format!(
@@ -57,7 +57,7 @@ pub fn action(
     };
     let mut action: Action = to_resource(source, "action", default_pack, now)?;
     check_parameter_schemas(&action.parameters)?;
-    domain::external_secrets::references_in(action.parameters.values().map(|schema| &schema["default"]))?;
+    domain::secrets::external_secrets::references_in(action.parameters.values().map(|schema| &schema["default"]))?;
     check_overrides(&action.reference, &found.runner_parameters, &action.parameters, true)?;
     let Action { entry_point, reference, .. } = &action;
     if !entry_point.is_empty() && !stays_below(entry_point) && !Path::new(entry_point).is_absolute() {
@@ -95,10 +95,10 @@ pub fn trigger_type(source: &Object, default_pack: &str, now: Timestamp) -> Resu
 
 /// Checks a rule, except for its trigger and criteria, which `domain::rules` checks.
 pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
-    domain::flow_control::settings::parse(source)?;
+    domain::rules::flow_control::settings::parse(source)?;
     check(&definitions::RULE, source)?;
     let pool = text(&object(source, "action"), "pool");
-    domain::pools::check_setting(pool.as_deref())?;
+    domain::cluster::pools::check_setting(pool.as_deref())?;
     let invocation = |field: &str, default: &str| {
         let given = object(source, field);
         json!({"ref": text(&given, "ref").as_deref().unwrap_or(default), "parameters": object(&given, "parameters")})
@@ -156,7 +156,7 @@ fn known_fields(trigger_type: &Object, sensor: &str) -> Object {
 /// Checks a sensor's metadata file, and returns the sensor with the trigger types that it defines.
 pub fn sensor(source: &Object, pack: &str, pack_path: &Path, now: Timestamp) -> Result<(SensorType, Vec<TriggerType>)> {
     check(&definitions::SENSOR, source)?;
-    domain::pools::check_setting(text(source, "pool").as_deref())?;
+    domain::cluster::pools::check_setting(text(source, "pool").as_deref())?;
     let name = text(source, "class_name").unwrap_or_default();
     let file = text(source, "entry_point").unwrap_or_default();
     if !stays_below(&file) {

@@ -1,7 +1,7 @@
 //! References to external secrets in configurations.
 
 use domain::Result;
-use domain::external_secrets::{has_reference, reference, references_in};
+use domain::secrets::external_secrets::{has_reference, reference, references_in};
 use expr::params::has_template;
 use model::Object;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Checks of the settings of webhooks.
 
 use api::definitions;
-use domain::external_secrets::reference;
+use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result};
 use model::webhook::{GENERIC_URL, SignatureOptions, WebhookSender};
 use model::{Object, Timestamp, WebhookSettings};

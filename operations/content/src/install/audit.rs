@@ -35,7 +35,7 @@ pub async fn record<E: Endpoint>(services: &Services, user: &str, pack: &Audited
     };
     let timestamp = services.now();
     let entry = AuditEntry { id: Id::fresh(timestamp), timestamp, count: 1, request_id: None, request };
-    domain::audit::write_line(&entry);
+    domain::access::audit::write_line(&entry);
     if let Err(error) = services.store.insert(&entry).await {
         tracing::error!(%error, pack = pack.name, "an audit entry is only in the node's log");
     }

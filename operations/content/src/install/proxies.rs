@@ -1,7 +1,7 @@
 //! Proxies and certificates for git, pip and the index, from the configuration of the pack `packs`.
 
 use domain::Services;
-use domain::pack_config::pack_config;
+use domain::rendering::pack_config::pack_config;
 use reqwest::{Certificate, ClientBuilder, NoProxy, Proxy};
 use serde_json::Value;
 

@@ -3,9 +3,9 @@
 
 use std::collections::HashMap;
 
-use domain::conflict_retries::ConflictRetries;
 use domain::rules::{self, RuleInput};
-use domain::transaction::Transaction;
+use domain::storage::conflict_retries::ConflictRetries;
+use domain::storage::transaction::Transaction;
 use domain::{Result, Services, triggers};
 use model::{
     Action, ActionAlias, Config, ConfigSchema, Id, Pack, Policy, Resource, ResourceOrigin, Rule, SensorType, Trigger,

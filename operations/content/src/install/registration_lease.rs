@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use domain::Services;
-use domain::conflict_retries::ConflictRetries;
+use domain::storage::conflict_retries::ConflictRetries;
 use model::{PackDeployment, RegistrationLease, Timestamp, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 

@@ -31,7 +31,7 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
         super::secret_references::check_source(default, &place, findings);
         templates::check_config(default, &place, &action.pack, known, findings);
         if let Some(problem) =
-            signature.problem(name, default).filter(|_| !domain::external_secrets::has_reference(default))
+            signature.problem(name, default).filter(|_| !domain::secrets::external_secrets::has_reference(default))
         {
             // A request that sets the parameter doesn't use its default.
             let severity = if schema["immutable"] == true { Severity::Error } else { Severity::Warning };

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use domain::aliases::{ChatCommand, Pattern, PatternError};
+use domain::chat::aliases::{ChatCommand, Pattern, PatternError};
 use model::{ActionAlias, Timestamp};
 use regex::Regex;
 
@@ -22,7 +22,7 @@ pub fn read(file: &Metadata) -> Option<ActionAlias> {
 
 pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     let Some(alias) = read(file) else { return };
-    let (formats, place) = (domain::aliases::formats(&alias), file.place.at("formats"));
+    let (formats, place) = (domain::chat::aliases::formats(&alias), file.place.at("formats"));
     for section in ["ack", "result", "immutable_parameters"] {
         Scope::default().check(&file.content[section], &file.place.at(section), findings);
     }

@@ -49,7 +49,7 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
     call.check(false, known, findings);
     let parameters = known.action(&call.action).map(|action| known.parameters(action));
     let variables = parameters.as_ref().map(|parameters| {
-        let flow = content.as_object().and_then(|rule| domain::flow_control::settings::parse(rule).ok());
+        let flow = content.as_object().and_then(|rule| domain::rules::flow_control::settings::parse(rule).ok());
         let mut variables = [roots, &PARAMETER_VARIABLES[..]].concat();
         variables.extend(content["key"].is_string().then_some("rule_key"));
         variables.extend(flow.is_none_or(|flow| !flow.is_empty()).then_some("events"));

@@ -1,6 +1,6 @@
 //! Checks of references to external secrets.
 
-use domain::external_secrets::{has_reference, reference, references_in};
+use domain::secrets::external_secrets::{has_reference, reference, references_in};
 use model::{Object, has_text};
 use serde_json::Value;
 

@@ -231,7 +231,7 @@ fn explain(file: &Metadata, runners: &Runners, findings: &mut Findings) -> bool 
 }
 
 fn has_valid_flow_control(rule: &Object) -> bool {
-    domain::flow_control::settings::parse(rule).is_ok()
+    domain::rules::flow_control::settings::parse(rule).is_ok()
 }
 
 /// Reports each invalid definition of a parameter or a configuration key.

@@ -8,7 +8,9 @@ use std::sync::LazyLock;
 use api::upgrade_review::UpgradeReview;
 use domain::datastore::DatastoreCaller;
 use domain::executions::rights;
-use domain::{DomainError, Result, Services, pack_config, rendering, rule_matching};
+use domain::rendering::pack_config;
+use domain::rules::matching;
+use domain::{DomainError, Result, Services, rendering};
 use expr::workflow::each_text;
 use expr::{KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
@@ -115,7 +117,7 @@ impl Review<'_> {
                 .then_some(Change::AuthorizationHeader),
         ];
         self.add("rule", &rule.reference, changes.into_iter().flatten());
-        let owners = rights::limited(self.services, rule_matching::owner(self.services, rule).as_slice()).await?;
+        let owners = rights::limited(self.services, matching::owner(self.services, rule).as_slice()).await?;
         let Some(owner) = owners.first() else { return Ok(()) };
         let reader = DatastoreCaller { user: &self.services.settings.system_user, trusted: true };
         for key in named_keys(&json!([criteria, parameters])) {

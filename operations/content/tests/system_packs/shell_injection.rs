@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use domain::catalog::Plan;
 use domain::executions::{Call, admit};
+use domain::services::catalog::Plan;
 use model::{Action, Object};
 use runners::shell::args::script_arguments;
 use serde_json::{Value, json};

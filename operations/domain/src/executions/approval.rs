@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use super::cancel::is_below_stopped_workflow;
 use super::inquiry;
-use crate::{DomainError, Result, Services, execution_view};
+use crate::executions::view;
+use crate::{DomainError, Result, Services};
 
 /// Runner type of approvals.
 pub const RUNNER: &str = "approval";
@@ -69,7 +70,7 @@ pub async fn decide(services: &Services, execution: &Execution, decision: Decisi
         inquiry::complete(services, execution, Status::Canceled, None).await?;
         return Err(DomainError::Superseded(format!("the workflow of {} was canceled", execution.id)));
     }
-    let result = execution_view::result(services, execution).await?;
+    let result = view::result(services, execution).await?;
     let approval = Approval {
         approved: decision.approved,
         decided_by: Some(user.to_owned()),

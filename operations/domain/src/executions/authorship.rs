@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use store::{Batch, StoreExt};
 
 use super::rights::{is_limited, limited};
-use crate::conflict_retries::{ConflictRetries, is_overtaken};
-use crate::external_secrets::has_reference;
+use crate::secrets::external_secrets::has_reference;
+use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{Result, Services};
 
 /// A content in its place: a file of a pack, a policy, or the fields of an action that decide what it runs.

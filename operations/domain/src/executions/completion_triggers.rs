@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::rights::limited;
 use crate::datastore::DatastoreCaller;
-use crate::execution_view;
+use crate::executions::view;
 use crate::rendering::render_for;
 use crate::triggers::pending_instance;
 use crate::{DomainError, Result, Services};
@@ -32,12 +32,12 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
     {
         return Ok(None);
     }
-    let (parameters, _) = execution_view::masked_parameters(services, execution).await?;
+    let (parameters, _) = view::masked_parameters(services, execution).await?;
     // The payload is stored and shown in clear, and rules pass it on.
     let result = match preview(services, execution).await? {
         Some(preview) => preview,
         None if execution.result.is_none() => Value::Null,
-        None => execution_view::shown_result(services, execution, false).await?,
+        None => view::shown_result(services, execution, false).await?,
     };
     let payload = json!({
         "execution_id": execution.id,
@@ -71,7 +71,7 @@ fn instance(services: &Services, execution: &Execution, id: Id, trigger: &str, p
 async fn preview(services: &Services, execution: &Execution) -> Result<Option<Value>> {
     Ok(match &execution.result {
         Some(ResultValue::Blob { preview, .. }) if execution.result_size > MAX_RESULT_BYTES => {
-            Some(json!({"preview": execution_view::mask_preview(services, execution, preview).await?}))
+            Some(json!({"preview": view::mask_preview(services, execution, preview).await?}))
         }
         _ => None,
     })
@@ -92,7 +92,7 @@ pub(super) async fn notifications(services: &Services, execution: &Execution) ->
                 tracing::warn!(execution = %execution.id, "{NOTIFY_TRIGGER} is not registered: can't notify");
                 return Ok(Vec::new());
             }
-            known_result = Some(execution_view::shown_result(services, execution, false).await?);
+            known_result = Some(view::shown_result(services, execution, false).await?);
         }
         let result = known_result.as_ref().unwrap_or(&Value::Null);
         let payload = notification(services, execution, section, word, result).await?;
@@ -161,7 +161,7 @@ async fn notification(
         None => result.to_string(),
     };
     data.insert("result".to_owned(), shown.into());
-    let text = execution_view::mask_values(services, execution, json!({"message": message, "data": data})).await?;
+    let text = view::mask_values(services, execution, json!({"message": message, "data": data})).await?;
     Ok(json!({
         "message": text["message"],
         "data": text["data"],
@@ -177,7 +177,7 @@ async fn notification(
 /// Returns the variables of a notification's templates. Secrets are masked beforehand: a caller may have written the
 /// template, which could transform them.
 async fn variables(services: &Services, execution: &Execution, result: &Value) -> Result<Object> {
-    let parameters = execution_view::parameters_by_name(services, execution).await?;
+    let parameters = view::parameters_by_name(services, execution).await?;
     let mut vars = Object::new();
     vars.insert("action_parameters".to_owned(), Value::Object(parameters));
     vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));

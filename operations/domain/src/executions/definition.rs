@@ -9,12 +9,13 @@ use serde_json::{Value, json};
 
 use super::authorship::limited_authors_of_defaults;
 use super::secrets;
-use crate::catalog::Plan;
 use crate::datastore::DatastoreCaller;
-use crate::external_secrets::{AttemptSecrets, DeferredDefaults, SecretValues};
-use crate::masking::SecretTexts;
-use crate::pack_config::{config_context, limited_config_context};
-use crate::{DomainError, Result, Services, execution_mask, rendering};
+use crate::executions::mask;
+use crate::rendering::pack_config::{config_context, limited_config_context};
+use crate::secrets::external_secrets::{AttemptSecrets, DeferredDefaults, SecretValues};
+use crate::secrets::masking::SecretTexts;
+use crate::services::catalog::Plan;
+use crate::{DomainError, Result, Services, rendering};
 
 impl Plan {
     /// Returns the plan of an execution.
@@ -109,7 +110,7 @@ impl Plan {
         let default = |name: &str| of_action.get(name).or_else(|| of_runner.get(name))?.get("default");
         let mut secrets = SecretTexts::default();
         for given in [&parameters.runner, &parameters.action] {
-            let hidden = execution_mask::hide(&self.action.reference, [Some(of_action), Some(of_runner)], given);
+            let hidden = mask::hide(&self.action.reference, [Some(of_action), Some(of_runner)], given);
             for (name, masked) in hidden.into_iter().flatten() {
                 if let Some(clear) = given.get(&name).filter(|clear| Some(*clear) != default(&name)) {
                     secrets.add_hidden(&masked, clear);
@@ -122,7 +123,7 @@ impl Plan {
     /// Returns the values in a result that the action's `output_schema` marks as secret.
     pub fn secrets_in_result(&self, result: &Value) -> SecretTexts {
         let (runner, schema) = (&self.runner, &self.action.output_schema);
-        execution_mask::marked_texts(&runner.name, runner.output_key.as_deref(), Some(schema), result)
+        mask::marked_texts(&runner.name, runner.output_key.as_deref(), Some(schema), result)
     }
 
     /// Returns the outcome unchanged, or a failure if the result doesn't match the output schemas and the node

@@ -9,8 +9,8 @@ use super::hold::require_startable;
 use super::post_run::needs_post_run;
 use super::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
 use super::update::{advance, require_attempt, set_result, update_known};
-use crate::masking::SecretTexts;
-use crate::results::{StoredResult, store_result};
+use crate::executions::results::{StoredResult, store_result};
+use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 
 #[derive(Debug, Clone)]

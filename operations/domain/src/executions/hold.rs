@@ -13,7 +13,7 @@ use super::StoredExecution;
 use super::ancestors::{Ancestor, ancestors};
 use super::cancel::mark_canceled;
 use super::update::{advance, update};
-use crate::flow_control::keys::canceling_rule;
+use crate::rules::flow_control::keys::canceling_rule;
 use crate::{DomainError, Result, Services};
 
 /// Recovery checks a held task after this time, in case its release was lost. Each check is a write.

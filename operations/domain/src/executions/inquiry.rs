@@ -12,8 +12,10 @@ use super::post_run::needs_post_run;
 use super::secrets::store_texts;
 use super::update::{advance, require_attempt, set_result, update};
 use super::{StoredExecution, approval};
-use crate::catalog::Plan;
-use crate::{DomainError, Result, Services, execution_mask, execution_view};
+use crate::executions::mask;
+use crate::executions::view;
+use crate::services::catalog::Plan;
+use crate::{DomainError, Result, Services};
 
 /// Runner type of inquiries with a schema of their own.
 pub const RUNNER: &str = "inquirer";
@@ -74,7 +76,7 @@ impl Inquiry {
 
 /// Reads the inquiry of an execution, whose result may be a blob.
 pub async fn read(services: &Services, execution: &Execution) -> Result<Inquiry> {
-    let result = execution_view::result(services, execution).await?;
+    let result = view::result(services, execution).await?;
     let inquiry = Inquiry::from_result(&result);
     if execution.runner_type != approval::RUNNER {
         return Ok(inquiry);
@@ -201,13 +203,13 @@ pub async fn respond(
     response: &Object,
     user: &str,
 ) -> Result<StoredExecution> {
-    let mut result = execution_view::result(services, inquiry).await?;
+    let mut result = view::result(services, inquiry).await?;
     if let Value::Object(result) = &mut result {
         result.insert("response".to_owned(), Value::Object(response.clone()));
     }
     // The workflow knows the secrets before it can pass them on.
     if let Some(parent) = inquiry.parent {
-        store_texts(services, parent, &execution_mask::marked_texts(RUNNER, None, None, &result)).await?;
+        store_texts(services, parent, &mask::marked_texts(RUNNER, None, None, &result)).await?;
     }
     store_response(services, inquiry, Status::Succeeded, result, user).await
 }

@@ -29,9 +29,12 @@ pub mod external;
 pub mod finish;
 pub mod hold;
 pub mod inquiry;
+pub mod mask;
 pub mod output;
 pub mod pause;
+pub mod permits;
 pub mod post_run;
+pub mod results;
 mod retry_policy;
 pub mod rights;
 mod running_claims;
@@ -40,6 +43,8 @@ pub mod secrets;
 pub mod unfinished;
 pub mod untrusted;
 pub mod update;
+pub mod view;
+pub mod workflows;
 
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use store::StoreExt;
 use super::cancel::request_workflow_cancel;
 use super::update::update;
 use super::{approval, hold, inquiry};
-use crate::results::StoredResult;
+use crate::executions::results::StoredResult;
 use crate::{DomainError, Result, Services};
 
 /// Pauses a workflow for `user`. Repeating the request changes nothing.

@@ -14,7 +14,7 @@ use super::admission::{AdmittedExecution, reapproval, submit};
 pub use super::completion_triggers::{ACTION_TRIGGER, NOTIFY_TRIGGER};
 use super::completion_triggers::{action_trigger, notifications};
 use super::retry_policy::retries;
-use crate::flow_control::keys;
+use crate::rules::flow_control::keys;
 use crate::{DomainError, Result, Services};
 
 /// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's

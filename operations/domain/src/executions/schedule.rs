@@ -7,7 +7,7 @@ use model::{Execution, Status, Timestamp, Versioned};
 
 use super::StoredExecution;
 use super::update::{advance, update_known};
-use crate::permits::{Limit, limits_for};
+use crate::executions::permits::{Limit, limits_for};
 use crate::{Result, Services};
 
 #[derive(Debug)]

@@ -11,9 +11,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::update::update;
-use crate::external_secrets::Placeholder;
-use crate::masking::{Masker, SecretTexts};
-use crate::{DomainError, Result, Services, execution_mask};
+use crate::executions::mask;
+use crate::secrets::external_secrets::Placeholder;
+use crate::secrets::masking::{Masker, SecretTexts};
+use crate::{DomainError, Result, Services};
 
 /// Decrypted secrets.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -72,7 +73,7 @@ pub fn protect(
     schemas: [Option<&Object>; 2],
     texts: &SecretTexts,
 ) -> Result<bool> {
-    let hidden = execution_mask::hide(&execution.action, schemas, &execution.parameters);
+    let hidden = mask::hide(&execution.action, schemas, &execution.parameters);
     let has_secrets = hidden.is_some() || !texts.is_empty() || execution.secrets.is_some();
     if !has_secrets || services.crypto.is_none() || !services.writes_protected() {
         return Ok(false);

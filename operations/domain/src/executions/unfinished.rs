@@ -17,7 +17,7 @@ use store::{Condition, Order, Query, StoreError, StoreExt};
 
 use super::{inquiry, retry_policy};
 use crate::Services;
-use crate::flow_control::keys::waiting_events;
+use crate::rules::flow_control::keys::waiting_events;
 
 /// Number of ids in a condition, and of documents in a page.
 const PAGE_SIZE: usize = 500;

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use store::{Batch, StoreError, StoreExt};
 
 use super::StoredExecution;
-use crate::{DomainError, Result, Services, results};
+use crate::executions::results;
+use crate::{DomainError, Result, Services};
 
 /// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
 /// conflict. If `change` returns `false`, nothing is stored.

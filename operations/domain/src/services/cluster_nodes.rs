@@ -2,7 +2,7 @@
 
 use model::PoolName;
 
-use crate::pools::PoolNodes;
+use crate::cluster::pools::PoolNodes;
 
 /// This node and its peers.
 pub trait ClusterNodes: Send + Sync + std::fmt::Debug {

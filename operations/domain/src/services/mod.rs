@@ -1,7 +1,9 @@
 //! Ports, settings and caches that roles share.
 
 mod backlog;
+pub mod catalog;
 mod cluster_nodes;
+pub mod compiled;
 mod observer;
 mod parts;
 mod settings;
@@ -15,16 +17,16 @@ use secret_source::SecretResolver;
 use store::Store;
 use tokio::sync::Notify;
 
-use crate::aliases::CompiledAliases;
-use crate::catalog::Catalog;
-use crate::compiled::Compiled;
-use crate::crash_guard::CrashGuard;
-use crate::crypto::Crypto;
+use crate::chat::aliases::CompiledAliases;
+use crate::cluster::crash_guard::CrashGuard;
+use crate::cluster::jobs::{execution_job, instance_job};
+use crate::executions::permits::PermitReleaser;
 use crate::executions::rights::Rbac;
-use crate::jobs::{execution_job, instance_job};
-use crate::key_rotation::KeyDistribution;
-use crate::permits::PermitReleaser;
-use crate::workflows::WorkflowService;
+use crate::executions::workflows::WorkflowService;
+use crate::secrets::crypto::Crypto;
+use crate::secrets::key_rotation::KeyDistribution;
+use crate::services::catalog::Catalog;
+use crate::services::compiled::Compiled;
 use crate::{DomainError, Result};
 
 pub use backlog::Backlog;

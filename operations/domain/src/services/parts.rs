@@ -9,9 +9,9 @@ use secret_source::SecretResolver;
 use store::Store;
 
 use super::{ClusterNodes, ExecutionObserver, Settings};
-use crate::crypto::Crypto;
 use crate::executions::rights::Rbac;
-use crate::key_rotation::KeyDistribution;
+use crate::secrets::crypto::Crypto;
+use crate::secrets::key_rotation::KeyDistribution;
 
 /// The argument of [`Services::new`](super::Services::new). Each part becomes the field of the same name.
 #[derive(Debug)]

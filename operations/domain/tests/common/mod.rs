@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use domain::crypto::Crypto;
 use domain::executions::{Call, request};
+use domain::secrets::crypto::Crypto;
 use domain::{Parts, Rbac, Services, Settings, triggers};
 use model::{Action, Execution, Id, Object, RunnerType, TriggerType, Versioned};
 use serde_json::{Value, json};

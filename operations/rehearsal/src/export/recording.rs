@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use api::test_files::{MockExecution, TestContext, WorkflowTest};
 use budget::json::object_footprint;
-use domain::catalog::{Plan, mentions_config};
-use domain::execution_mask::ExecutionMask;
+use domain::executions::mask::ExecutionMask;
 use domain::executions::secrets::{self, ExecutionSecrets};
-use domain::masking::Masker;
-use domain::{DomainError, Result, Services, execution_view};
+use domain::executions::view;
+use domain::secrets::masking::Masker;
+use domain::services::catalog::{Plan, mentions_config};
+use domain::{DomainError, Result, Services};
 use model::resource::to_object;
 use model::schema::MASK;
 use model::{Execution, Object, Status};
@@ -100,7 +101,7 @@ impl Recorder<'_> {
     /// Returns an execution's parameters and result.
     async fn masked(&self, execution: &Execution) -> Result<(Value, Value)> {
         let plan = Plan::of_execution(self.services, execution).await?;
-        let result = execution_view::result(self.services, execution).await?;
+        let result = view::result(self.services, execution).await?;
         let parameters = secrets::parameters(self.services, execution)?.into_owned().into();
         let (action, runner) = (plan.action_snapshot.clone(), plan.runner_snapshot.clone());
         let mask = ExecutionMask::new(self.services, execution, action, runner, true);

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use api::test_files::RuleTest;
 use budget::json::object_footprint;
-use domain::flow_control::brakes::Brakes;
-use domain::flow_control::decider::{Decision, Outcome};
-use domain::flow_control::simulation::{DEFAULT_EXECUTION_DURATION, Simulation};
+use domain::rules::flow_control::brakes::Brakes;
+use domain::rules::flow_control::decider::{Decision, Outcome};
+use domain::rules::flow_control::simulation::{DEFAULT_EXECUTION_DURATION, Simulation};
 use expr::KeySource;
 use expr::criteria::{MatchInput, Selection};
 use model::rule_key::{EventRef, Firing};

@@ -2,7 +2,7 @@
 
 use api::test_files::RuleTest;
 use domain::executions::admission::check_parameters;
-use domain::external_secrets::has_reference;
+use domain::secrets::external_secrets::has_reference;
 use expr::params::{GivenParameters, has_template, render_request};
 use expr::{Context, KeySource};
 use model::rule_key::{EventRef, Firing};
@@ -37,7 +37,7 @@ impl Renderer<'_> {
         let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
         if let Some(plan) = plan {
             // Tests read no external secrets, so the type of such a default is unknown.
-            let mut plan = domain::catalog::Plan::clone(plan);
+            let mut plan = domain::services::catalog::Plan::clone(plan);
             plan.parameters.retain(|name, schema| rendered.contains_key(name) || !has_reference(&schema["default"]));
             check_parameters(&plan, &rendered, &action.parameters).map_err(|error| error.to_string())?;
         }

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use api::test_files::WorkflowTest;
 use budget::json::footprint;
-use domain::catalog::Plan;
 use domain::executions::{approval, inquiry};
+use domain::services::catalog::Plan;
 use model::{Id, Object, Status};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
@@ -125,7 +125,7 @@ impl Driver<'_> {
         let ActionRequest { action, input, untrusted, item, pool, .. } = request;
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
         let conductor = &mut self.rehearsal.conductor;
-        let checked = domain::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
+        let checked = domain::cluster::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
         if let Err(reason) = checked.and_then(|()| parameters::check_input(plan, &input)) {
             conductor.fail_with(ErrorEntry::new(reason).of_task(task, Some(route)));
             conductor.fail_execution(task, route, item, self.env.now);

@@ -2,8 +2,8 @@
 
 use api::inquiries::Approval;
 use api::test_files::MockExecution;
-use domain::catalog::Plan;
 use domain::executions::approval::{self, Decision};
+use domain::services::catalog::Plan;
 use model::resource::to_object;
 use model::schema::validate;
 use model::{Object, Status, Timestamp};

@@ -1,7 +1,7 @@
 //! The context and inputs with which a workflow starts, and the check of its tasks' inputs.
 
 use api::test_files::WorkflowTest;
-use domain::catalog::Plan;
+use domain::services::catalog::Plan;
 use expr::params::{has_template, render_final, render_live};
 use expr::{Context, EmptyKeySource, KeySource};
 use model::resource::to_object;

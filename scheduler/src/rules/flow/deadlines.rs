@@ -6,8 +6,8 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::crash_guard::{Work, guard};
-use domain::flow_control::decider::discard;
+use domain::cluster::crash_guard::{Work, guard};
+use domain::rules::flow_control::decider::discard;
 use domain::{DomainError, Services};
 use model::{GuardOutcome, Id, Resource, Rule, RuleKey, Versioned};
 use rand::seq::SliceRandom;

@@ -12,10 +12,10 @@ mod transaction;
 use std::time::Duration;
 
 use domain::DomainError;
-use domain::conflict_retries::ConflictRetries;
-use domain::flow_control::brakes::rate_of;
-use domain::flow_control::events::StoredInstance;
-use domain::flow_control::lineage::Lineage;
+use domain::rules::flow_control::brakes::rate_of;
+use domain::rules::flow_control::events::StoredInstance;
+use domain::rules::flow_control::lineage::Lineage;
+use domain::storage::conflict_retries::ConflictRetries;
 use expr::criteria::Element;
 use model::rule_key::EventRef;
 use model::{Id, Resource, Rule, RuleEnforcement, RuleKey, TriggerInstance, Versioned, jittered};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use domain::flow_control::decider::{Decision, Outcome};
+use domain::rules::flow_control::decider::{Decision, Outcome};
 use model::{EnforcedRule, EnforcementStatus, Id, RuleEnforcement, Timestamp};
 use store::Batch;
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use axum::body::{Body, to_bytes};
 use domain::Services;
-use domain::crypto::Crypto;
+use domain::secrets::crypto::Crypto;
 use gateway::Mount;
 use model::{Id, Timestamp, Token};
 use serde_json::{Value, json};

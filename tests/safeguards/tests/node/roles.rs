@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use async_trait::async_trait;
-use domain::action_token::ActionTokens;
-use domain::crypto::Crypto;
+use domain::access::action_token::ActionTokens;
+use domain::secrets::crypto::Crypto;
 use domain::{Parts, Services, Settings};
 use gateway::{Access, AuthMode, AuthOptions, Dependency, Gateway, GatewayOptions, Readiness, SameSite};
 use model::{Lease, Session, Timestamp};

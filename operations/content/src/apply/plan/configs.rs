@@ -1,7 +1,7 @@
 //! Plans the configurations of a manifest, and checks them against the schemas that their packs will have.
 
 use api::apply::Manifest;
-use domain::external_secrets::reference;
+use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result, Services};
 use model::apply::{ManagedKind, Setting};
 use model::schema::{MASK, mask};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::flow_control::impact::{self, RuleChange};
+use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Result, Services};
 use model::apply::{ApplyChange, ApplyOperation, ManagedKind};
 use model::{Execution, Id, Pack, PackDeployment, Resource, Rule};

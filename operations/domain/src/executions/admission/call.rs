@@ -5,9 +5,9 @@ use model::{ExecutionContext, Id, Object};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Work};
+use crate::cluster::pools::PoolRequest;
 use crate::executions::rights::require_execute;
-use crate::masking::SecretTexts;
-use crate::pools::PoolRequest;
+use crate::secrets::masking::SecretTexts;
 use crate::{Result, Services};
 
 /// The party whose rights permit a call or a re-run.

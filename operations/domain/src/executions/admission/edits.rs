@@ -8,11 +8,12 @@ use store::StoreExt;
 
 use super::ExecutionRequest;
 use super::history::History;
-use crate::catalog::Plan;
+use crate::executions::mask;
 use crate::executions::secrets::{self, ExecutionSecrets};
 use crate::executions::{inquiry, rights};
-use crate::masking::{Masker, SecretTexts};
-use crate::{Denial, DomainError, Result, Services, execution_mask};
+use crate::secrets::masking::{Masker, SecretTexts};
+use crate::services::catalog::Plan;
+use crate::{Denial, DomainError, Result, Services};
 
 /// Parameters of an inquiry that say who may respond.
 const DECIDERS: [&str; 3] = ["users", "roles", "allow_requester"];
@@ -135,7 +136,7 @@ async fn mask(services: &Services, former: &Execution, input: &Object, secrets: 
     let mut hidden = input.clone();
     for plan in [then].iter().chain(&now) {
         let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
-        hidden = execution_mask::hide(&former.action, schemas, &hidden).unwrap_or(hidden);
+        hidden = mask::hide(&former.action, schemas, &hidden).unwrap_or(hidden);
     }
     for (name, masked) in &hidden {
         secrets.add_hidden(masked, input.get(name).unwrap_or(&Value::Null));

@@ -9,9 +9,9 @@ use serde_json::json;
 
 use super::{ExecutionRequest, Origin, ParameterSource, Work};
 use crate::Services;
-use crate::pools::PoolRequest;
-use crate::rule_matching::owner;
-use crate::token_permissions::PERMISSIONS;
+use crate::access::token_permissions::PERMISSIONS;
+use crate::cluster::pools::PoolRequest;
+use crate::rules::matching::owner;
 
 /// A rule's request for its action. The rule's owner wrote the parameters, and the event is untrusted.
 #[derive(Debug, Clone)]

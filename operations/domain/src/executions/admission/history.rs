@@ -7,7 +7,7 @@ use store::{Query, StoreExt};
 
 use crate::executions::secrets::ExecutionSecrets;
 use crate::executions::{approval, inquiry};
-use crate::masking::SecretTexts;
+use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
 
 /// Maximum length of a chain of re-runs that is followed back to the first execution.

@@ -4,8 +4,8 @@ use model::Object;
 use serde_json::Value;
 
 use super::{ExecutionRequest, Origin};
-use crate::catalog::Plan;
 use crate::executions::{approval, inquiry};
+use crate::services::catalog::Plan;
 
 /// The lists of an approval that limit who decides.
 pub(super) const LISTS: [&str; 2] = ["users", "roles"];

@@ -7,14 +7,15 @@ use model::Object;
 use serde_json::Value;
 
 use super::request::{ExecutionRequest, Origin};
-use crate::catalog::{Plan, mentions_config};
 use crate::datastore::DatastoreCaller;
 use crate::executions::authorship::limited_authors_of_defaults;
+use crate::executions::mask;
 use crate::executions::rights;
-use crate::external_secrets::DeferredDefaults;
-use crate::masking::{Masker, SecretTexts};
-use crate::pack_config::{config_for, config_secrets, limited_config_context};
-use crate::{Result, Services, execution_mask, rendering};
+use crate::rendering::pack_config::{config_for, config_secrets, limited_config_context};
+use crate::secrets::external_secrets::DeferredDefaults;
+use crate::secrets::masking::{Masker, SecretTexts};
+use crate::services::catalog::{Plan, mentions_config};
+use crate::{Result, Services, rendering};
 
 const ACTION_CONTEXT: &str = "action_context";
 const CONFIG_CONTEXT: &str = "config_context";
@@ -88,7 +89,7 @@ pub(super) async fn live_parameters(
         false => rendering.all(given, &mut vars, &mut secrets).await?,
     };
     let values = live.as_ref().map_or(&request.parameters, |live| &live.values);
-    secrets.extend(&crate::former_secrets::in_parameters(services, &plan.action.reference, values).await?);
+    secrets.extend(&crate::secrets::former_secrets::in_parameters(services, &plan.action.reference, values).await?);
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
         // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
@@ -160,7 +161,7 @@ impl Rendering<'_> {
         if self.request.inherited.is_empty() {
             return visible;
         }
-        let hidden = execution_mask::hide(&self.request.action, self.schemas().map(Some), given.values);
+        let hidden = mask::hide(&self.request.action, self.schemas().map(Some), given.values);
         let (masker, templates) = (Masker::new(&self.request.secrets), Vec::from_iter(given.templates()));
         visible.retain(|name, value| {
             let shown = || masker.mask(hidden.as_ref().and_then(|hidden| hidden.get(name)).unwrap_or(value).clone());

@@ -14,12 +14,13 @@ use serde_json::Value;
 
 use super::live_parameters::live_parameters;
 use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
-use crate::catalog::Plan;
+use crate::cluster::pools;
 use crate::executions::authorship::author_of_action;
 use crate::executions::{approval, draft, secrets, set_error};
-use crate::external_secrets::DeferredDefaults;
-use crate::masking::Masker;
-use crate::{DomainError, Result, Services, pools};
+use crate::secrets::external_secrets::DeferredDefaults;
+use crate::secrets::masking::Masker;
+use crate::services::catalog::Plan;
+use crate::{DomainError, Result, Services};
 
 pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) -> Result<AdmittedExecution> {
     let plan = resolve(services, &mut request).await?;

@@ -14,10 +14,11 @@ use super::coverage::{self, Proposal, Question};
 use super::history::{Definition, History};
 use super::prepare::prepare;
 use super::{AdmittedExecution, ExecutionRequest, inquiry_settings, repeat};
-use crate::catalog::Plan;
 use crate::executions::update::{advance, update};
+use crate::executions::view;
 use crate::executions::{approval, inquiry, mark_canceled};
-use crate::{DomainError, Missing, Result, Services, execution_view};
+use crate::services::catalog::Plan;
+use crate::{DomainError, Missing, Result, Services};
 
 /// Maximum number of approvals in front of one re-run.
 const MAX_APPROVALS: usize = 200;
@@ -130,7 +131,7 @@ pub async fn refusal(services: &Services, rerun: &Execution) -> Result<Option<St
         match services.store.read::<Execution>(id).await? {
             Some(approval) if approval.status == Status::Succeeded => {}
             Some(approval) if approval.status.is_completed() => {
-                let result = execution_view::result(services, &approval).await?;
+                let result = view::result(services, &approval).await?;
                 let reason = result["error"].as_str().unwrap_or("Its approval was canceled");
                 return Ok(Some(format!("The re-run was not approved. {reason}")));
             }

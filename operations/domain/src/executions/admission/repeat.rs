@@ -6,10 +6,10 @@ use model::{Execution, ExecutionContext, Id, Object};
 
 use super::history::History;
 use super::{ExecutionRequest, Origin, Requester, Work, edits};
+use crate::cluster::pools::PoolRequest;
 use crate::executions::secrets::{self, ExecutionSecrets};
 use crate::executions::{draft, rights, untrusted};
-use crate::external_secrets::check_rerun;
-use crate::pools::PoolRequest;
+use crate::secrets::external_secrets::check_rerun;
 use crate::{Result, Services};
 
 /// A user's request to run an execution again, or to continue its workflow from some tasks.

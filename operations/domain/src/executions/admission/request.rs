@@ -8,9 +8,9 @@ use model::{Action, ExecutionContext, Id, Object, PinnedRevisions, ResourceSnaps
 use serde_json::Value;
 
 use super::ParameterSource;
-use crate::external_secrets::Placeholder;
-use crate::masking::SecretTexts;
-use crate::pools::PoolRequest;
+use crate::cluster::pools::PoolRequest;
+use crate::secrets::external_secrets::Placeholder;
+use crate::secrets::masking::SecretTexts;
 
 /// Cause of a request. It decides how the parameters are rendered and validated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

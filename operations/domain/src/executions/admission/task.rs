@@ -8,10 +8,10 @@ use model::{Action, Execution, ExecutionContext, Id, Object, PinnedRevisions};
 use serde_json::Value;
 
 use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
+use crate::cluster::pools::PoolRequest;
 use crate::executions::secrets::ExecutionSecrets;
 use crate::executions::{rights, untrusted};
-use crate::external_secrets::check_rerun;
-use crate::pools::PoolRequest;
+use crate::secrets::external_secrets::check_rerun;
 use crate::{Result, Services};
 
 /// A workflow's request for an action. The workflow's authors wrote the parameters.

@@ -1,0 +1,5 @@
+//! Tokens of actions and sensors, and the audit log.
+
+pub mod action_token;
+pub mod audit;
+pub mod token_permissions;

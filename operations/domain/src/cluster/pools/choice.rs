@@ -1,0 +1,136 @@
+//! The choice of the pool of an execution or a sensor.
+
+use expr::params::has_template;
+use model::{Object, PoolName, SensorType};
+use serde_json::Value;
+
+use super::template::PoolTemplate;
+use super::{parse, require_known, require_support};
+use crate::executions::admission::{ExecutionRequest, Origin, ParameterSource};
+use crate::executions::authorship::author_of_action;
+use crate::executions::mask;
+use crate::executions::rights;
+use crate::secrets::masking::Masker;
+use crate::services::catalog::Plan;
+use crate::{Denial, Rbac, Result, Services};
+
+/// The part of a request that decides its pool.
+#[derive(Debug, Clone, Default)]
+pub struct PoolRequest {
+    /// The name or template that the request, task or rule gives.
+    pub named: Option<String>,
+    /// The pool of the parent, or of the execution that is repeated. It applies unless the action or its pack has one.
+    pub inherited: PoolName,
+}
+
+impl PoolRequest {
+    pub fn new(named: Option<String>) -> Self {
+        Self { named, inherited: PoolName::default() }
+    }
+
+    /// Returns the request of a retry or re-run.
+    pub fn repeat(original: &model::Execution) -> Self {
+        Self { named: original.is_pool_requested.then(|| original.pool.to_string()), inherited: original.pool.clone() }
+    }
+
+    pub(crate) fn is_template(&self) -> bool {
+        self.named.as_deref().is_some_and(expr::is_template)
+    }
+}
+
+/// Returns the pool of a request whose parameters are rendered. Fails if the pool doesn't exist or isn't permitted. `vars`
+/// are those of the request.
+pub(crate) async fn choose(
+    services: &Services,
+    plan: &Plan,
+    request: &ExecutionRequest,
+    parameters: &Object,
+    vars: Object,
+) -> Result<PoolName> {
+    let setting = match request.pool.named.as_ref().or(plan.action.pool.as_ref()) {
+        _ if request.origin == Origin::Retry => return Ok(request.pool.inherited.clone()),
+        Some(setting) => Some(setting.clone()),
+        None => services.catalog.pack_pool(&plan.action.pack).await?,
+    };
+    if setting.is_none() && request.pool.inherited.is_default() {
+        return Ok(PoolName::default());
+    }
+    // Boxed, so that other requests don't carry its large future.
+    Box::pin(Choice { services, plan, request }.resolve(setting, parameters, vars)).await
+}
+
+struct Choice<'a> {
+    services: &'a Services,
+    plan: &'a Plan,
+    request: &'a ExecutionRequest,
+}
+
+impl Choice<'_> {
+    async fn resolve(self, setting: Option<String>, parameters: &Object, vars: Object) -> Result<PoolName> {
+        let Self { services, plan, request } = self;
+        let mut authors = author_of_action(services, &plan.action).await?;
+        if let ParameterSource::Authors(of_request) = &request.source {
+            authors.extend_from_slice(of_request);
+        }
+        let authors = rights::limited(services, &authors).await?;
+        // A workflow has evaluated the pool of its task, and the outcome stays text.
+        let is_evaluated = request.pool.named.is_some() && request.parent.is_some();
+        let pool = match setting.as_deref() {
+            Some(text) if expr::is_template(text) && !is_evaluated => {
+                let template = PoolTemplate { text, pack: &plan.action.pack, user: self.user(), authors: &authors };
+                template.render(services, self.variables(parameters, vars)).await?
+            }
+            Some(name) => parse(&Masker::new(&request.secrets).mask_text(name))?,
+            None => request.pool.inherited.clone(),
+        };
+        if !pool.is_default() {
+            require_support(services, true)?;
+            require_known(services, &pool).await?;
+            self.require_permission(&pool, authors).await?;
+        }
+        Ok(pool)
+    }
+
+    fn user(&self) -> &str {
+        self.request.context.user.as_deref().unwrap_or(&self.services.settings.system_user)
+    }
+
+    /// Returns the parameters with their defaults and with secrets masked, the context, and the request's own variables.
+    fn variables(&self, parameters: &Object, own: Object) -> Object {
+        let Self { plan, request, .. } = self;
+        let defaults = plan.parameters.iter().filter_map(|(name, schema)| Some((name, schema.get("default")?)));
+        let values = defaults.filter(|(_, default)| !has_template(default)).chain(parameters);
+        let values: Object = values.map(|(name, value)| (name.clone(), value.clone())).collect();
+        let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
+        let mut vars = mask::hide(&request.action, schemas, &values).unwrap_or(values);
+        let masker = Masker::new(&request.secrets);
+        vars.values_mut().for_each(|value| *value = masker.mask(value.take()));
+        vars.insert("action_context".to_owned(), Value::Object(request.context.to_object()));
+        vars.extend(own);
+        vars
+    }
+
+    /// Fails unless the execution's user and the authors may use the pool.
+    async fn require_permission(&self, pool: &PoolName, mut users: Vec<String>) -> Result<()> {
+        let Rbac::On(rights) = &self.services.rbac else { return Ok(()) };
+        // Rules and their workflows run as the system user, whatever its roles are.
+        let is_caller = matches!(self.request.source, ParameterSource::Caller);
+        if is_caller || self.user() != self.services.settings.system_user {
+            users.insert(0, self.user().to_owned());
+        }
+        for user in users {
+            if !rights.can_use_pool(&user, pool).await? {
+                return Err(Denial::Pool { user, pool: pool.clone() }.into());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the pool of a sensor: its own, else that of its pack.
+pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<PoolName> {
+    let of_pack = services.catalog.pack_pool(&sensor.pack).await?;
+    let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
+    let template = PoolTemplate { text, pack: &sensor.pack, user: &services.settings.system_user, authors: &[] };
+    Box::pin(template.render(services, Object::new())).await
+}

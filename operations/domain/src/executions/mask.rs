@@ -1,0 +1,234 @@
+//! Hides the secrets of an execution: where a schema marks them, and by value wherever they occur.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use api::executions::ExecutionParameters;
+use model::context::Field;
+use model::schema::{MASK, mask};
+use model::{Execution, Object, ResourceSnapshot, has_text};
+use serde_json::{Value, json};
+
+use crate::Services;
+use crate::executions::inquiry;
+use crate::executions::secrets::{self, ExecutionSecrets};
+use crate::secrets::masking::{Masker, SecretTexts};
+
+/// View of an execution, with or without its secrets.
+pub struct ExecutionMask<'a> {
+    services: &'a Services,
+    execution: &'a Execution,
+    pub action: Arc<ResourceSnapshot>,
+    pub runner: Arc<ResourceSnapshot>,
+    /// Parameters, with secrets masked by the schemas; `None` if everything is shown.
+    masked: Option<Arc<Object>>,
+    /// Masks all secrets by value.
+    pub masker: Masker,
+}
+
+impl<'a> ExecutionMask<'a> {
+    pub fn new(
+        services: &'a Services,
+        execution: &'a Execution,
+        action: Arc<ResourceSnapshot>,
+        runner: Arc<ResourceSnapshot>,
+        hides_secrets: bool,
+    ) -> Self {
+        if !hides_secrets {
+            return Self { services, execution, action, runner, masked: None, masker: Masker::default() };
+        }
+        let hidden = hide(&execution.action, schemas(&action.body, &runner.body), &execution.parameters);
+        let masker = match ExecutionSecrets::open(services, execution) {
+            Ok(ExecutionSecrets { mut texts, .. }) => {
+                // An earlier release stored the parameters in clear.
+                for (name, masked) in hidden.iter().flatten() {
+                    texts.add_hidden(masked, execution.parameters.get(name).unwrap_or(&Value::Null));
+                }
+                Masker::new(&texts)
+            }
+            Err(error) => {
+                tracing::warn!(%error, "the execution's result is hidden");
+                Masker::hiding_all()
+            }
+        };
+        let masked = Some(hidden.map_or_else(|| execution.parameters.clone(), Arc::new));
+        Self { services, execution, action, runner, masked, masker }
+    }
+
+    pub fn parameters(&self) -> ExecutionParameters {
+        if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
+            return ExecutionParameters::Masked(MASK.to_owned());
+        }
+        ExecutionParameters::ByName(match &self.masked {
+            Some(masked) if self.masker.is_empty() => masked.clone(),
+            None if self.execution.secrets.is_none() => self.execution.parameters.clone(),
+            _ => Arc::new(self.parameters_by_name()),
+        })
+    }
+
+    pub fn parameters_by_name(&self) -> Object {
+        let Some(masked) = &self.masked else {
+            let clear = secrets::parameters(self.services, self.execution).unwrap_or_else(|error| {
+                tracing::warn!(%error, "can't decrypt the secret parameters; showing them masked");
+                Cow::Borrowed(&*self.execution.parameters)
+            });
+            return clear.into_owned();
+        };
+        masked.iter().map(|(name, value)| (name.clone(), self.masker.mask(value.clone()))).collect()
+    }
+
+    /// Masks the parts of a result that the action's `output_schema` marks as secret, below the runner's output key,
+    /// and all secrets by value.
+    pub fn result(&self, mut result: Value) -> Value {
+        if self.masked.is_none() {
+            return result;
+        }
+        let key = self.runner.body.get("output_key").and_then(Value::as_str);
+        let schema = self.action.body.get("output_schema").and_then(Value::as_object);
+        if let Some((name, masked)) = mask_marked(&self.execution.runner_type, key, schema, &result) {
+            result[name] = masked;
+        }
+        self.masker.mask(result)
+    }
+
+    /// Masks the beginning of a large result.
+    pub fn preview(&self, preview: &str) -> String {
+        let marks = |schema: &Value| schema.to_string().contains("\"secret\":true");
+        let is_marked =
+            self.execution.runner_type == "inquirer" || self.action.body.get("output_schema").is_some_and(marks);
+        // In a text that is cut off, what a schema marks can't be located.
+        match is_marked && self.masked.is_some() {
+            true => MASK.to_owned(),
+            false => self.masker.mask_beginning(preview),
+        }
+    }
+
+    pub fn trigger_instance(&self, instance: Value) -> Value {
+        match self.masked {
+            Some(_) => self.masker.mask(masked_instance(instance)),
+            None => instance,
+        }
+    }
+
+    /// Masks the definition of the chain's task in the context: it has the task's parameters.
+    pub fn context(&self) -> Object {
+        if !self.execution.context.levels().any(|context| context.server.chain.is_present()) {
+            return self.execution.context.to_object();
+        }
+        let mut context = self.execution.context.clone();
+        let mut level = Some(&mut context);
+        while let Some(context) = level {
+            if let Some(task) = context.server.chain.to_value() {
+                context.server.chain = Field::from_value(self.masker.mask(task));
+            }
+            level = context.parent.get_mut().map(Arc::make_mut);
+        }
+        context.to_object()
+    }
+}
+
+/// Returns the member of a result in which a schema may mark secrets, with those masked: the response to an inquiry, or
+/// else the action's output.
+fn mask_marked<'k>(
+    runner: &str,
+    output_key: Option<&'k str>,
+    output_schema: Option<&Object>,
+    result: &Value,
+) -> Option<(&'k str, Value)> {
+    if runner == inquiry::RUNNER
+        && let (Some(schema), Some(response)) = (result.get("schema"), result.get("response"))
+    {
+        return Some(("response", mask(schema, response)));
+    }
+    let (key, schema) = (output_key?, output_schema.filter(|schema| !schema.is_empty())?);
+    // The old form is a map from properties to schemas.
+    let is_old = !schema.get("type").is_some_and(Value::is_string);
+    let schema = if is_old { json!({"type": "object", "properties": schema}) } else { Value::Object(schema.clone()) };
+    let output = result.get(key).filter(|_| can_mark(&schema))?;
+    Some((key, mask(&schema, output)))
+}
+
+/// Returns the texts that a schema marks as secret in a result, so that they can be masked wherever they are passed on.
+pub(crate) fn marked_texts(
+    runner: &str,
+    output_key: Option<&str>,
+    output_schema: Option<&Object>,
+    result: &Value,
+) -> SecretTexts {
+    let mut texts = SecretTexts::default();
+    if let Some((name, masked)) = mask_marked(runner, output_key, output_schema, result) {
+        texts.add_hidden(&masked, &result[name]);
+    }
+    texts
+}
+
+/// Returns the parameter schemas of the action and of the runner.
+fn schemas<'a>(action: &'a Value, runner: &'a Value) -> [Option<&'a Object>; 2] {
+    [action.get("parameters").and_then(Value::as_object), runner.get("runner_parameters").and_then(Value::as_object)]
+}
+
+/// A parameter named `secret` makes StackStorm mask all parameters, and clients expect that.
+fn hides_all_parameters(schemas: [Option<&Object>; 2]) -> bool {
+    schemas.into_iter().flatten().any(|schemas| schemas.contains_key("secret"))
+}
+
+/// Masks the parameters that action or runner declare as secret. The runner's schema takes precedence.
+pub(crate) fn masked_parameters(of_action: Option<&Object>, of_runner: Option<&Object>, given: &Object) -> Value {
+    match hides_all_parameters([of_action, of_runner]) {
+        true => MASK.into(),
+        false => Value::Object(mask_declared([of_action, of_runner], given).unwrap_or_else(|| given.clone())),
+    }
+}
+
+/// Returns `None` if the schemas mark no secret in the given parameters. Most executions have none, so that case has to
+/// be cheap.
+pub(crate) fn mask_declared([of_action, of_runner]: [Option<&Object>; 2], given: &Object) -> Option<Object> {
+    let schema_of = |name: &str| of_runner.and_then(|all| all.get(name)).or_else(|| of_action?.get(name));
+    let marked = given.keys().filter_map(|name| Some((name, schema_of(name).filter(|schema| can_mark(schema))?)));
+    let schemas: Object = marked.map(|(name, schema)| (name.clone(), schema.clone())).collect();
+    if schemas.is_empty() {
+        return None;
+    }
+    match mask(&json!({"type": "object", "properties": schemas}), &Value::Object(given.clone())) {
+        Value::Object(masked) => Some(masked),
+        _ => Some(Object::new()),
+    }
+}
+
+/// Returns `true` if a schema may mark something as secret, perhaps in a schema that it refers to.
+fn can_mark(schema: &Value) -> bool {
+    has_text(schema, &|text| matches!(text, "secret" | "$ref"))
+}
+
+/// Returns an execution's parameters with each secret masked: those that the schemas of action and runner mark,
+/// responses to inquiries, and credentials in addresses of packs. `None` if there can't be any.
+pub(crate) fn hide(action: &str, schemas: [Option<&Object>; 2], given: &Object) -> Option<Object> {
+    let mut shown = mask_declared(schemas, given);
+    if action == "st2.inquiry.respond"
+        && let Some(Value::Object(response)) = shown.get_or_insert_with(|| given.clone()).get_mut("response")
+    {
+        for value in response.values_mut() {
+            *value = MASK.into();
+        }
+    }
+    if matches!(action, "packs.install" | "packs.download") {
+        let parameters = shown.get_or_insert_with(|| given.clone());
+        // The URL of a pack may contain a token.
+        for name in ["packs", "dependency_list"] {
+            for item in parameters.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten() {
+                if let Value::String(address) = item {
+                    *address = model::url_mask::mask_credentials(address);
+                }
+            }
+        }
+    }
+    shown
+}
+
+/// Masks the credentials that a webhook's trigger instance has received.
+fn masked_instance(mut instance: Value) -> Value {
+    if let Some(payload) = instance.get_mut("payload") {
+        crate::triggers::mask_credentials(payload);
+    }
+    instance
+}

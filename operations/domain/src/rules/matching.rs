@@ -1,0 +1,49 @@
+//! Matching of a rule with a trigger instance. The rules engine and dry runs ([`crate::rules::trials`]) share these steps.
+
+use expr::Context;
+use expr::criteria::MatchInput;
+use model::{Object, Rule, TriggerInstance};
+use serde_json::Value;
+
+use crate::datastore::DatastoreCaller;
+use crate::executions::{AdmittedExecution, RuleFiring, admit, rights};
+use crate::rendering::render_for;
+use crate::{DomainError, Result, Services};
+
+/// Returns the user who saved a rule through the API. Rules of packs name none, or the system user.
+pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
+    let user = rule.context.get("user").and_then(Value::as_str);
+    user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
+}
+
+/// Calls `evaluate` with a payload; if the rule's criteria need datastore keys, fetches those that its owner may view and
+/// calls it again.
+pub async fn with_payload<R: Send>(
+    services: &Services,
+    rule: &Rule,
+    payload: &Value,
+    evaluate: impl Fn(&MatchInput<'_>) -> R + Send + Sync,
+) -> Result<R> {
+    let (user, now, variables) = (&services.settings.system_user, services.now(), Object::new());
+    let evaluate = move |context: &Context<'_>| evaluate(&MatchInput::new(payload, context.keys, now));
+    let authors = rights::limited(services, owner(services, rule).as_slice()).await?;
+    let reader = DatastoreCaller { user, trusted: false };
+    render_for(services, reader, &authors, &variables, evaluate).await.map(|(evaluated, _)| evaluated)
+}
+
+/// Returns the request for the execution that a rule starts for a trigger instance, without id and cause.
+pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerInstance) -> RuleFiring {
+    RuleFiring::new(services, rule, instance, Object::from_iter([("trigger".to_owned(), instance.payload.clone())]))
+}
+
+/// Prepares the execution of a rule that matched, or says why there is none. Fails only with errors of the store.
+pub async fn prepare_execution(services: &Services, request: RuleFiring) -> Result<Result<AdmittedExecution, String>> {
+    if services.catalog.action(request.action()).await?.is_none() {
+        return Ok(Err(format!("Action \"{}\" doesn't exist", request.action())));
+    }
+    match admit(services, request.into()).await {
+        Ok(prepared) => Ok(Ok(prepared)),
+        Err(error @ DomainError::Store(_)) => Err(error),
+        Err(error) => Ok(Err(error.to_string())),
+    }
+}

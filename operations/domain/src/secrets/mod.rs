@@ -1,0 +1,8 @@
+//! Secrets: their encryption in the store, their masking, and references to those that other systems keep.
+
+pub mod crypto;
+pub mod external_secrets;
+pub mod former_secrets;
+pub mod key_rotation;
+pub mod masking;
+pub mod protection;

@@ -1,0 +1,380 @@
+//! Cached look-ups. Code that writes in this process calls [`Catalog::forget`]; [`Catalog::follow`] handles changes by
+//! other nodes.
+
+mod cache;
+mod durations;
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bus::{Bus, Event, SubscriptionItem, Topic};
+use model::resource::to_object;
+use model::schema::effective_parameters;
+use model::{
+    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackDeployment, Policy, Pool, PoolName,
+    Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings,
+    WorkflowLanguage, has_text,
+};
+use serde_json::Value;
+use store::{Condition, Order, Query, Store, StoreError, StoreExt};
+use tokio_util::sync::CancellationToken;
+
+use crate::datastore::quota::DatastoreUsage;
+use crate::rules::flow_control::brakes::Brakes;
+use cache::Cache;
+
+/// Maximum time until a change takes effect whose event was lost: the node that wrote it may have crashed before it
+/// published the event, or may not know that the write succeeded.
+const REFRESH: Duration = Duration::from_secs(60);
+
+/// An action with its runner type, and everything that is computed from both only once.
+#[derive(Debug, Clone)]
+pub struct Plan {
+    pub action: Arc<Action>,
+    pub runner: Arc<RunnerType>,
+    pub action_snapshot: Arc<ResourceSnapshot>,
+    pub runner_snapshot: Arc<ResourceSnapshot>,
+    /// The runner's parameter definitions with the action's merged into them.
+    pub parameters: Object,
+    /// `true` if a default value is a template that reads the pack's configuration.
+    pub wants_config: bool,
+}
+
+impl Plan {
+    pub fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
+        let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
+        durations::add_maximums(&mut parameters, &action, &runner);
+        Self {
+            action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*action)))),
+            runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*runner)))),
+            wants_config: parameters.values().any(mentions_config),
+            parameters,
+            action,
+            runner,
+        }
+    }
+
+    /// Returns `true` if executions of the action can have children.
+    pub fn is_workflow(&self) -> bool {
+        WorkflowLanguage::from_runner_type(&self.runner.name).is_some()
+    }
+}
+
+/// Returns `true` if a text in `value` may refer to `config_context`.
+pub fn mentions_config(value: &Value) -> bool {
+    has_text(value, &|text| text.contains("config_context"))
+}
+
+/// Resources that are often looked up by name, cached until they change.
+#[derive(Debug)]
+pub struct Catalog {
+    store: Arc<dyn Store>,
+    caches: Caches,
+    pub(crate) datastore_usage: DatastoreUsage,
+}
+
+#[derive(Debug, Default)]
+struct Caches {
+    actions: Cache<Arc<Action>>,
+    runner_types: Cache<Arc<RunnerType>>,
+    plans: Cache<Arc<Plan>>,
+    rules: Cache<Arc<Vec<Arc<Rule>>>>,
+    brakes: Cache<Arc<Brakes>>,
+    triggers: Cache<Arc<Trigger>>,
+    triggers_by_type: Cache<Arc<Vec<Arc<Trigger>>>>,
+    webhooks: Cache<Arc<Vec<Arc<Trigger>>>>,
+    webhook_settings: Cache<Arc<HashMap<String, Arc<WebhookSettings>>>>,
+    trigger_types: Cache<Arc<TriggerType>>,
+    policies: Cache<Arc<Vec<Arc<Policy>>>>,
+    aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
+    packs: Cache<Arc<Pack>>,
+    pack_pools: Cache<Option<String>>,
+    pools: Cache<Arc<Vec<Pool>>>,
+    revisions: Cache<Option<Id>>,
+    configs: Cache<Option<Arc<Config>>>,
+    config_schemas: Cache<Option<Arc<ConfigSchema>>>,
+    former_secrets: Cache<Arc<HashMap<Id, Arc<FormerSecrets>>>>,
+    snapshots: Cache<Arc<ResourceSnapshot>>,
+}
+
+impl Caches {
+    fn forget(&self, collection: &str) {
+        let is = |declared: &model::Collection| declared.name == collection;
+        self.actions.clear_if(is(Action::COLLECTION));
+        self.runner_types.clear_if(is(RunnerType::COLLECTION));
+        self.plans.clear_if(is(Action::COLLECTION) || is(RunnerType::COLLECTION));
+        self.rules.clear_if(is(Rule::COLLECTION));
+        self.brakes.clear_if(is(Rule::COLLECTION) || is(RuleMute::COLLECTION) || is(RuleBreaker::COLLECTION));
+        self.triggers.clear_if(is(Trigger::COLLECTION));
+        self.triggers_by_type.clear_if(is(Trigger::COLLECTION));
+        self.webhooks.clear_if(is(Trigger::COLLECTION));
+        self.webhook_settings.clear_if(is(WebhookSettings::COLLECTION));
+        self.trigger_types.clear_if(is(TriggerType::COLLECTION));
+        self.policies.clear_if(is(Policy::COLLECTION));
+        self.aliases.clear_if(is(ActionAlias::COLLECTION));
+        self.packs.clear_if(is(Pack::COLLECTION));
+        self.pack_pools.clear_if(is(Pack::COLLECTION));
+        self.pools.clear_if(is(Pool::COLLECTION));
+        self.revisions.clear_if(is(PackDeployment::COLLECTION));
+        self.configs.clear_if(is(Config::COLLECTION));
+        self.config_schemas.clear_if(is(ConfigSchema::COLLECTION));
+        // They are written before the schemas that they outlast, and must never be older than these.
+        self.former_secrets.clear_if(is(Action::COLLECTION) || is(ConfigSchema::COLLECTION));
+        self.snapshots.clear_if(is(ResourceSnapshot::COLLECTION));
+    }
+}
+
+impl Catalog {
+    pub fn new(store: Arc<dyn Store>) -> Self {
+        Self { store, caches: Caches::default(), datastore_usage: DatastoreUsage::default() }
+    }
+
+    async fn one<T: Resource>(&self, field: &'static str, value: &str) -> Result<Option<Arc<T>>, StoreError> {
+        Ok(self.store.find_first::<T>(&Query::eq(field, value)).await?.map(|found| Arc::new(found.doc)))
+    }
+
+    async fn several<T: Resource>(&self, query: Query) -> Result<Option<Arc<Vec<Arc<T>>>>, StoreError> {
+        let found = self.store.find_all::<T>(&query).await?;
+        Ok(Some(Arc::new(found.into_iter().map(|found| Arc::new(found.doc)).collect())))
+    }
+
+    pub async fn action(&self, reference: &str) -> Result<Option<Arc<Action>>, StoreError> {
+        self.caches.actions.get(reference, self.one("ref", reference)).await
+    }
+
+    pub async fn runner_type(&self, name: &str) -> Result<Option<Arc<RunnerType>>, StoreError> {
+        self.caches.runner_types.get(name, self.one("name", name)).await
+    }
+
+    /// Returns an action with its runner type; `None` if either doesn't exist.
+    pub async fn plan(&self, action_ref: &str) -> Result<Option<Arc<Plan>>, StoreError> {
+        self.caches
+            .plans
+            .get(action_ref, async {
+                let Some(action) = self.action(action_ref).await? else { return Ok(None) };
+                let Some(runner) = self.runner_type(&action.runner_type).await? else { return Ok(None) };
+                Ok(Some(Arc::new(Plan::new(action, runner))))
+            })
+            .await
+    }
+
+    /// Returns the enabled rules of a trigger, sorted by id.
+    pub async fn rules_of(&self, trigger_ref: &str) -> Result<Arc<Vec<Arc<Rule>>>, StoreError> {
+        let query = Query::eq("trigger", trigger_ref).and(Condition::Eq("enabled", true.into()));
+        Ok(self.caches.rules.get(trigger_ref, self.several(query)).await?.unwrap_or_default())
+    }
+
+    /// Returns the mutes and suspensions of rules.
+    pub async fn brakes(&self) -> Result<Arc<Brakes>, StoreError> {
+        let load = async { Ok(Some(Arc::new(Brakes::read(&*self.store).await?))) };
+        Ok(self.caches.brakes.get("", load).await?.unwrap_or_default())
+    }
+
+    pub async fn trigger(&self, reference: &str) -> Result<Option<Arc<Trigger>>, StoreError> {
+        self.caches.triggers.get(reference, self.one("ref", reference)).await
+    }
+
+    pub async fn trigger_type(&self, reference: &str) -> Result<Option<Arc<TriggerType>>, StoreError> {
+        self.caches.trigger_types.get(reference, self.one("ref", reference)).await
+    }
+
+    /// Returns all triggers of a type (webhooks, timers).
+    pub async fn triggers_of_type(&self, type_ref: &str) -> Result<Arc<Vec<Arc<Trigger>>>, StoreError> {
+        let query = Query::eq("type", type_ref);
+        Ok(self.caches.triggers_by_type.get(type_ref, self.several(query)).await?.unwrap_or_default())
+    }
+
+    /// Returns the triggers of the webhook with this [URL](Trigger::webhook_url); `None` if there are none.
+    pub async fn webhook(&self, url: &str) -> Result<Option<Arc<Vec<Arc<Trigger>>>>, StoreError> {
+        let load = async {
+            let all = self.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
+            let found: Vec<_> = all.iter().filter(|trigger| trigger.webhook_url() == Some(url)).cloned().collect();
+            Ok((!found.is_empty()).then(|| Arc::new(found)))
+        };
+        self.caches.webhooks.get(url, load).await
+    }
+
+    /// Returns the settings of a webhook's URL, if they are enabled. Those of all URLs are one entry of the cache, because
+    /// anonymous callers choose the URL.
+    pub async fn webhook_settings(&self, url: &str) -> Result<Option<Arc<WebhookSettings>>, StoreError> {
+        let load = async {
+            let all = self.store.find_all::<WebhookSettings>(&Query::all()).await?;
+            let enabled = all.into_iter().filter(|settings| settings.enabled);
+            Ok(Some(Arc::new(enabled.map(|settings| (settings.url.clone(), Arc::new(settings.doc))).collect())))
+        };
+        Ok(self.caches.webhook_settings.get("", load).await?.and_then(|all| all.get(url).cloned()))
+    }
+
+    /// Returns the enabled policies of an action, sorted by name.
+    pub async fn policies_of(&self, action_ref: &str) -> Result<Arc<Vec<Arc<Policy>>>, StoreError> {
+        let query = Query::eq("resource_ref", action_ref).order(Order::Asc("name"));
+        let found = self
+            .caches
+            .policies
+            .get(action_ref, async {
+                let all = self.store.find_all::<Policy>(&query).await?;
+                Ok(Some(Arc::new(all.into_iter().filter(|p| p.enabled).map(|p| Arc::new(p.doc)).collect())))
+            })
+            .await?;
+        Ok(found.unwrap_or_default())
+    }
+
+    /// Returns all aliases, sorted by pack and name.
+    pub async fn aliases(&self) -> Result<Arc<Vec<Arc<ActionAlias>>>, StoreError> {
+        let query = Query::all().order(Order::Asc("pack")).order(Order::Asc("name"));
+        Ok(self.caches.aliases.get("", self.several(query)).await?.unwrap_or_default())
+    }
+
+    pub async fn pack(&self, reference: &str) -> Result<Option<Arc<Pack>>, StoreError> {
+        self.caches.packs.get(reference, self.one("ref", reference)).await
+    }
+
+    /// Returns the `pool` of a pack's manifest.
+    pub async fn pack_pool(&self, pack: &str) -> Result<Option<String>, StoreError> {
+        let load = async { Ok(Some(self.one::<Pack>("ref", pack).await?.and_then(|pack| pack.pool.clone()))) };
+        Ok(self.caches.pack_pools.get(pack, load).await?.flatten())
+    }
+
+    /// Returns the default pool, and then the others by name.
+    pub async fn pools(&self) -> Result<Arc<Vec<Pool>>, StoreError> {
+        let load = async {
+            let mut pools = vec![Pool::new(PoolName::default())];
+            pools.extend(self.store.find_all::<Pool>(&Query::all()).await?.into_iter().map(|pool| pool.doc));
+            pools.sort_by(|a, b| a.name.cmp(&b.name));
+            Ok(Some(Arc::new(pools)))
+        };
+        Ok(self.caches.pools.get("", load).await?.unwrap_or_default())
+    }
+
+    /// Returns the desired revision of a pack; `None` if the pack has no revisions.
+    pub async fn revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
+        let load = async { Ok(Some(self.one::<PackDeployment>("pack", pack).await?.map(|found| found.content))) };
+        Ok(self.caches.revisions.get(pack, load).await?.flatten())
+    }
+
+    pub async fn config(&self, pack: &str) -> Result<Option<Arc<Config>>, StoreError> {
+        let found = self.caches.configs.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?;
+        Ok(found.flatten())
+    }
+
+    pub async fn config_schema(&self, pack: &str) -> Result<Option<Arc<ConfigSchema>>, StoreError> {
+        let found = self.caches.config_schemas.get(pack, async { Ok(Some(self.one("pack", pack).await?)) }).await?;
+        Ok(found.flatten())
+    }
+
+    pub async fn former_secrets(&self, id: Id) -> Result<Option<Arc<FormerSecrets>>, StoreError> {
+        let load = async {
+            let all = self.store.find_all::<FormerSecrets>(&Query::all()).await?;
+            Ok(Some(Arc::new(all.into_iter().map(|found| (found.id, Arc::new(found.doc))).collect())))
+        };
+        Ok(self.caches.former_secrets.get("", load).await?.and_then(|all| all.get(&id).cloned()))
+    }
+
+    pub async fn snapshot(&self, id: Id) -> Result<Option<Arc<ResourceSnapshot>>, StoreError> {
+        self.caches
+            .snapshots
+            .get(&id.to_string(), async {
+                Ok(self.store.read::<ResourceSnapshot>(id).await?.map(|found| Arc::new(found.doc)))
+            })
+            .await
+    }
+
+    /// Returns `true` if the snapshot is known to be stored.
+    pub fn has_snapshot(&self, id: Id) -> bool {
+        self.caches.snapshots.has(&id.to_string())
+    }
+
+    /// Records that the caller has stored the snapshot.
+    pub fn snapshot_stored(&self, snapshot: &Arc<ResourceSnapshot>) {
+        self.caches.snapshots.insert(&snapshot.id.to_string(), snapshot.clone());
+    }
+
+    /// Removes a collection's resources from the cache. Called after each commit that changes it.
+    pub fn forget<T: Resource>(&self) {
+        self.caches.forget(T::COLLECTION.name);
+    }
+
+    pub(crate) fn forget_collection(&self, name: &str) {
+        self.caches.forget(name);
+    }
+
+    /// Removes resources that other nodes changed, until canceled. Clears the whole cache after lost events, and at an
+    /// interval.
+    pub async fn follow(&self, bus: &dyn Bus, cancel: CancellationToken) {
+        self.follow_every(REFRESH, bus, cancel).await;
+    }
+
+    async fn follow_every(&self, refresh: Duration, bus: &dyn Bus, cancel: CancellationToken) {
+        let mut changes = bus.subscribe(&[Topic::Content]);
+        let mut refresh = tokio::time::interval(refresh);
+        loop {
+            let event = tokio::select! {
+                () = cancel.cancelled() => return,
+                _ = refresh.tick() => None,
+                received = changes.next() => match received {
+                    None => return,
+                    Some(SubscriptionItem::Lost(_)) => None,
+                    Some(SubscriptionItem::Event(event)) => Some(event),
+                },
+            };
+            match event.as_deref() {
+                Some(Event::Content { collection, .. }) => self.caches.forget(collection),
+                Some(_) => {}
+                None => model::COLLECTIONS.iter().for_each(|collection| self.caches.forget(collection.name)),
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bus::local::LocalBus;
+    use model::Versioned;
+    use store::{SqliteOptions, SqliteStore};
+
+    #[tokio::test]
+    async fn webhooks_follow_their_triggers() {
+        let store = Arc::new(SqliteStore::temporary().await.unwrap());
+        let catalog = Catalog::new(store.clone());
+        for (number, url, expected) in [(1, "other", None), (2, "hook", Some(1)), (3, "/hook/", Some(2))] {
+            let trigger = serde_json::from_value::<Trigger>(serde_json::json!({
+                "id": format!("{number:024}"), "uid": url, "ref": format!("core.{number}"), "pack": "core",
+                "name": number.to_string(), "type": Trigger::WEBHOOK_TYPE, "parameters": {"url": url},
+                "created_at": "2026-01-01T00:00:00.000000Z",
+            }));
+            store.insert(&trigger.unwrap()).await.unwrap();
+            catalog.forget::<Trigger>();
+            assert_eq!(catalog.webhook("hook").await.unwrap().map(|triggers| triggers.len()), expected, "{url}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_change_that_nobody_told_of_is_seen_in_time() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Arc::new(SqliteStore::open(SqliteOptions::new(folder.path().join("store.db"))).await.unwrap());
+        let runner = serde_json::from_value::<RunnerType>(serde_json::json!({
+            "id": "6553f1000000000000000000", "uid": "runner_type:noop", "name": "noop", "enabled": true,
+            "runner_module": "noop_runner", "runner_parameters": {},
+        }));
+        let mut runner = runner.unwrap();
+        store.insert(&runner).await.unwrap();
+        let catalog = Catalog::new(store.clone());
+        let is_enabled = async || catalog.runner_type("noop").await.unwrap().unwrap().enabled;
+        assert!(is_enabled().await);
+        runner.enabled = false;
+        store.update(Versioned { rev: 1, doc: runner }).await.unwrap();
+        assert!(is_enabled().await, "it isn't cached");
+        let (bus, cancel) = (LocalBus::default(), CancellationToken::new());
+        let seen = async {
+            while is_enabled().await {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+            cancel.cancel();
+        };
+        let follow = catalog.follow_every(Duration::from_millis(20), &bus, cancel.clone());
+        let both = async { tokio::join!(follow, seen) };
+        tokio::time::timeout(Duration::from_secs(10), both).await.unwrap();
+    }
+}

@@ -1,0 +1,4 @@
+//! Ways to write to the store that all subjects share.
+
+pub mod conflict_retries;
+pub mod transaction;

@@ -1,0 +1,222 @@
+//! Dispatch of trigger instances, and registration of trigger types.
+
+pub mod webhooks;
+
+use std::sync::Arc;
+
+use model::schema::{MASK, validate};
+use model::stored_json::{MAX_INPUT_DEPTH, is_deeper};
+use model::{Id, InstanceStatus, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
+use serde_json::{Value, json};
+use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
+
+use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
+use crate::{DomainError, Missing, Result, Services};
+
+/// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
+const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
+
+#[derive(Debug, Clone, Default)]
+pub struct NewTriggerInstance {
+    /// Ref of the trigger.
+    pub trigger: String,
+    /// An object, or null.
+    pub payload: Value,
+    pub occurrence_time: Timestamp,
+    /// Id derived from the cause; random if absent. If an instance with this id exists, nothing is dispatched.
+    pub id: Option<Id>,
+    /// `{id_?, trace_tag?}`.
+    pub trace_context: Option<Object>,
+    /// Validate the payload against the trigger type's schema (webhooks, sensors).
+    pub validate: bool,
+    /// Fence of the duty under which the event is dispatched (timers).
+    pub fence: Option<Fence>,
+}
+
+/// Stores a trigger instance and enqueues it for the rules engine. Returns `None` if an instance with this id exists.
+///
+/// Fails with [`DomainError::NotFound`] for an unknown trigger, with [`DomainError::Invalid`] for an invalid payload.
+pub async fn dispatch(
+    services: &Services,
+    event: NewTriggerInstance,
+) -> Result<Option<Arc<Versioned<TriggerInstance>>>> {
+    let mut stored = dispatch_all(services, vec![event]).await?;
+    Ok(stored.pop().flatten())
+}
+
+/// Like [`dispatch`], for several events in one commit. The first event's fence applies to all.
+pub async fn dispatch_all(
+    services: &Services,
+    events: Vec<NewTriggerInstance>,
+) -> Result<Vec<Option<Arc<Versioned<TriggerInstance>>>>> {
+    let mut batch = Batch { fence: events.first().and_then(|event| event.fence.clone()), ..Batch::new() };
+    let mut instances = Vec::with_capacity(events.len());
+    for event in events {
+        let instance = instance_of(services, event).await?;
+        batch.insert_or_ignore(&instance);
+        instances.push(instance);
+    }
+    let applied = services.store.commit(batch).await?;
+    let mut stored = Vec::with_capacity(instances.len());
+    for (instance, applied) in instances.into_iter().zip(applied) {
+        if applied == WriteOutcome::AlreadyExists {
+            stored.push(None);
+            continue;
+        }
+        let instance = Arc::new(Versioned { rev: 1, doc: instance });
+        services.enqueue_instance(instance.clone()).await;
+        stored.push(Some(instance));
+    }
+    Ok(stored)
+}
+
+pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) -> Result<TriggerInstance> {
+    let Some(trigger) = services.catalog.trigger(&event.trigger).await? else {
+        return Err(Missing::Trigger(event.trigger).into());
+    };
+    let mut parts = std::iter::once(&event.payload).chain(event.trace_context.iter().flat_map(Object::values));
+    if parts.any(|part| is_deeper(part, MAX_PAYLOAD_DEPTH)) {
+        let text = format!("The event is nested more than {MAX_PAYLOAD_DEPTH} levels deep: send such a value as text.");
+        return Err(DomainError::InvalidField { field: "payload".to_owned(), text });
+    }
+    if event.validate {
+        check_payload(services, &trigger, &event.payload).await?;
+    }
+    let id = event.id.unwrap_or_else(|| Id::fresh(services.now()));
+    let payload = if event.payload.is_null() { json!({}) } else { event.payload };
+    Ok(pending_instance(services, id, &event.trigger, payload, event.occurrence_time, event.trace_context))
+}
+
+/// Creates an instance of a trigger that is known to exist. The caller stores it, and then enqueues it with
+/// [`Services::enqueue_instance`].
+pub fn pending_instance(
+    services: &Services,
+    id: Id,
+    trigger: &str,
+    payload: Value,
+    occurrence_time: Timestamp,
+    trace_context: Option<Object>,
+) -> TriggerInstance {
+    TriggerInstance {
+        id,
+        trigger: trigger.to_owned(),
+        payload,
+        occurrence_time: occurrence_time.to_millis_precision(),
+        status: InstanceStatus::Pending,
+        trace_context,
+        check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
+        failure_reason: None,
+        caused_by: crate::rules::flow_control::lineage::current_cause(),
+    }
+}
+
+async fn check_payload(services: &Services, trigger: &Trigger, payload: &Value) -> Result<()> {
+    let trigger_type = services.catalog.trigger_type(&trigger.type_ref).await?;
+    let schema = trigger_type.map(|found| found.payload_schema.clone()).filter(|schema| !schema.is_empty());
+    let Some(Err(error)) = schema.map(|schema| validate(&Value::Object(schema), payload)) else { return Ok(()) };
+    if !services.settings.validate_trigger_payload {
+        tracing::warn!(trigger = trigger.reference, %error, "payload does not match the trigger type's schema");
+        return Ok(());
+    }
+    Err(DomainError::Invalid(format!(
+        "Trigger payload validation failed and validation is enabled, not dispatching a trigger \"{}\" ({}): \
+         {error}",
+        trigger.reference,
+        pycompat::to_repr(payload)
+    )))
+}
+
+/// Creates or replaces a trigger type. If it has no parameters, its trigger, which has the same name, is created too.
+///
+/// An existing type keeps its id. If nothing has changed, nothing is written. Fails with [`DomainError::Superseded`] if
+/// the type doesn't have the expected revision.
+pub async fn register_type(
+    services: &Services,
+    expected: Option<u64>,
+    mut trigger_type: TriggerType,
+) -> Result<Versioned<TriggerType>> {
+    let mut races = ConflictRetries::default();
+    loop {
+        let old = services.store.find_first::<TriggerType>(&Query::eq("ref", trigger_type.reference.as_str())).await?;
+        if expected.is_some() && expected != old.as_ref().map(|old| old.rev) {
+            let text = "The trigger type was changed by another request at the same time.";
+            return Err(DomainError::Superseded(text.to_owned()));
+        }
+        if let Some(old) = &old {
+            trigger_type.id = old.id;
+        }
+        let mut batch = Batch::new();
+        let mut rev = old.as_ref().map_or(0, |old| old.rev);
+        if old.as_ref().is_none_or(|old| old.doc != trigger_type) {
+            batch.put(old.as_ref(), &trigger_type);
+            rev += 1;
+        }
+        let mut shadow = None;
+        if trigger_type.parameters_schema.is_empty()
+            && find_trigger(services, &trigger_type.reference, &Object::new()).await?.is_none()
+        {
+            let trigger = Trigger::new(&trigger_type, trigger_type.name.clone(), Object::new(), services.now());
+            batch.insert(&trigger);
+            shadow = Some(trigger);
+        }
+        if batch.is_empty() {
+            return Ok(Versioned { rev, doc: trigger_type });
+        }
+        if races.commit(&*services.store, batch, is_overtaken).await? {
+            services.publish_change::<TriggerType>(trigger_type.id);
+            if let Some(trigger) = shadow {
+                services.publish_change::<Trigger>(trigger.id);
+            }
+            return Ok(Versioned { rev, doc: trigger_type });
+        }
+    }
+}
+
+/// Returns the existing trigger of this type with equal parameters, or `None` if a rule would have to create it.
+pub async fn find_trigger(
+    services: &Services,
+    type_ref: &str,
+    parameters: &Object,
+) -> Result<Option<Versioned<Trigger>>> {
+    let hash = model::trigger::parameters_hash(parameters);
+    let query = Query::eq("type", type_ref).and(Condition::Eq("parameters_hash", hash.into()));
+    Ok(services.store.find_first::<Trigger>(&query).await?)
+}
+
+/// Trigger types whose parameters are always validated, regardless of the settings.
+const SYSTEM_TYPES: [&str; 4] =
+    ["core.st2.webhook", "core.st2.IntervalTimer", "core.st2.DateTimer", "core.st2.CronTimer"];
+
+/// Validates parameters against the trigger type's schema, and those of timers also as a schedule.
+pub fn check_parameters(services: &Services, trigger_type: &TriggerType, parameters: &Object) -> Result<()> {
+    let system = SYSTEM_TYPES.contains(&trigger_type.reference.as_str());
+    if !system && !services.settings.validate_trigger_parameters {
+        return Ok(());
+    }
+    if !trigger_type.parameters_schema.is_empty() {
+        let schema = Value::Object(trigger_type.parameters_schema.clone());
+        validate(&schema, &Value::Object(parameters.clone()))
+            .map_err(|error| DomainError::Invalid(error.to_string()))?;
+    }
+    if system && parameters.contains_key(model::timer::CatchUp::PARAMETER) {
+        services.require_upgraded_nodes("catch_up")?;
+    }
+    model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
+}
+
+/// Returns `true` if the lower-case name of a header suggests that its value is a credential.
+pub fn is_credential_header(name: &str) -> bool {
+    ["authorization", "cookie", "token", "secret", "api-key", "password"].iter().any(|part| name.contains(part))
+}
+
+/// Masks the credentials in the headers of a webhook's payload. Rules get them in clear: some compare them.
+pub fn mask_credentials(payload: &mut Value) {
+    for place in ["headers", "headers_lower"] {
+        let Some(Value::Object(headers)) = payload.get_mut(place) else { continue };
+        for (name, value) in headers {
+            if is_credential_header(&name.to_lowercase()) {
+                *value = MASK.into();
+            }
+        }
+    }
+}
