@@ -10,7 +10,7 @@ use crate::common::{Bench, Role, eventually, lease};
 use crate::fence_observer::FenceObserver;
 use crate::intercept::{Intercept, Intercepted};
 use domain::{DomainError, Parts, Rbac, Services, Settings};
-use model::rule_key::{EventRef, Firing};
+use model::rule::key::{EventRef, Firing};
 use model::{
     AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, EnforcedRule, EnforcementStatus, Execution,
     GarbageClock, Id, InstanceStatus, KeyValue, Object, OutputChunk, OutputType, Resource, ResourceSnapshot,
@@ -458,7 +458,7 @@ async fn fenced_collector_deletes_nothing() {
     execution(&bench, Status::Failed, 4 * DAY).await;
     let before = bench.total::<Execution>().await;
     let mut newer = store::Batch::with_fence(store::Fence { name: "garbage-collector".to_owned(), epoch: 9 });
-    newer.insert(&model::timer::TimerCursor::new(Timestamp::default()));
+    newer.insert(&model::trigger::timer::TimerCursor::new(Timestamp::default()));
     bench.services.store.commit(newer).await.unwrap();
     let observer = FenceObserver::new(bench.store.clone());
     let former = bench.through(observer.store()).services;

@@ -78,7 +78,7 @@ async fn add_timers(bench: &Bench) -> BTreeMap<String, i64> {
             pack: "core".to_owned(),
             name,
             description: None,
-            type_ref: model::timer::INTERVAL.to_owned(),
+            type_ref: model::trigger::timer::INTERVAL.to_owned(),
             parameters,
             ref_count: 1,
             restarted_at: None,

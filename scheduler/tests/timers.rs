@@ -8,7 +8,7 @@ use crate::common;
 use crate::common::{Bench, Role, eventually, lease};
 use crate::fence_observer::FenceObserver;
 use domain::{Parts, Rbac, Services};
-use model::timer::TimerCursor;
+use model::trigger::timer::TimerCursor;
 use model::{Duty, Id, Lease, Timestamp, Trigger, TriggerInstance};
 use scheduler::{TimerSettings, run_timers};
 use serde_json::json;
@@ -59,7 +59,7 @@ async fn add_date(bench: &Bench) -> (String, Timestamp) {
     for millis in [300, 2_000, 10_000] {
         let date = bench.services.now().saturating_add(Duration::from_millis(millis)).to_millis_precision();
         let parameters = json!({"date": date.to_string(), "timezone": "UTC"});
-        let rule = bench.add_timer(&format!("in{millis}"), model::timer::DATE, parameters).await;
+        let rule = bench.add_timer(&format!("in{millis}"), model::trigger::timer::DATE, parameters).await;
         if trigger(bench, &rule.trigger).await.created_at < date {
             return (rule.trigger, date);
         }
@@ -73,7 +73,7 @@ async fn every_slot_fires_once_over_restarts() {
     let bench = Bench::new().await;
     let store = bench.store.clone();
     let (bench, clock) = with_test_clock(bench, store);
-    let rule = bench.add_timer("each", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
+    let rule = bench.add_timer("each", model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     let timer = trigger(&bench, &rule.trigger).await;
     let due = || usize::try_from(bench.services.now().saturating_duration_since(timer.created_at).as_secs()).unwrap();
     let is_up_to_date = || async { is(bench.instances_of(&rule.trigger).await.len() >= due()) };
@@ -108,7 +108,7 @@ async fn fenced_holder_fires_nothing() {
     let bench = Bench::new().await;
     let observer = FenceObserver::new(bench.store.clone());
     let (bench, clock) = with_test_clock(bench, observer.store());
-    let rule = bench.add_timer("each", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
+    let rule = bench.add_timer("each", model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     let mut newer = Batch::with_fence(Fence { name: Duty::Timers.as_str().to_owned(), epoch: 7 });
     newer.insert(&TimerCursor::new(Timestamp::default()));
     bench.services.store.commit(newer).await.unwrap();
@@ -128,9 +128,9 @@ async fn rules_that_come_and_go_are_followed() {
     let bench = Bench::new().await;
     let role = engine(&bench, lease(1));
     tokio::time::sleep(Duration::from_millis(200)).await;
-    let rule = bench.add_timer("late", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
+    let rule = bench.add_timer("late", model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     let (once, date) = add_date(&bench).await;
-    let cron = bench.add_timer("cron", model::timer::CRON, json!({"second": "*", "timezone": "UTC"})).await;
+    let cron = bench.add_timer("cron", model::trigger::timer::CRON, json!({"second": "*", "timezone": "UTC"})).await;
     eventually("interval", || async { is(bench.instances_of(&rule.trigger).await.len() >= 2) }).await;
     eventually("cron", || async { is(bench.instances_of(&cron.trigger).await.len() >= 2) }).await;
     eventually("date", || async { is(!bench.instances_of(&once).await.is_empty()) }).await;
@@ -143,7 +143,7 @@ async fn rules_that_come_and_go_are_followed() {
     domain::rules::delete(&bench.services, rule.id, None).await.unwrap();
     domain::rules::delete(&bench.services, cron.id, None).await.unwrap();
     // The engine learns of this timer after the deletions, and the others would be due between two of its ticks.
-    let last = bench.add_timer("last", model::timer::CRON, json!({"second": "*/1", "timezone": "UTC"})).await;
+    let last = bench.add_timer("last", model::trigger::timer::CRON, json!({"second": "*/1", "timezone": "UTC"})).await;
     eventually("a later timer", || async { is(!bench.instances_of(&last.trigger).await.is_empty()) }).await;
     let known = bench.services.now();
     let has_fired_after = async |trigger: &str, time: Timestamp| {
@@ -162,7 +162,7 @@ async fn a_timer_of_which_no_word_came_fires_too() {
     let bench = Bench::new().await;
     let settings = TimerSettings { reload_interval: Duration::from_millis(200), ..TimerSettings::default() };
     let role = Role::start(|cancel| run_timers(bench.services.clone(), settings, lease(1), Arc::default(), cancel));
-    let known = bench.add_timer("known", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
+    let known = bench.add_timer("known", model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     eventually("the engine is at work", || async { is(!bench.instances_of(&known.trigger).await.is_empty()) }).await;
     let like = trigger(&bench, &known.trigger).await;
     let silent = Trigger {
@@ -186,7 +186,7 @@ async fn a_cursor_from_the_future_holds_no_timer_up() {
     let ahead = bench.services.now().saturating_add(Duration::from_secs(7_200));
     bench.services.store.insert(&TimerCursor::new(ahead)).await.unwrap();
     let role = engine(&bench, lease(1));
-    let rule = bench.add_timer("each", model::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
+    let rule = bench.add_timer("each", model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 1})).await;
     eventually("it fires", || async { is(!bench.instances_of(&rule.trigger).await.is_empty()) }).await;
     eventually("the next holder begins here", || async {
         let cursor = bench.services.store.read::<TimerCursor>(TimerCursor::singleton_id()).await.unwrap()?;
@@ -221,14 +221,14 @@ async fn catch_up_decides_what_fires_after_downtime() {
     let date = bench.services.now().saturating_add(Duration::from_secs(60)).to_string();
     let mut expected = Vec::new();
     for (index, (kind, parameters, count)) in [
-        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1}), 1),
-        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "all"}), 5),
-        (model::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "none"}), 0),
-        (model::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "latest"}), 1),
+        (model::trigger::timer::INTERVAL, json!({"unit": "hours", "delta": 1}), 1),
+        (model::trigger::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "all"}), 5),
+        (model::trigger::timer::INTERVAL, json!({"unit": "hours", "delta": 1, "catch_up": "none"}), 0),
+        (model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "latest"}), 1),
         // The limit, and the ticks within the window.
-        (model::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "all"}), 1_006),
-        (model::timer::DATE, json!({"date": date}), 0),
-        (model::timer::DATE, json!({"date": date, "catch_up": "latest"}), 1),
+        (model::trigger::timer::INTERVAL, json!({"unit": "seconds", "delta": 10, "catch_up": "all"}), 1_006),
+        (model::trigger::timer::DATE, json!({"date": date}), 0),
+        (model::trigger::timer::DATE, json!({"date": date, "catch_up": "latest"}), 1),
     ]
     .into_iter()
     .enumerate()
@@ -259,10 +259,10 @@ async fn timer_without_enabled_rule_stops_and_misses_nothing() {
     let store = bench.store.clone();
     let (bench, clock) = with_test_clock(bench, store);
     let each_second = json!({"unit": "seconds", "delta": 1, "catch_up": "all"});
-    let first = bench.add_timer("first", model::timer::INTERVAL, each_second.clone()).await;
-    let second = bench.add_timer("second", model::timer::INTERVAL, each_second.clone()).await;
+    let first = bench.add_timer("first", model::trigger::timer::INTERVAL, each_second.clone()).await;
+    let second = bench.add_timer("second", model::trigger::timer::INTERVAL, each_second.clone()).await;
     let switch = async |rule: &model::Rule, enabled: bool| {
-        let mut input = Bench::rule(&rule.name, model::timer::INTERVAL, json!({}), "p.noop", json!({}));
+        let mut input = Bench::rule(&rule.name, model::trigger::timer::INTERVAL, json!({}), "p.noop", json!({}));
         (input.rule.enabled, input.trigger_parameters) = (enabled, common::object(each_second.clone()));
         domain::rules::replace(&bench.services, rule.id, None, input).await.unwrap();
     };
@@ -270,7 +270,7 @@ async fn timer_without_enabled_rule_stops_and_misses_nothing() {
     let pass = async |millis: u64| {
         let date = bench.services.now().saturating_add(Duration::from_millis(millis - 50));
         let name = format!("at{}", date.as_micros());
-        let marker = bench.add_timer(&name, model::timer::DATE, json!({"date": date.to_string()})).await;
+        let marker = bench.add_timer(&name, model::trigger::timer::DATE, json!({"date": date.to_string()})).await;
         clock.advance(Duration::from_millis(millis));
         eventually("the date fires", || async { is(bench.instances_of(&marker.trigger).await.len() == 1) }).await;
     };

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-pub use model::apply::{ApplyChange, ApplyOperation, ApplyPlan, ApplyStatus};
-use model::overrides::OverrideValues;
+pub use model::pack::apply::{ApplyChange, ApplyOperation, ApplyPlan, ApplyStatus};
+use model::pack::overrides::OverrideValues;
 use model::{Id, Object, PythonSettings, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Deletion of old history, and of documents that can't be read. This path is Squall's own.
 
-use model::garbage_clock::PurgeRequest;
+use model::cluster::garbage_clock::PurgeRequest;
 use model::{Id, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

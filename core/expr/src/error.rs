@@ -5,7 +5,7 @@ use std::fmt::Display;
 use budget::LimitExceeded;
 use budget::json::ParseError;
 use minijinja::{Error, ErrorKind};
-use model::stored_json::MAX_READABLE_DEPTH;
+use model::resource::stored_json::MAX_READABLE_DEPTH;
 
 /// Advice in messages about limits.
 pub(crate) const WAY_OUT: &str = "do less in one expression, or compute the value in an action";

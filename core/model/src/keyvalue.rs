@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::Id;
-use crate::names::named_enum;
+use crate::resource::id::Id;
+use crate::resource::names::named_enum;
 use crate::resource::{index, resource, unique};
 use crate::time::Timestamp;
 

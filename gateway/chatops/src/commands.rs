@@ -253,7 +253,8 @@ impl Commands {
         let request = MatchAndExecuteAlias.body(&input).idempotency_key(idempotency_key(message));
         let results = self.api.call(user, self.services.now(), request).await?.results;
         let lines: Vec<String> = results.iter().filter_map(acknowledgement).collect();
-        let mentions = model::mentions::in_values(results.iter().flat_map(|result| result.actionalias.ack.values()));
+        let mentions =
+            model::chat::mentions::in_values(results.iter().flat_map(|result| result.actionalias.ack.values()));
         let extra = results.into_iter().next().and_then(|result| result.extra).unwrap_or_default();
         Ok((!lines.is_empty()).then(|| Reply { text: lines.join("\n"), extra, mentions }))
     }

@@ -146,7 +146,9 @@ async fn find(services: &Services, identity: &Identity, kind: &str, text: &str) 
         }
         "policy_type" => Some(Target::plain(format!("policy_type:{}", text.replacen('.', ":", 1)))),
         "webhook" => Some(Target::webhook(text)),
-        "trace" => Some(Target::plain(text.parse().map_or_else(|_| "trace:".to_owned(), model::trace::uid_of))),
+        "trace" => {
+            Some(Target::plain(text.parse().map_or_else(|_| "trace:".to_owned(), model::execution::trace::uid_of)))
+        }
         // The path contains the name of these resources.
         _ => Some(Target::plain(format!("{kind}:{text}"))),
     };

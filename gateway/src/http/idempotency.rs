@@ -15,7 +15,7 @@ use axum::body::Body;
 use domain::Services;
 use http::header::{HeaderName, HeaderValue};
 use http::{HeaderMap, Method, StatusCode, Uri};
-use model::idempotency::{IdempotencyRecord, RecordedResponse};
+use model::execution::idempotency::{IdempotencyRecord, RecordedResponse};
 use model::{Id, Timestamp, Versioned};
 use sha2::{Digest, Sha256};
 use store::{Batch, StoreError, StoreExt};

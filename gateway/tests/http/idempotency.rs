@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use model::idempotency::IdempotencyRecord;
+use model::execution::idempotency::IdempotencyRecord;
 use model::{ApiKey, Execution, Timestamp, TriggerInstance};
 use serde_json::{Value, json};
 use store::StoreExt;

@@ -15,7 +15,7 @@ async fn ask(server: &Server, workflow: Id, result: Value) -> Execution {
     let mut asks = server.services.store.read::<Execution>(id).await.unwrap().unwrap().doc;
     asks.status = Status::Pending;
     asks.parent = Some(workflow);
-    asks.context.server.orquesta = model::context::Field::from_value(json!({"task_name": "approve"}));
+    asks.context.server.orquesta = model::execution::context::Field::from_value(json!({"task_name": "approve"}));
     asks.result = Some(ResultValue::Inline(result));
     server.services.store.remove::<Execution>(id).await.unwrap();
     server.services.store.insert_fixture(&asks).await.unwrap();

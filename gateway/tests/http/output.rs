@@ -17,7 +17,7 @@ async fn child(server: &Server, parent: &Execution, name: &str) -> Versioned<Exe
     execution.liveaction_id = Execution::liveaction_of(execution.id);
     execution.parent = Some(parent.id);
     execution.context.server.orquesta =
-        model::context::Field::from_value(json!({"task_name": name, "task_execution_id": "t"}));
+        model::execution::context::Field::from_value(json!({"task_name": name, "task_execution_id": "t"}));
     server.insert(&execution).await;
     let execution = Versioned { rev: 1, doc: execution };
     server.bus.publish(Arc::new(Event::Execution(Change::Create, Arc::new(execution.clone()))));

@@ -1,10 +1,11 @@
 //! Copies documents and blobs from one store to another.
 
 use anyhow::{Context, Result};
-use model::timer::TimerCursor;
+use model::resource::stored_json;
+use model::trigger::timer::TimerCursor;
 use model::{
     Collection, Cordon, Execution, Id, Keys, NodeReport, NodeState, PackNodeStatus, Resource, ResourceVisitor,
-    Revocation, RunnerLease, SensorReport, StoreOwner, TriggerInstance, stored_json,
+    Revocation, RunnerLease, SensorReport, StoreOwner, TriggerInstance,
 };
 use store::{Batch, Condition, Document, Query, Store, StoreError, Write};
 

@@ -1,7 +1,7 @@
 //! History of the old installation, besides executions: trigger instances, matches of rules, output.
 
 use anyhow::Result;
-use model::timer::TimerCursor;
+use model::trigger::timer::TimerCursor;
 use model::{Object, OutputChunk, RuleEnforcement, Timestamp, TriggerInstance};
 use serde_json::Value;
 use store::{Batch, Order, Query, StoreExt};

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use anyhow::Result;
-use model::trace::EXECUTION_TAG_PREFIX;
+use model::execution::trace::EXECUTION_TAG_PREFIX;
 use model::{Id, Object};
 use serde_json::Value;
 

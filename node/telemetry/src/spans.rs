@@ -168,11 +168,11 @@ mod tests {
     fn task_span_is_child_of_workflow_span() {
         use Status::{Failed, Requested, Running, Scheduled};
         let mut parent = execution_with_log(&[(Requested, 0), (Scheduled, 1), (Running, 2), (Failed, 90)]);
-        parent.context.trace_context = model::context::Field::from_value(json!({"id_": "t"}));
+        parent.context.trace_context = model::execution::context::Field::from_value(json!({"id_": "t"}));
         let mut child = execution_with_log(&[(Requested, 10), (Scheduled, 11), (Running, 12), (Failed, 80)]);
         child.parent = Some(parent.id);
-        child.context.trace_context = model::context::Field::from_value(json!({"id_": "t"}));
-        child.context.server.orquesta = model::context::Field::from_value(json!({"task_name": "one"}));
+        child.context.trace_context = model::execution::context::Field::from_value(json!({"id_": "t"}));
+        child.context.server.orquesta = model::execution::context::Field::from_value(json!({"task_name": "one"}));
         let (parent, child) = (execution(&parent, "n"), execution(&child, "n"));
         assert_eq!(child[0].parent_span_id, parent[0].span_id);
         assert_eq!(child[0].trace_id, parent[0].trace_id);

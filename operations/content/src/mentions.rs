@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use domain::services::catalog::Plan;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
-use model::{ActionAlias, Execution, Id, Object, Resource, mentions};
+use model::chat::mentions;
+use model::{ActionAlias, Execution, Id, Object, Resource};
 use serde_json::Value;
 use store::StoreExt;
 

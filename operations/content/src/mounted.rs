@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use domain::{DomainError, Result, Services};
-use model::overrides::{GLOBAL, OverrideValues};
+use model::pack::overrides::{GLOBAL, OverrideValues};
 use model::{Config, ConfigSchema, Id, Object, Pack, PackOverrides};
 use store::{Query, StoreExt};
 

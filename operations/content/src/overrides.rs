@@ -7,8 +7,8 @@
 mod file;
 
 use domain::{Result, Services};
-use model::apply::Switch;
-use model::overrides::{GLOBAL, KindOverrides, OverrideValues};
+use model::pack::apply::Switch;
+use model::pack::overrides::{GLOBAL, KindOverrides, OverrideValues};
 use model::{Id, PackOverrides};
 use store::{Query, StoreExt};
 

@@ -10,7 +10,7 @@ use content::apply::{NewRun, enqueue, run_worker};
 use content::install::{InstallContext, Progress, sync};
 use content::{RegisterRequest, register};
 use domain::{Parts, Rbac, Services, Settings};
-use model::apply::ApplyStatus;
+use model::pack::apply::ApplyStatus;
 use model::{Action, ApplyRun, Config, Id, KeyValue, Pack, PackOverrides, Resource, Role, Rule};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use domain::rules::flow_control::decider::{Decider, Decision, Outcome, next_deadline};
 use domain::rules::flow_control::settings::parse;
 use expr::criteria::{Effect, Selection};
-use model::rule_key::{EventRef, KeyState};
+use model::rule::key::{EventRef, KeyState};
 use model::{FlowControl, Id, Timestamp};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};

@@ -1,7 +1,7 @@
 //! Errors of the store.
 
 use model::Id;
-use model::stored_json::Excess;
+use model::resource::stored_json::Excess;
 
 pub type Result<T, E = StoreError> = std::result::Result<T, E>;
 

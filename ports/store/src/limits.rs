@@ -1,6 +1,6 @@
 //! Limits on the size and depth of what a call writes. All adapters reject more with [`StoreError::TooLarge`].
 
-use model::stored_json::{self, MAX_DOCUMENT_DEPTH, MAX_READABLE_DEPTH};
+use model::resource::stored_json::{self, MAX_DOCUMENT_DEPTH, MAX_READABLE_DEPTH};
 
 use crate::batch::{Batch, Write};
 use crate::error::{Result, StoreError};

@@ -4,7 +4,8 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
-use model::{Collection, Id, Key, Resource, Versioned, stored_json};
+use model::resource::stored_json;
+use model::{Collection, Id, Key, Resource, Versioned};
 
 use crate::batch::{Batch, Fence, WriteOutcome};
 use crate::error::Result;

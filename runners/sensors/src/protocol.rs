@@ -51,7 +51,7 @@ impl SensorMessage {
         if measure(line).bytes > budget::limits().document_memory() {
             return Err(LimitExceeded::Document.into());
         }
-        Ok(model::stored_json::parse(line)?)
+        Ok(model::resource::stored_json::parse(line)?)
     }
 }
 

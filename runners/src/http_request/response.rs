@@ -40,7 +40,7 @@ pub async fn read(
         let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or("");
         let is_json = content_type.split(';').next().is_some_and(|kind| kind.trim() == "application/json");
         let text = decode(&bytes, charset(content_type).as_deref());
-        let parsed = if is_json { model::stored_json::parse_input(&text) } else { None };
+        let parsed = if is_json { model::resource::stored_json::parse_input(&text) } else { None };
         let is_parsed = parsed.is_some();
         let body = parsed.unwrap_or(Value::String(text));
         let status = if (200..=206).contains(&code) { Status::Succeeded } else { Status::Failed };

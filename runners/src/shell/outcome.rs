@@ -84,7 +84,7 @@ pub fn normalise(mut text: String) -> Value {
 
 /// Parses text as JSON. Invalid JSON stays a string, and so does JSON that is nested too deeply.
 pub fn as_value(text: String) -> Value {
-    model::stored_json::parse_input(&text).unwrap_or_else(|| text.into())
+    model::resource::stored_json::parse_input(&text).unwrap_or_else(|| text.into())
 }
 
 /// Returns the user in sudo's prompt if sudo rejected the password.

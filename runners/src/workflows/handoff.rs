@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use domain::cluster::crash_guard::{Work, guard};
 use domain::{DomainError, executions};
-use model::context::ServerContext;
+use model::execution::context::ServerContext;
 use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::engine::{self, EngineError};

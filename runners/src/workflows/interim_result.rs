@@ -1,7 +1,8 @@
 //! Result of a workflow that hasn't completed. It is always part of the execution's document: the next result would delete
 //! a blob while clients still read it.
 
-use model::{Execution, ResultValue, stored_json};
+use model::resource::stored_json;
+use model::{Execution, ResultValue};
 use serde_json::Value;
 
 use super::nesting::trim_result;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use domain::executions::admission::{generations, reapproval, workflow_behind};
 use domain::{DomainError, executions};
-use model::context::Field;
+use model::execution::context::Field;
 use model::{Execution, Id, Object, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreExt};

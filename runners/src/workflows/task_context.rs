@@ -1,6 +1,6 @@
 //! The context of the execution of a workflow's task.
 
-use model::context::{Field, ServerContext, TaskLink};
+use model::execution::context::{Field, ServerContext, TaskLink};
 use model::{Execution, ExecutionContext, Id};
 use serde_json::Value;
 use workflow::engine::ChildExecutionRequest;

@@ -8,8 +8,8 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use domain::executions::unfinished;
-use model::idempotency::IdempotencyRecord;
-use model::webhook::WebhookDelivery;
+use model::execution::idempotency::IdempotencyRecord;
+use model::trigger::webhook::WebhookDelivery;
 use model::{
     AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, Execution, Id, Key, KeyValue, Keys,
     OutputChunk, RecoveryAttempt, Resource, RuleEnforcement, RuleMute, RunnerLease, Timestamp, Token, TriggerInstance,

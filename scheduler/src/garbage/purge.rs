@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use model::Timestamp;
-use model::garbage_clock::PurgeRequest;
+use model::cluster::garbage_clock::PurgeRequest;
 use store::StoreError;
 
 use super::collections::{EXECUTIONS, Kind, RULE_ENFORCEMENTS, TOKENS, TRIGGER_INSTANCES};

@@ -7,7 +7,8 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use model::{Collection, Execution, Id, Resource, ResourceSnapshot, stored_json};
+use model::resource::stored_json;
+use model::{Collection, Execution, Id, Resource, ResourceSnapshot};
 use serde_json::Value;
 use store::{Condition, Document, Order, Query};
 

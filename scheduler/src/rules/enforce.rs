@@ -5,7 +5,7 @@ use domain::executions::{AdmittedExecution, RuleFiring};
 use domain::rules::flow_control::lineage::Lineage;
 use domain::rules::matching::prepare_execution;
 use model::resource::to_object;
-use model::rule_key::EventRef;
+use model::rule::key::EventRef;
 use model::{EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
 use serde_json::Value;
 

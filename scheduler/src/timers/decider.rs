@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::timer::{CatchUp, Schedule};
+use model::trigger::timer::{CatchUp, Schedule};
 use model::{Id, Timestamp};
 
 /// If the clock goes back by more than this, it was wrong before, and times taken from it don't count.

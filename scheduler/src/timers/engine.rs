@@ -9,7 +9,7 @@ use domain::Services;
 use domain::cluster::duty::{fence, run_while_leased};
 use domain::rules::stopped_timers;
 use domain::triggers::pending_instance;
-use model::timer::{CatchUp, Schedule, TYPES, TimerCursor};
+use model::trigger::timer::{CatchUp, Schedule, TYPES, TimerCursor};
 use model::{Duty, Id, Lease, Object, Resource, Safeguard, Timestamp, Trigger, TriggerInstance, Versioned};
 use serde_json::json;
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt, WriteOutcome};
@@ -306,7 +306,7 @@ impl Engine {
             }
         };
         if !self.decider.contains(trigger.id)
-            && let Some(warning) = model::timer::warning(&trigger.type_ref, &trigger.parameters)
+            && let Some(warning) = model::trigger::timer::warning(&trigger.type_ref, &trigger.parameters)
         {
             tracing::warn!(trigger = trigger.reference, "{warning}");
         }

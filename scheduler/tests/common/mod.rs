@@ -187,7 +187,7 @@ impl Bench {
             "unit": {"type": "string"}, "delta": {"type": "integer"}, "date": {"type": "string"},
             "second": {}, "minute": {}, "timezone": {"type": "string"},
         }});
-        for name in model::timer::TYPES {
+        for name in model::trigger::timer::TYPES {
             self.add_type(name, timer.clone()).await;
         }
     }

@@ -2,7 +2,7 @@
 
 use chrono::NaiveDate;
 use domain::chat::aliases::{ChatCommand, Pattern};
-use model::timer::Schedule;
+use model::trigger::timer::Schedule;
 use model::{Object, Timestamp};
 use serde_json::Value;
 use workflow::orquesta::{Document, inspect};

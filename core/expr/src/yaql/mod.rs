@@ -60,7 +60,7 @@ pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<E
     // Data that is only passed on needn't be converted there and back, which would take a further copy.
     if !as_text
         && let Some(Ok(data)) = evaluator.stored(&expr, &environment)
-        && !model::stored_json::is_deeper(data, model::stored_json::MAX_INPUT_DEPTH)
+        && !model::resource::stored_json::is_deeper(data, model::resource::stored_json::MAX_INPUT_DEPTH)
     {
         budget::charge(budget::json::footprint(data))?;
         return Ok(Evaluated { value: data.clone(), text: String::new(), is_list: data.is_array() });

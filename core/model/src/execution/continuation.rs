@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::Id;
+use crate::resource::id::Id;
 
 /// The part of a re-run from tasks that rights and approvals depend on. Workflows and approvals below it inherit it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -40,7 +40,8 @@ impl AllowedMentions<'_> {
     fn hide(self, text: &str) -> String {
         let text = SIGNS.iter().fold(text.to_owned(), |text, (_, hidden)| text.replace(hidden, "\u{fffd}"));
         let (mut result, mut end) = (String::new(), 0);
-        for (at, mention) in model::mentions::find(&text).into_iter().filter(|(_, found)| self.0.contains(*found)) {
+        for (at, mention) in model::chat::mentions::find(&text).into_iter().filter(|(_, found)| self.0.contains(*found))
+        {
             result.push_str(&text[end..at]);
             result.push_str(&SIGNS.iter().fold(mention.to_owned(), |text, (sign, hidden)| text.replace(sign, hidden)));
             end = at + mention.len();

@@ -4,7 +4,7 @@ use api::executions::{CreateExecution, Execution, NewExecution, RerunExecution};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use domain::executions::{self, Call, Requester, Rerun, RerunOptions};
-use model::context::{CheckedUser, Field};
+use model::execution::context::{CheckedUser, Field};
 use model::{ExecutionContext, Object, WorkflowLanguage};
 use serde_json::Value;
 

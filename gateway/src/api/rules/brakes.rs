@@ -4,7 +4,7 @@ use api::Empty;
 use api::rule_brakes::{CreateRuleMute, DeleteRuleMute, ListRuleMutes, ListRuleSuspensions, ResumeRule, RuleMuteInput};
 use auth::{Permission, Target};
 use domain::rules::flow_control::brakes::{self, Brakes};
-use model::flow_control::check_window;
+use model::rule::flow_control::check_window;
 use model::{ConfigDuration, Rule, RuleMute, RuleSuspension};
 use store::{Query, StoreExt};
 

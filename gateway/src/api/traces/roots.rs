@@ -1,7 +1,7 @@
 //! Search for the executions and trigger instances with which traces start.
 
 use api::traces::TraceListQuery;
-use model::trace::{EXECUTION_TAG_PREFIX, TRIGGER_INSTANCE_TAG_PREFIX};
+use model::execution::trace::{EXECUTION_TAG_PREFIX, TRIGGER_INSTANCE_TAG_PREFIX};
 use model::{Execution, Id, Resource, RuleEnforcement, Timestamp, TriggerInstance};
 use store::{Condition, Order, Query as Find, StoreExt};
 

@@ -3,7 +3,7 @@
 use api::triggers::{GetTimer, ListTimers, Timer};
 use auth::Permission;
 use domain::rules::stopped_timers;
-use model::timer::{self, Schedule};
+use model::trigger::timer::{self, Schedule};
 use model::{Timestamp, Trigger};
 
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};

@@ -3,7 +3,7 @@
 use domain::triggers::NewTriggerInstance;
 use domain::triggers::webhooks::{self, DeliveredEvent, DeliveryOutcome};
 use http::StatusCode;
-use model::webhook::WebhookSender;
+use model::trigger::webhook::WebhookSender;
 use model::{Id, Object, WebhookDelivery};
 use pycompat::to_repr;
 use serde_json::{Value, json};

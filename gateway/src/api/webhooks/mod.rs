@@ -16,7 +16,7 @@ use auth::Permission;
 use domain::triggers::{self, NewTriggerInstance};
 use domain::{DomainError, Services};
 use http::StatusCode;
-use model::webhook::GENERIC_URL;
+use model::trigger::webhook::GENERIC_URL;
 use model::{Object, Rule, Trigger};
 use pycompat::to_repr;
 use serde_json::Value;

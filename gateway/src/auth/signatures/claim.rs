@@ -5,7 +5,7 @@ use std::time::Duration;
 use hmac::digest::KeyInit;
 use hmac::{Hmac, Mac};
 use model::Timestamp;
-use model::webhook::SignatureAlgorithm;
+use model::trigger::webhook::SignatureAlgorithm;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 use subtle::ConstantTimeEq;

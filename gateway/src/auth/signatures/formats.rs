@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use http::{HeaderMap, HeaderValue};
 use model::WebhookSettings;
-use model::webhook::{SignatureAlgorithm, SignatureEncoding, SignatureOptions, WebhookSender};
+use model::trigger::webhook::{SignatureAlgorithm, SignatureEncoding, SignatureOptions, WebhookSender};
 
 use super::claim::{Claim, SignatureError};
 

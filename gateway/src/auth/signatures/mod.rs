@@ -10,7 +10,7 @@ use std::sync::Arc;
 use domain::secrets::external_secrets::reference;
 use domain::{Services, datastore, triggers};
 use http::{HeaderMap, StatusCode};
-use model::webhook::WebhookSender;
+use model::trigger::webhook::WebhookSender;
 use model::{Scope, WebhookSettings};
 use sha2::{Digest, Sha256};
 use store::StoreExt;

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use api::apply::ApplyInput;
 use domain::{DomainError, Result, Services};
-use model::apply::{ApplyStatus, Switch};
+use model::pack::apply::{ApplyStatus, Switch};
 use model::{ApplyRun, Id, Versioned};
 use serde_json::json;
 use store::{Query, StoreExt};

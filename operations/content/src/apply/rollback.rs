@@ -1,7 +1,7 @@
 //! Returns a pack to its previous revision with nothing but the journal. Each step can be repeated.
 
 use domain::{Result, Services};
-use model::apply::PackStep;
+use model::pack::apply::PackStep;
 use model::{ConfigSchema, Pack, ResourceOrigin};
 use store::Query;
 

@@ -1,7 +1,7 @@
 //! The documents that a manifest defines: their names, and the batches that write and restore them.
 
 use domain::{DomainError, Result, Services, datastore};
-use model::apply::{ManagedKind, Setting, SettingChange};
+use model::pack::apply::{ManagedKind, Setting, SettingChange};
 use model::{Id, KeyValue, Resource};
 use store::{Batch, StoreExt};
 

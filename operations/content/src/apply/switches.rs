@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use domain::rules::{self, RuleInput};
 use domain::storage::conflict_retries::ConflictRetries;
 use domain::{DomainError, Missing, Result, Services};
-use model::apply::Switch;
+use model::pack::apply::Switch;
 use model::{Action, ActionAlias, Policy, Resource, Rule, SensorType, WebhookSettings};
 use serde::Deserialize;
 use serde_json::Value;

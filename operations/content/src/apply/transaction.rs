@@ -11,7 +11,7 @@ use api::apply::{ApplyInput, ApplyManifest};
 use api::packs::UninstallPacks;
 use domain::{DomainError, Result, Services};
 use futures::future::BoxFuture;
-use model::apply::{ApplyStatus, Journal, ManagedKind};
+use model::pack::apply::{ApplyStatus, Journal, ManagedKind};
 use model::{AppliedManifest, ApplyRun, AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id, PackDeployment};
 use serde_json::Value;
 use store::{Batch, Query, StoreExt};

@@ -3,8 +3,8 @@
 use api::apply::{ApplyInput, Manifest, ManifestRole};
 use api::rbac::{Definitions, RoleFile};
 use auth::rbac::definitions::DefinitionError;
-use model::overrides::GLOBAL;
-use model::python_settings::PythonSettingsError;
+use model::pack::overrides::GLOBAL;
+use model::pack::python_settings::PythonSettingsError;
 
 use crate::install::source::Source;
 use crate::overrides::{KINDS, of_kind};

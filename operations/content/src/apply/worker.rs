@@ -6,7 +6,7 @@ use bus::{Event, SubscriptionItem, Topic};
 use domain::storage::conflict_retries::is_overtaken;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
-use model::apply::ApplyStatus;
+use model::pack::apply::ApplyStatus;
 use model::{ApplyRun, Id, Resource, Versioned};
 use store::{Order, StoreExt};
 use tokio::time::Instant;

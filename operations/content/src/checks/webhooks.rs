@@ -3,7 +3,7 @@
 use api::definitions;
 use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result};
-use model::webhook::{GENERIC_URL, SignatureOptions, WebhookSender};
+use model::trigger::webhook::{GENERIC_URL, SignatureOptions, WebhookSender};
 use model::{Object, Timestamp, WebhookSettings};
 
 use super::resources::{check, to_resource};

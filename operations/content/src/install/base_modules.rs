@@ -1,7 +1,7 @@
 //! Python packages that packs import without requiring them, and the modules that they provide.
 
 use model::Object;
-use model::python_settings::package_name;
+use model::pack::python_settings::package_name;
 use serde_json::Value;
 
 /// Modules in every virtualenv. Python itself has no `distutils` since version 3.12.

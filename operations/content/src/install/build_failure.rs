@@ -5,7 +5,7 @@ use std::path::Path;
 
 use api::packs::UNPINNED;
 use model::PythonSettings;
-use model::python_settings::package_name;
+use model::pack::python_settings::package_name;
 use pycompat::shell::quote;
 
 use super::InstallContext;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-use model::url_mask;
+use model::secrets::url_mask;
 use tokio::io::{AsyncBufRead, BufReader};
 use tokio::process::Command;
 use tokio::time::error::Elapsed;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::packs::{IndexCounts, IndexErrorKind, IndexStatus, IndexedPackCount, PackIndexHealth};
-use model::{Object, has_text, url_mask};
+use model::secrets::url_mask;
+use model::{Object, has_text};
 use serde_json::{Value, json};
 
 use super::proxies;

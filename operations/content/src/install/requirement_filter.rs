@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{Error, Result};
 use std::path::{Path, PathBuf};
 
-use model::python_settings::package_name;
+use model::pack::python_settings::package_name;
 use pycompat::shell::quote;
 
 use super::draft::Draft;

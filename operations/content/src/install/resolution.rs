@@ -2,7 +2,8 @@
 
 use api::packs::UNPINNED;
 use domain::Services;
-use model::{Id, RevisionCause, RevisionOrigin, url_mask};
+use model::secrets::url_mask;
+use model::{Id, RevisionCause, RevisionOrigin};
 
 use super::error::{InstallError, Result};
 use super::index::{self, Indexes};

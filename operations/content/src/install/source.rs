@@ -1,7 +1,7 @@
 //! Sources of packs, as they are written after `st2 pack install`.
 
 use api::packs::INSTALLED_SOURCE;
-use model::url_mask;
+use model::secrets::url_mask;
 
 use super::activation::SHIPPED;
 

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use model::python_settings::package_name;
+use model::pack::python_settings::package_name;
 use model::{Id, PackDeployment, PythonSettings};
 use tokio::sync::Mutex;
 

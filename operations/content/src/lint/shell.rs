@@ -213,7 +213,7 @@ fn first_flows(source: &PackSource, known: &Known, findings: &mut Findings) -> V
         }
     }
     for rule in source.of_kind(FileKind::Rule) {
-        let is_timer = model::timer::TYPES.contains(&rule.text("/trigger/type"));
+        let is_timer = model::trigger::timer::TYPES.contains(&rule.text("/trigger/type"));
         let Some(call) = rules::call(rule).filter(|_| !is_timer) else { continue };
         let origin = format!("an event (rule {})", rule.text("/name"));
         let variables = EVENT_VARIABLES.map(str::to_owned).into();

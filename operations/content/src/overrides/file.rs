@@ -5,7 +5,7 @@ use std::path::Path;
 
 use domain::{DomainError, Result};
 use model::Id;
-use model::overrides::{GLOBAL, KindOverrides, Override, OverrideValues};
+use model::pack::overrides::{GLOBAL, KindOverrides, Override, OverrideValues};
 use pycompat::yaml;
 use serde_json::{Value, json};
 

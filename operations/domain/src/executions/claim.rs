@@ -1,6 +1,6 @@
 //! Claims: exactly one runner starts each attempt of an execution.
 
-use model::context::{Field, TaskLink};
+use model::execution::context::{Field, TaskLink};
 use model::{Claim, Execution, Id, RunnerInfo, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 

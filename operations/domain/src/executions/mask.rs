@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use api::executions::ExecutionParameters;
-use model::context::Field;
+use model::execution::context::Field;
 use model::schema::{MASK, mask};
 use model::{Execution, Object, ResourceSnapshot, has_text};
 use serde_json::{Value, json};
@@ -217,7 +217,7 @@ pub(crate) fn hide(action: &str, schemas: [Option<&Object>; 2], given: &Object) 
         for name in ["packs", "dependency_list"] {
             for item in parameters.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten() {
                 if let Value::String(address) = item {
-                    *address = model::url_mask::mask_credentials(address);
+                    *address = model::secrets::url_mask::mask_credentials(address);
                 }
             }
         }

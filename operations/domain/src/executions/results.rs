@@ -1,6 +1,6 @@
 //! Storage of results: small ones in their executions, large ones as blobs.
 
-use model::stored_json::{self, MAX_RESULT_DEPTH};
+use model::resource::stored_json::{self, MAX_RESULT_DEPTH};
 use model::{Execution, Id, ResultValue};
 use serde_json::Value;
 use store::{StoreError, StoreExt};

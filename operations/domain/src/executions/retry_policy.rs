@@ -1,6 +1,6 @@
 //! The retry policy `action.retry`: one new execution per failure, at most `max_retry_count`, each after its delay.
 
-use model::context::{Field, RetryState};
+use model::execution::context::{Field, RetryState};
 use model::{Execution, ExecutionContext, Policy, Status};
 use serde_json::Value;
 

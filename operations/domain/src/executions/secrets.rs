@@ -40,7 +40,7 @@ impl ExecutionSecrets {
         let crypto = services.crypto.as_ref().ok_or_else(|| failed("no crypto key is configured"))?;
         let text = crypto.decrypt(sealed).map_err(|error| failed(&error.to_string()))?;
         // An error of serde may quote the text.
-        model::stored_json::parse(text.as_bytes()).map_err(|_| failed("they have an unknown format"))
+        model::resource::stored_json::parse(text.as_bytes()).map_err(|_| failed("they have an unknown format"))
     }
 
     /// Encrypts the secrets; `None` if there are none.

@@ -179,7 +179,7 @@ pub async fn result(services: &Services, execution: &Execution) -> Result<Value>
         Some(ResultValue::Inline(value)) => Ok(value.clone()),
         Some(ResultValue::Blob { blob, .. }) => {
             let bytes = services.store.get_blob(*blob).await?.ok_or_else(|| corrupt(*blob, "missing".to_owned()))?;
-            Ok(model::stored_json::parse(&bytes).map_err(|error| corrupt(*blob, error.to_string()))?)
+            Ok(model::resource::stored_json::parse(&bytes).map_err(|error| corrupt(*blob, error.to_string()))?)
         }
     }
 }

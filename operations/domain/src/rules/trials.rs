@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::rules::{TrialDecision, TrialResult, TriedCriterion};
 use expr::criteria::{CompiledCriteria, CriterionVerdict, Element, MatchError, MatchInput, MatchOutcome, Selector};
-use model::rule_key::EventRef;
+use model::rule::key::EventRef;
 use model::{Object, Rule, TriggerInstance};
 
 use crate::executions::mask::ExecutionMask;

@@ -4,8 +4,8 @@ pub mod webhooks;
 
 use std::sync::Arc;
 
+use model::resource::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use model::schema::{MASK, validate};
-use model::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use model::{Id, InstanceStatus, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
@@ -198,10 +198,10 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
         validate(&schema, &Value::Object(parameters.clone()))
             .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
-    if system && parameters.contains_key(model::timer::CatchUp::PARAMETER) {
+    if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
         services.require_upgraded_nodes("catch_up")?;
     }
-    model::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
+    model::trigger::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
 }
 
 /// Returns `true` if the lower-case name of a header suggests that its value is a credential.

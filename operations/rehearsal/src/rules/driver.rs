@@ -9,7 +9,7 @@ use domain::rules::flow_control::decider::{Decision, Outcome};
 use domain::rules::flow_control::simulation::{DEFAULT_EXECUTION_DURATION, Simulation};
 use expr::KeySource;
 use expr::criteria::{MatchInput, Selection};
-use model::rule_key::{EventRef, Firing};
+use model::rule::key::{EventRef, Firing};
 use model::{Object, PoolName, Timestamp};
 use serde::Serialize;
 

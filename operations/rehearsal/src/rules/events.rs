@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api::test_files::{RuleTest, TestDuration};
-use model::rule_key::EventRef;
+use model::rule::key::EventRef;
 use model::{ConfigDuration, Id, Object, Timestamp};
 use serde_json::Value;
 

@@ -5,7 +5,7 @@ use domain::executions::admission::check_parameters;
 use domain::secrets::external_secrets::has_reference;
 use expr::params::{GivenParameters, has_template, render_request};
 use expr::{Context, KeySource};
-use model::rule_key::{EventRef, Firing};
+use model::rule::key::{EventRef, Firing};
 use model::{Object, PoolName};
 use serde_json::{Value, json};
 

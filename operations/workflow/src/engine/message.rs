@@ -61,7 +61,7 @@ pub enum MessageBody {
 impl MessageBody {
     /// Decodes the body of a message. Returns `None` if it can't be read.
     pub(super) fn of(message: &Message) -> Option<Self> {
-        model::stored_json::parse(message.body.as_bytes()).ok()
+        model::resource::stored_json::parse(message.body.as_bytes()).ok()
     }
 }
 

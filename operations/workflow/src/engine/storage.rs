@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use model::Id;
-use model::stored_json::{self, Excess, MAX_READABLE_DEPTH};
+use model::resource::stored_json::{self, Excess, MAX_READABLE_DEPTH};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

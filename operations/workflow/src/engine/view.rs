@@ -132,7 +132,7 @@ struct TaskBody {
 }
 
 fn shown_task(loader: &Loader<'_>, task: Task) -> Result<WorkflowTask> {
-    let body: TaskBody = model::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
+    let body: TaskBody = model::resource::stored_json::parse(task.body.as_bytes()).unwrap_or_default();
     Ok(WorkflowTask {
         seq: Some(task.seq),
         route: Some(task.route),

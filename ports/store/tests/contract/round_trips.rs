@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use model::stored_json::{MAX_RESULT_DEPTH, is_deeper};
+use model::resource::stored_json::{MAX_RESULT_DEPTH, is_deeper};
 use model::{Execution, Resource, ResourceVisitor, ResultValue, visit_resources};
 use serde_json::{Value, json};
 

@@ -17,7 +17,7 @@ use domain::rules::flow_control::events::StoredInstance;
 use domain::rules::flow_control::lineage::Lineage;
 use domain::storage::conflict_retries::ConflictRetries;
 use expr::criteria::Element;
-use model::rule_key::EventRef;
+use model::rule::key::EventRef;
 use model::{Id, Resource, Rule, RuleEnforcement, RuleKey, TriggerInstance, Versioned, jittered};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
 

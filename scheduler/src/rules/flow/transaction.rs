@@ -13,7 +13,7 @@ use domain::rules::flow_control::keys::follows_executions;
 use domain::rules::flow_control::lineage::Lineage;
 use domain::{DomainError, Services};
 use expr::criteria::Selection;
-use model::rule_key::{EventRef, Firing, KeyState};
+use model::rule::key::{EventRef, Firing, KeyState};
 use model::{
     AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id, RuleBreaker, RuleEnforcement, RuleKey, RuleSuspension,
     Timestamp, Versioned,

@@ -1,7 +1,7 @@
 //! Cron timers against APScheduler's.
 
 use model::Timestamp;
-use model::timer::{CRON, Schedule};
+use model::trigger::timer::{CRON, Schedule};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

@@ -1,7 +1,7 @@
 //! The texts of date timers against dateutil and APScheduler.
 
 use model::Timestamp;
-use model::timer::{DATE, Schedule};
+use model::trigger::timer::{DATE, Schedule};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

@@ -1,7 +1,7 @@
 //! Interval timers against APScheduler's.
 
 use model::Timestamp;
-use model::timer::{INTERVAL, Schedule};
+use model::trigger::timer::{INTERVAL, Schedule};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

@@ -1,7 +1,7 @@
 //! Common parts of the kinds for timers.
 
 use model::Timestamp;
-use model::timer::Schedule;
+use model::trigger::timer::Schedule;
 use serde_json::{Map, Value, json};
 
 use crate::{Outcome, Random, shrink};

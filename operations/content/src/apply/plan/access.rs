@@ -6,7 +6,7 @@ use api::apply::Manifest;
 use auth::rbac::apply::{mapping_id, role_id};
 use auth::rbac::{ADMIN, SYSTEM_ADMIN, SYSTEM_ROLES};
 use domain::{DomainError, Result, Services};
-use model::apply::{ManagedKind, Setting};
+use model::pack::apply::{ManagedKind, Setting};
 use model::{GroupMapping, Id, Role, RoleAssignment};
 
 use super::all_by;

@@ -3,7 +3,7 @@
 use api::apply::Manifest;
 use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result, Services};
-use model::apply::{ManagedKind, Setting};
+use model::pack::apply::{ManagedKind, Setting};
 use model::schema::{MASK, mask};
 use model::{Config, ConfigSchema, Id, Object};
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::apply::Setting;
+use model::pack::apply::Setting;
 use serde_json::{Value, json};
 
 /// Number of characters after which a value is cut off.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::{DomainError, Result, Services};
-use model::apply::{ApplyChange, ApplyOperation, ManagedKind};
+use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind};
 use model::{Execution, Id, Pack, PackDeployment, Resource, Rule};
 use store::{Query, StoreExt};
 

@@ -2,7 +2,7 @@
 
 use api::apply::Manifest;
 use domain::{DomainError, Result, Services};
-use model::apply::{ManagedKind, Setting};
+use model::pack::apply::{ManagedKind, Setting};
 use model::{Id, KeyValue, Scope};
 use store::{Condition, Query, StoreExt};
 

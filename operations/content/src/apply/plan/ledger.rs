@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::apply::{ApplyChange, ApplyOperation, ManagedKind, ManagedResource, Setting, SettingChange};
+use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind, ManagedResource, Setting, SettingChange};
 use model::{AppliedManifest, Id};
 use serde_json::{Value, json};
 

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use api::apply::ApplyInput;
 use domain::{Result, Services};
-use model::apply::{ApplyPlan, Journal, SettingChange};
+use model::pack::apply::{ApplyPlan, Journal, SettingChange};
 use model::{AppliedManifest, Id, Resource};
 use serde_json::json;
 use store::{Query, StoreExt};

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::Manifest;
 use domain::{Result, Services};
-use model::apply::{ManagedKind, Setting};
-use model::overrides::{GLOBAL, OverrideValues};
+use model::pack::apply::{ManagedKind, Setting};
+use model::pack::overrides::{GLOBAL, OverrideValues};
 use model::{Id, PackOverrides};
 
 use super::all_by;

@@ -6,7 +6,7 @@ use api::apply::{Manifest, ManifestPack};
 use api::packs::{ChangedFile, ChangedResource, PackPlan};
 use domain::{DomainError, Result, Services};
 use model::Id;
-use model::apply::{ApplyChange, ApplyOperation, ManagedKind, PackStep, Switch};
+use model::pack::apply::{ApplyChange, ApplyOperation, ManagedKind, PackStep, Switch};
 use serde_json::json;
 
 use super::inventory::{Inventory, declared_now};

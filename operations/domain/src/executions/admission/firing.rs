@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use model::context::{Field, ResourceLink};
 use model::execution::UntrustedText;
+use model::execution::context::{Field, ResourceLink};
 use model::{ExecutionContext, Id, Object, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy};
 use serde_json::json;
 

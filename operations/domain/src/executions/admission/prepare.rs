@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use expr::params::ParamError;
-use model::context::Field;
 use model::execution::UntrustedText;
+use model::execution::context::Field;
 use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, PinnedRevisions, PoolName, Status, StatusChange};

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use bus::Queue;
-use model::context::Field;
+use model::execution::context::Field;
 use model::{Execution, ExecutionContext, Id, Status};
 use store::StoreExt;
 

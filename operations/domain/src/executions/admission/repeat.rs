@@ -1,6 +1,6 @@
 //! Work that repeats an execution: a user's re-run, or a policy's retry.
 
-use model::context::{Field, PolicyStates, RerunLink, RetryState};
+use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
 use model::execution::{Continuation, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object};
 

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use model::flow_control::Rate;
+use model::rule::flow_control::Rate;
 use model::{ConfigDuration, Id, Rule, RuleBreaker, RuleMute, RuleSuspension, Timestamp};
 use store::{Batch, Condition, Order, Query, Store, StoreError, StoreExt};
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use expr::criteria::{Effect, Selection};
-use model::flow_control::{Throttle, WhileRunning};
-use model::rule_key::{ActiveExecution, EventRef, Firing, KeyState, SeenEvent, Window};
+use model::rule::flow_control::{Throttle, WhileRunning};
+use model::rule::key::{ActiveExecution, EventRef, Firing, KeyState, SeenEvent, Window};
 use model::{FlowControl, Id, Timestamp};
 
 use super::brakes::Brake;

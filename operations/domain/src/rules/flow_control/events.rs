@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use budget::json::footprint;
 use expr::criteria::Selector;
-use model::flow_control::Throttle;
-use model::rule_key::{EventRef, Firing};
+use model::rule::flow_control::Throttle;
+use model::rule::key::{EventRef, Firing};
 use model::{Object, Rule, TriggerInstance, Versioned, has_text};
 use serde_json::Value;
 use store::StoreError;

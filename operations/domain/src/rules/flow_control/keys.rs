@@ -1,8 +1,8 @@
 //! Access to the state of keys from outside of the rules engine.
 
 use model::execution::KeyLink;
-use model::flow_control::Throttle;
-use model::rule_key::{ActiveExecution, EventRef, Firing, KeyState, Window};
+use model::rule::flow_control::Throttle;
+use model::rule::key::{ActiveExecution, EventRef, Firing, KeyState, Window};
 use model::{Execution, Id, Rule, RuleKey, Status, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use api::rules::{TrialDecision, TrialResult};
 use budget::json::object_footprint;
 use expr::criteria::Selection;
-use model::rule_key::{EventRef, Firing};
+use model::rule::key::{EventRef, Firing};
 use model::{Execution, Id, Object, Timestamp};
 use store::StoreExt;
 

@@ -1,7 +1,7 @@
 //! Validation of the flow control in a rule's definition.
 
 use expr::criteria::Selector;
-use model::flow_control::check_window;
+use model::rule::flow_control::check_window;
 use model::{FlowControl, Object};
 use serde::Deserialize;
 use serde_json::Value;

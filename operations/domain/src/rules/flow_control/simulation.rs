@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use expr::criteria::Selection;
-use model::flow_control::Throttle;
-use model::rule_key::{ActiveExecution, EventRef, Firing, KeyState, Window};
+use model::rule::flow_control::Throttle;
+use model::rule::key::{ActiveExecution, EventRef, Firing, KeyState, Window};
 use model::{Id, Rule, RuleBreaker, Timestamp};
 
 use super::brakes::{Brake, Brakes, count_execution};

@@ -1,0 +1,5 @@
+//! Users, their credentials and roles, and the audit log.
+
+pub mod audit;
+pub mod credentials;
+pub mod rbac;

@@ -1,0 +1,498 @@
+//! Action executions: StackStorm's ActionExecution and LiveAction in one document.
+
+pub mod bulk_operation;
+pub mod context;
+mod continuation;
+pub mod idempotency;
+pub mod permit;
+pub(crate) mod result_value;
+pub mod snapshot;
+pub mod status;
+pub mod trace;
+mod untrusted;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::cluster::pool::PoolName;
+use crate::execution::context::ExecutionContext;
+use crate::execution::permit::GrantedPermit;
+use crate::execution::result_value::ResultValue;
+use crate::execution::status::Status;
+use crate::execution::trace;
+use crate::pack::workflow_language::WorkflowLanguage;
+use crate::resource::id::Id;
+use crate::resource::names::named_enum;
+use crate::resource::unparsed_json::UnparsedJson;
+use crate::resource::{Object, index, index_including_missing, index_of_values, resource, unique};
+use crate::time::Timestamp;
+
+pub use continuation::Continuation;
+pub use untrusted::{TemplateFragment, UntrustedData, UntrustedText};
+
+/// A status of an execution, and the time at which it began.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StatusChange {
+    pub timestamp: Timestamp,
+    pub status: Status,
+}
+
+/// The node that runs the execution, and the session under which it does.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Claim {
+    pub node: String,
+    /// The node's session epoch. When a node loses its session, its claims become void.
+    pub session: u64,
+}
+
+/// Host and process of the runner, as shown by the API.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunnerInfo {
+    pub hostname: String,
+    pub pid: u32,
+}
+
+/// Work in an outside system that completes an execution.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ExternalWork {
+    /// By which the runner finds the work again. Contains no secrets.
+    pub reference: Object,
+    /// Number of times that a runner was to ask about the work.
+    #[serde(default)]
+    pub checks: u32,
+}
+
+/// An execution's wait for an unavailable source of external secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SecretWait {
+    pub reason: String,
+    pub since: Timestamp,
+    pub retry_at: Timestamp,
+    /// The execution fails if the source is still unavailable then.
+    pub deadline: Timestamp,
+}
+
+/// The rule that started the execution, and its trigger: snapshots of them at that moment.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TriggeredBy {
+    /// Names, for filters.
+    pub rule_ref: String,
+    pub rule_name: String,
+    pub trigger_name: String,
+    pub trigger_type_name: String,
+    pub trigger_instance_id: Id,
+    /// Snapshot ids, in the collection `snapshots`.
+    pub rule: Id,
+    pub trigger: Id,
+    pub trigger_type: Id,
+    /// The trigger instance in API form. Part of the document because few executions share one.
+    pub trigger_instance: UnparsedJson,
+    /// Refs of the other rules whose executions led to the trigger instance, the nearest last.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub upstream_rules: Vec<String>,
+    /// Number of firings in the chain of causes, including this one, whose rule had already fired in it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub repeats: u32,
+    /// The [`RuleKey`](crate::RuleKey) that waits for the execution to complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule_key: Option<Id>,
+}
+
+impl TriggeredBy {
+    /// Returns the time of the event, without parsing its payload.
+    pub fn occurrence_time(&self) -> Option<Timestamp> {
+        #[derive(Deserialize)]
+        struct Event {
+            occurrence_time: Timestamp,
+        }
+        self.trigger_instance.parse().ok().map(|event: Event| event.occurrence_time)
+    }
+}
+
+/// An action execution.
+///
+/// Snapshots of the action and the runner, equal for many executions, are stored once by content
+/// ([`crate::ResourceSnapshot`]); `action` and `runner_type` are the names for filters and look-ups.
+#[serde_with::skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Execution {
+    pub id: Id,
+    pub liveaction_id: Id,
+    pub status: Status,
+    /// Action ref.
+    pub action: String,
+    pub action_is_workflow: bool,
+    pub runner_type: String,
+    /// Snapshot ids, in the collection `snapshots`.
+    pub action_snapshot: Id,
+    pub runner_snapshot: Id,
+    /// Where [`secrets`](Self::secrets) are present, secret parameters have masks here. Shared by all revisions in
+    /// memory, and by their views.
+    #[serde(default, skip_serializing_if = "Object::is_empty")]
+    pub parameters: Arc<Object>,
+    /// The secret parameters and other texts that are masked, encrypted with the datastore's key.
+    pub secrets: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub untrusted: UntrustedText,
+    pub result: Option<ResultValue>,
+    /// Size of the serialised result in bytes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub result_size: u64,
+    #[serde(default, skip_serializing_if = "ExecutionContext::is_empty")]
+    pub context: ExecutionContext,
+    /// Shared by all revisions in memory, because it contains the whole event.
+    pub cause: Option<Arc<TriggeredBy>>,
+    pub parent: Option<Id>,
+    /// For a task: the ref of the outermost workflow.
+    pub root_action: Option<String>,
+    /// For a task: the flow-control key that follows the outermost workflow.
+    pub root_key: Option<KeyLink>,
+    /// Number of workflows above the execution.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub depth: usize,
+    /// For a workflow: the users who wrote it through the API. Its tasks can do only what each of them may do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub authors: Vec<String>,
+    /// The users who wrote `notify` through the API. Its templates read only what each of them may read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notify_authors: Vec<String>,
+    pub log: Vec<StatusChange>,
+    pub start_timestamp: Timestamp,
+    pub end_timestamp: Option<Timestamp>,
+    /// Milliseconds between the request and the earliest start.
+    pub delay: Option<u64>,
+    pub notify: Option<Value>,
+    pub callback: Option<Object>,
+    pub workflow_execution: Option<Id>,
+    pub task_execution: Option<Id>,
+    pub runner_info: Option<RunnerInfo>,
+    pub claim: Option<Claim>,
+    /// Number of times that a runner claimed the execution. Results of older attempts are rejected.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub attempt: u32,
+    /// Number of attempts whose node gave up the claim without a result. Other unfinished attempts were lost with their
+    /// nodes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub given_back: u32,
+    /// When recovery checks the execution if its status hasn't changed by then; absent once completed.
+    pub check_at: Option<Timestamp>,
+    /// Deadline of an inquiry that was given a time to live. Once its workflow was notified, this is also `check_at`.
+    pub expires_at: Option<Timestamp>,
+    /// `true` until the work after completion (notifications, action trigger, retry policy) is done.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub postrun_pending: bool,
+    /// Permits of concurrency policies that the execution holds. Its [`crate::Permit`]s are deleted when it completes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub permits: Vec<GrantedPermit>,
+    /// Keys of the concurrency policies whose permits a delayed execution waits for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waits_for: Vec<String>,
+    /// Set from the first failure to read its external secrets until the claim.
+    pub secret_wait: Option<Box<SecretWait>>,
+    /// For a workflow that is re-run from some of its tasks: values that replace those of their inputs, by task.
+    #[serde(default, skip_serializing_if = "Object::is_empty")]
+    pub task_input: Object,
+    /// Set for such a re-run, and for the workflows and approvals below it.
+    pub continuation: Option<Box<Continuation>>,
+    /// Open approvals for which a delayed execution waits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub awaited_approvals: Vec<Id>,
+    /// Revisions of the workflows that changed this execution's status.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub heard: WorkflowRevisions,
+    /// Set while an outside system works on the execution, and no runner does. `check_at` is the time of the next question.
+    pub external: Option<ExternalWork>,
+    /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it
+    /// to the log as the time of `scheduled`.
+    pub released_at: Option<Timestamp>,
+    /// Set for workflows, and for those of their tasks whose packs have a pinned revision.
+    pub pinned: Option<Box<crate::PinnedRevisions>>,
+    /// Only nodes of this pool run the execution.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub pool: PoolName,
+    /// Set if the request, task or rule named the pool, which re-runs then keep.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_pool_requested: bool,
+    /// Set for a workflow from a request to pause until one to resume. The statuses `pausing` and `paused` don't tell:
+    /// a workflow also has them while it waits for an inquiry.
+    pub pause: Option<PauseOrigin>,
+    /// Set for a task that may not start, because a user has paused a workflow above it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_held: bool,
+}
+
+/// A [`RuleKey`](crate::RuleKey), and the execution that it follows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyLink {
+    pub key: Id,
+    pub execution: Id,
+}
+
+/// Origin of the request to pause a workflow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum PauseOrigin {
+    User,
+    /// The workflow that it belongs to.
+    Parent,
+}
+
+/// Latest workflow revisions that an execution has applied. Messages of workflows arrive in any order, after crashes
+/// also much later; those with an older revision are ignored.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkflowRevisions {
+    /// Revision of the workflow that this execution represents, which reports its status.
+    #[serde(default, skip_serializing_if = "is_default")]
+    own: u64,
+    /// Revision of the workflow that this execution belongs to, which asks it to pause or resume.
+    #[serde(default, skip_serializing_if = "is_default")]
+    above: u64,
+}
+
+impl WorkflowRevisions {
+    /// Records a revision of the execution's own workflow; returns `false` if it is out of date.
+    pub fn accept_own(&mut self, revision: u64) -> bool {
+        Self::note(&mut self.own, revision)
+    }
+
+    /// Records a revision of the parent workflow; returns `false` if it is out of date.
+    pub fn accept_parent(&mut self, revision: u64) -> bool {
+        Self::note(&mut self.above, revision)
+    }
+
+    /// Revision 0 is always accepted: earlier versions of Squall sent none.
+    fn note(last: &mut u64, revision: u64) -> bool {
+        let counts = revision == 0 || revision >= *last;
+        *last = revision.max(*last);
+        counts
+    }
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// The status machine has no such transition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("an execution can't go from {from} to {to}")]
+pub struct InvalidTransition {
+    pub from: Status,
+    pub to: Status,
+}
+
+impl Execution {
+    /// Returns the id of the execution's live action, which clients of StackStorm expect.
+    pub fn liveaction_of(execution: Id) -> Id {
+        Id::derive("liveaction", execution.time(), &[&execution.to_string()])
+    }
+
+    /// Returns the id of the workflow that this execution starts. A re-run of selected tasks continues the original
+    /// execution's workflow instead.
+    pub fn workflow_id(&self) -> Id {
+        Id::derive("workflow", self.start_timestamp, &[&self.id.to_string()])
+    }
+
+    /// Returns the flow-control key of the execution, or of the workflow that it belongs to.
+    pub fn key_link(&self) -> Option<KeyLink> {
+        self.root_key.or_else(|| Some(KeyLink { key: self.cause.as_ref()?.rule_key?, execution: self.id }))
+    }
+
+    /// For a re-run from tasks, returns the execution whose workflow it continues.
+    pub fn continued(&self) -> Option<Id> {
+        let link = self.context.server.rerun.get().filter(|link| !link.tasks.texts().is_empty())?;
+        link.original.get().copied()
+    }
+
+    /// Returns the language of the workflow; `None` if the action isn't one.
+    pub fn workflow_language(&self) -> Option<WorkflowLanguage> {
+        WorkflowLanguage::from_runner_type(&self.runner_type).filter(|_| self.action_is_workflow)
+    }
+
+    pub fn is_orquesta(&self) -> bool {
+        self.workflow_language() == Some(WorkflowLanguage::Orquesta)
+    }
+
+    pub fn is_mistral(&self) -> bool {
+        self.workflow_language() == Some(WorkflowLanguage::Mistral)
+    }
+
+    /// Changes the status and adds a log entry; a completed status also sets the end time.
+    ///
+    /// Timestamps in the log never go back, even if the clock does.
+    pub fn transition_to(&mut self, to: Status, now: Timestamp) -> Result<(), InvalidTransition> {
+        if !self.status.can_transition_to(to) {
+            return Err(InvalidTransition { from: self.status, to });
+        }
+        let now = self.log.last().map_or(now, |last| now.max(last.timestamp));
+        self.status = to;
+        self.log.push(StatusChange { timestamp: now, status: to });
+        if to.is_completed() {
+            self.end_timestamp = Some(now.max(self.start_timestamp));
+            self.check_at = None;
+            self.postrun_pending = true;
+        }
+        Ok(())
+    }
+
+    pub fn earliest_start(&self) -> Timestamp {
+        let requested = self.start_timestamp.saturating_add(Duration::from_millis(self.delay.unwrap_or(0)));
+        self.secret_wait.as_ref().map_or(requested, |wait| wait.retry_at)
+    }
+
+    /// Returns the action whose permissions apply to the execution: for a task, that of the outermost workflow. Returns
+    /// `None` for a task that doesn't record it, because it was imported or started by an early release.
+    pub fn governing_action(&self) -> Option<&str> {
+        if self.parent.is_some() { self.root_action.as_deref() } else { Some(&self.action) }
+    }
+
+    /// Returns `context.user`.
+    pub fn user(&self) -> Option<&str> {
+        self.context.user.as_deref()
+    }
+
+    /// Returns the user whose datastore keys `st2kv.user` reads.
+    pub fn datastore_user(&self) -> Option<&str> {
+        self.context.datastore_user()
+    }
+
+    /// Returns `true` if no task may start below this execution.
+    fn stops_tasks(&self) -> bool {
+        self.pause == Some(PauseOrigin::User) || self.status == Status::Canceling
+    }
+
+    fn elapsed_micros(&self) -> Option<i64> {
+        Some(self.end_timestamp?.as_micros().saturating_sub(self.start_timestamp.as_micros()))
+    }
+
+    pub fn elapsed_seconds(&self) -> Option<f64> {
+        Some(self.end_timestamp?.saturating_duration_since(self.start_timestamp).as_micros() as f64 / 1e6)
+    }
+
+    pub(crate) fn trace_context(&self) -> Option<&Object> {
+        self.context.trace_context.get()
+    }
+
+    pub fn trace_id(&self) -> Id {
+        trace::named(self.trace_context()).unwrap_or(self.id)
+    }
+
+    pub fn is_trace_root(&self) -> bool {
+        trace::named(self.trace_context()).is_none()
+    }
+
+    /// Returns the tag of the trace that this execution starts.
+    pub fn trace_tag(&self) -> String {
+        trace::tag(self.trace_context())
+            .map_or_else(|| format!("{}{}", trace::EXECUTION_TAG_PREFIX, self.liveaction_id), str::to_owned)
+    }
+
+    /// Returns the trace context for whatever follows from this execution.
+    pub fn child_trace_context(&self) -> Object {
+        let mut link = self.trace_context().cloned().unwrap_or_default();
+        link.insert("id_".to_owned(), self.trace_id().to_string().into());
+        link
+    }
+}
+
+resource!(Execution: "executions", |execution| {
+    status action parent workflow_execution task_execution: Text,
+    start_timestamp end_timestamp check_at: Int,
+    "root_action": Text = execution.root_action.as_deref(),
+    "runner": Text = execution.runner_type.as_str(),
+    // Without an index: it only narrows queries for unfinished executions. An inquiry needs no runner any more.
+    "pool": Text = execution.pool.unless_default().filter(|_| execution.status != Status::Pending),
+    "liveaction": Text = execution.liveaction_id,
+    "user": Text = execution.user(),
+    "elapsed": Int = execution.elapsed_micros(),
+    "postrun": Int = execution.postrun_pending.then_some(true),
+    "rule": Text = execution.cause.as_ref().map(|cause| cause.rule_name.as_str()),
+    "trigger": Text = execution.cause.as_ref().map(|cause| cause.trigger_name.as_str()),
+    "trigger_type": Text = execution.cause.as_ref().map(|cause| cause.trigger_type_name.as_str()),
+    "trigger_instance": Text = execution.cause.as_ref().map(|cause| cause.trigger_instance_id),
+    "trace": Text = trace::named(execution.trace_context()),
+    "held_trace": Text = execution.stops_tasks().then(|| execution.trace_id()),
+    "trace_start": Int = execution.is_trace_root().then_some(execution.start_timestamp),
+    "trace_tag": Text = trace::own_tag(execution.trace_context()),
+}, [
+    index(&["start_timestamp"]).constant(),
+    // Lists and counts check their other conditions in the index, without reading documents. Most of them ask for
+    // executions without a parent.
+    index(&["elapsed"]).covering(&["parent", "status", "start_timestamp", "action", "user"]),
+    // Where several indexes fit a query, SQLite uses that with the fewest fields, and the last one of those. They are in
+    // the order of how many executions share a value: most share a status, fewer an action or a user, and still fewer
+    // those that follow.
+    index(&["status", "start_timestamp"]).covering(&["parent", "action", "user", "elapsed"]),
+    index(&["action", "start_timestamp"]).covering(&["parent", "status", "user", "elapsed"]),
+    index(&["user", "start_timestamp"]).covering(&["parent", "status", "elapsed"]),
+    unique(&["liveaction"]).constant(),
+    index_including_missing(&["parent", "start_timestamp"]).covering(&["status", "elapsed"]),
+    index(&["check_at"]).sparse(),
+    index(&["postrun"]).sparse(),
+    index(&["rule", "start_timestamp"]).covering(&["parent", "status", "elapsed"]),
+    index(&["root_action"]).constant().sparse(),
+    index(&["trigger_instance"]).constant().sparse(),
+    index(&["workflow_execution"]).constant().sparse(),
+    // A task may have thousands of items.
+    index(&["task_execution", "start_timestamp"]).covering(&["status"]).sparse(),
+    index(&["trace"]).constant().sparse(),
+    index(&["held_trace"]).sparse(),
+    index(&["trace_start"]).constant().sparse(),
+    index(&["trace_tag"]).constant().sparse(),
+    index_of_values(&["runner"]),
+    index_of_values(&["trigger"]).sparse(),
+    index_of_values(&["trigger_type"]).sparse(),
+]);
+
+named_enum! {
+    /// Stream that a chunk of output came from.
+    pub enum OutputType {
+        Stdout = "stdout",
+        Stderr = "stderr",
+        Output = "output",
+    }
+}
+
+#[serde_with::skip_serializing_none]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutputChunk {
+    pub id: Id,
+    pub execution_id: Id,
+    pub action_ref: String,
+    pub runner_ref: String,
+    pub timestamp: Timestamp,
+    pub output_type: OutputType,
+    pub data: String,
+    /// Position of the chunk within its attempt, from 0.
+    pub seq: u64,
+    /// Number of line ends in earlier chunks of the attempt. Chunks of older versions lack it.
+    pub lines_before: Option<u64>,
+}
+
+resource!(OutputChunk: "execution_outputs", |chunk| {
+    execution_id: Text,
+    "seq": Int = i64::try_from(chunk.seq).unwrap_or(i64::MAX),
+    timestamp: Int,
+    "output_type": Text = chunk.output_type.as_str(),
+}, [
+    // The output of many executions is merged by time, again for each page.
+    index(&["execution_id", "seq"]).covering(&["timestamp", "output_type"]),
+    index(&["timestamp"]),
+]);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn older_workflow_revision_is_ignored() {
+        let mut heard = WorkflowRevisions::default();
+        assert!(heard.accept_own(3) && heard.accept_own(3) && heard.accept_own(5));
+        assert!(!heard.accept_own(4), "a late one");
+        assert!(heard.accept_parent(1), "the workflow above counts by itself");
+        assert!(heard.accept_own(0) && !heard.accept_own(4), "versions before name none");
+    }
+}
