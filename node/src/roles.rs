@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use runners::process::GroupLimits;
 use runners::remote::options::SshOptions;
 use runners::workflows::{WorkflowRunner, Workflows};
-use runners::{ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, RunnerPool, SessionSource};
+use runners::{ApiAccess, LeaseOptions, PythonOptions, Registry, RunnerOptions, SessionSource, Worker};
 use scheduler::{
     RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings, TimerStats, run_backup_scheduler,
     run_dead_letter_handler, run_garbage_collector, run_notifier, run_rules_engine, run_scheduler, run_timers,
@@ -200,7 +200,7 @@ impl Roles {
             ..PythonOptions::default()
         };
         if config.node.has(Role::Runner) {
-            let pool = RunnerPool::new(
+            let pool = Worker::new(
                 (*services).clone(),
                 runner_options(wiring, python.clone()),
                 wiring.tokens.clone(),

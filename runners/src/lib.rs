@@ -1,6 +1,6 @@
 //! Runs actions: the role that takes executions from the run queue, and its runners.
 //!
-//! Steps of an execution here: [`RunnerPool`] takes it from `Queue::Run` → claims it under the node's session → renders
+//! Steps of an execution here: [`Worker`] takes it from `Queue::Run` → claims it under the node's session → renders
 //! its final parameters → its [`runner::Runner`] runs it, with live output to the store → the outcome is stored in one
 //! compare-and-set.
 //!
@@ -19,7 +19,6 @@ pub mod mistral_api;
 pub mod noop;
 pub mod pack_management;
 mod pinned_revision;
-pub mod pool;
 pub mod process;
 pub mod python_script;
 pub mod registry;
@@ -31,8 +30,9 @@ pub mod stop;
 mod tls;
 #[cfg_attr(not(feature = "winrm"), path = "winrm/left_out.rs")]
 pub mod winrm;
+pub mod worker;
 pub mod workflows;
 
 pub use host::{ApiAccess, PythonOptions, RunnerOptions};
-pub use pool::{LeaseOptions, RunnerLoad, RunnerPool, SessionSource};
 pub use registry::Registry;
+pub use worker::{LeaseOptions, RunnerLoad, SessionSource, Worker};

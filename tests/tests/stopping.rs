@@ -11,7 +11,7 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ports_stay_open_until_the_last_action_has_ended() -> Result<()> {
-    let env = [("SQUALL_NODE__STOP_TIMEOUT", "10m"), ("SQUALL_LOG__LEVEL", "warn,runners::pool=info")];
+    let env = [("SQUALL_NODE__STOP_TIMEOUT", "10m"), ("SQUALL_LOG__LEVEL", "warn,runners::worker=info")];
     let env = env.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let node = Node::start_with(NodeOptions { env }).await?;
     let api = node.admin().await?;

@@ -9,8 +9,8 @@ use model::{ChatMessage, Object, Status};
 use serde_json::Value;
 use store::StoreExt;
 
-use crate::pool::until_store_answers;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
+use crate::worker::until_store_answers;
 
 const DEFAULT_ROUTE: &str = "general";
 

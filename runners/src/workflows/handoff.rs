@@ -19,9 +19,9 @@ use super::authors::store_authors;
 use super::inspect::{MistralFile, examine_for, examine_mistral_for};
 use super::reconcile::LOST_STATE;
 use super::rerun::Rerun;
-use crate::pool::until_store_answers;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::execute::text;
+use crate::worker::until_store_answers;
 
 /// The runners, by the language of their workflows.
 pub enum WorkflowRunner {

@@ -10,7 +10,7 @@ use domain::access::action_token::ActionTokens;
 use domain::executions::{self, Call, request};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, RunnerType, Session, Status, Versioned};
-use runners::{Registry, RunnerOptions, RunnerPool};
+use runners::{Registry, RunnerOptions, Worker};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Order, Query, Store, StoreExt};
@@ -82,7 +82,7 @@ impl Bed {
         adjust(&mut options);
         let (session, on_session) = watch::channel(Some(session(1)));
         let tokens = ActionTokens::new([1; 32]);
-        let pool = RunnerPool::new(services.clone(), options, tokens.clone(), on_session.into(), registry);
+        let pool = Worker::new(services.clone(), options, tokens.clone(), on_session.into(), registry);
         let cancel = CancellationToken::new();
         let pool = tokio::spawn({
             let cancel = cancel.clone();

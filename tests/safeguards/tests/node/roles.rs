@@ -12,7 +12,7 @@ use domain::{Parts, Services, Settings};
 use gateway::{Access, AuthMode, AuthOptions, Dependency, Gateway, GatewayOptions, Readiness, SameSite};
 use model::{Lease, Session, Timestamp};
 use runners::workflows::{ACTION_CHAIN, MISTRAL, ORQUESTA, WorkflowRunner, Workflows};
-use runners::{Registry, RunnerOptions, RunnerPool};
+use runners::{Registry, RunnerOptions, Worker};
 use store::SqliteStore;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -102,7 +102,7 @@ impl Roles {
         // With a slot for every action, none waits in a queue, where a pause wouldn't hold it.
         let options = RunnerOptions { has_python: false, isolate: false, slots: 1_000, ..RunnerOptions::default() };
         let (tokens, sessions) = (ActionTokens::new(TOKEN_SECRET), self.session.subscribe().into());
-        let pool = RunnerPool::new(self.services.clone(), options, tokens, sessions, registry);
+        let pool = Worker::new(self.services.clone(), options, tokens, sessions, registry);
         self.tasks.spawn(async move { drop(pool.run(never()).await) });
         self.tasks.spawn(workflows.run(never()));
     }

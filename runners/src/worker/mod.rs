@@ -40,7 +40,7 @@ const MAX_QUESTIONS: usize = 50;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Runs actions on this node.
-pub struct RunnerPool {
+pub struct Worker {
     shared: Arc<Shared>,
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct Shared {
     pub memory: MemoryQuota,
 }
 
-impl RunnerPool {
+impl Worker {
     /// Without a session nothing is claimed, and when one ends, its attempts are killed.
     pub fn new(
         services: Arc<Services>,
