@@ -23,7 +23,6 @@ use crate::execution::context::ExecutionContext;
 use crate::execution::permit::GrantedPermit;
 use crate::execution::result_value::ResultValue;
 use crate::execution::status::Status;
-use crate::execution::trace;
 use crate::pack::workflow_language::WorkflowLanguage;
 use crate::resource::id::Id;
 use crate::resource::names::named_enum;

@@ -11,7 +11,6 @@ use model::{Id, KeyValue, Object, Scope, Versioned};
 use serde_json::Value;
 use store::{Batch, Condition, Order, Query, StoreExt, WriteOutcome};
 
-use crate::datastore::quota;
 use crate::secrets::crypto::Crypto;
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::triggers::{self, NewTriggerInstance};

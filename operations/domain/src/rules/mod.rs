@@ -17,7 +17,6 @@ use store::{Batch, Query, StoreError, StoreExt};
 
 use crate::executions::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
-use crate::rules::stopped_timers;
 use crate::storage::conflict_retries::ConflictRetries;
 use crate::triggers::{check_parameters, find_trigger};
 use crate::{DomainError, Result, Services};
