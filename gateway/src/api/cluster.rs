@@ -8,6 +8,7 @@ use api::cluster::{
     ListClusterNodes, NewLeader, NodeCordon, OldestWaitingExecution, RemoveMember, TransferLeadership, UncordonMember,
 };
 use auth::Permission;
+use domain::Feature;
 use domain::executions::unfinished;
 use model::{Cordon, Execution, Id, NodeState, Resource, Versioned};
 use store::{Condition, Order, Query, StoreExt};
@@ -97,7 +98,7 @@ impl Handler for CordonMember {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let (services, node) = (ctx.services(), self.name);
         require_member(&ctx, &node).await?;
-        if !services.nodes.as_ref().is_none_or(|nodes| nodes.all_know_cordons()) {
+        if !services.supports(Feature::CORDONS) {
             return Err(ClusterError::Refused("Nodes can be cordoned once all of them are upgraded.".to_owned()).into());
         }
         let cordon = Cordon { id: Cordon::derive_id(&node), node, user: ctx.identity.user.clone(), at: services.now() };

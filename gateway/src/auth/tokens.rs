@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use api::tokens::{CreateToken, TokenInput, TokenValidation, ValidateToken};
-use domain::Services;
+use domain::{Feature, Services};
 use http::header::{CACHE_CONTROL, HeaderName};
 use model::{AuditEvent, Id, Object, RoleAssignment, Token, User, Versioned};
 use store::{Condition, Query as Find, StoreError, StoreExt};
@@ -143,7 +143,10 @@ pub(super) async fn issue(ctx: &RequestContext, user: &str, ttl: Duration, metad
         service: false,
     };
     let services = ctx.services();
-    services.store.insert(&if services.writes_protected() { token.hashed() } else { token.clone() }).await?;
+    services
+        .store
+        .insert(&if services.supports(Feature::PROTECTED_SECRETS) { token.hashed() } else { token.clone() })
+        .await?;
     ctx.audit.set_resource(user);
     Ok(token)
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use domain::{ClusterNodes, Parts, Services};
+use domain::{ClusterNodes, Feature, Parts, Services};
 use model::{Id, Rule};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -190,8 +190,8 @@ impl ClusterNodes for MixedNodes {
         None
     }
 
-    fn all_run_mistral(&self) -> bool {
-        false
+    fn supports(&self, feature: Feature) -> bool {
+        feature != Feature::MISTRAL
     }
 }
 

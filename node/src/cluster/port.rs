@@ -3,6 +3,7 @@
 use api::cluster::ClusterStatus;
 use async_trait::async_trait;
 use domain::cluster::pools::PoolNodes;
+use domain::{ClusterNodes, Feature};
 use gateway::{Cluster, ClusterError};
 use model::PoolName;
 use raft::RaftError;
@@ -11,23 +12,12 @@ use super::status_json::shown;
 use crate::config::Role;
 use crate::membership::{Membership, WITHOUT_PYTHON};
 
-/// Version of the group's commands since which nodes read hashed tokens and encrypted parameters.
-const PROTECTED_SINCE: u16 = 4;
-/// Version of the group's commands since which nodes have the runners of Mistral workflows.
-const MISTRAL_SINCE: u16 = 5;
-/// Version of the group's commands since which nodes respect cordons and the leases of runners.
-const CORDONS_SINCE: u16 = 6;
-/// Version of the group's commands since which nodes apply the flow control of rules, webhooks' settings and approvals.
-const FLOW_CONTROL_SINCE: u16 = 7;
-/// Version of the group's commands that came with release 0.3.0.
-const RELEASE_0_3_SINCE: u16 = 8;
-
 impl Membership {
     /// Returns `true` if the group doesn't renew this node's session, although nothing is wrong with the node itself.
     pub fn needs_runner_lease(&self) -> bool {
         !self.group.has_lease()
             && matches!(self.group.health_check(), Ok(()) | Err(RaftError::NoSession))
-            && self.group.agreed_version() >= CORDONS_SINCE
+            && self.supports(Feature::RUNNER_LEASES)
     }
 
     fn is_member(&self, name: &str) -> Result<(), ClusterError> {
@@ -36,7 +26,7 @@ impl Membership {
     }
 }
 
-impl domain::ClusterNodes for Membership {
+impl ClusterNodes for Membership {
     fn name(&self) -> &str {
         &self.name
     }
@@ -49,24 +39,8 @@ impl domain::ClusterNodes for Membership {
         Some(up.map(|one| one.node).collect())
     }
 
-    fn all_read_protected(&self) -> bool {
-        self.group.agreed_version() >= PROTECTED_SINCE
-    }
-
-    fn all_run_mistral(&self) -> bool {
-        self.group.agreed_version() >= MISTRAL_SINCE
-    }
-
-    fn all_know_cordons(&self) -> bool {
-        self.group.agreed_version() >= CORDONS_SINCE
-    }
-
-    fn all_have_flow_control(&self) -> bool {
-        self.group.agreed_version() >= FLOW_CONTROL_SINCE
-    }
-
-    fn all_run_0_3(&self) -> bool {
-        self.group.agreed_version() >= RELEASE_0_3_SINCE
+    fn supports(&self, feature: Feature) -> bool {
+        self.group.agreed_version() >= feature.since
     }
 
     fn has_runner(&self, pool: &PoolName) -> bool {

@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use domain::{DomainError, Missing, Result, Services};
+use domain::{DomainError, Feature, Missing, Result, Services};
 use model::{Config, Id, Object, PackOverrides, Versioned};
 use pycompat::yaml;
 use serde_json::Value;
@@ -108,7 +108,7 @@ pub async fn configure(
         return Err(DomainError::Invalid(format!("\"{pack}\" is not a valid pack name")));
     }
     if values.values().any(domain::secrets::external_secrets::has_reference) {
-        services.require_upgraded_nodes("Secret references")?;
+        services.require(Feature::SECRET_REFERENCES)?;
     }
     let query = Query::eq("pack", pack);
     write_values(services, pack, &values).await?;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Feature, Result, Services};
 use model::pack::overrides::{GLOBAL, OverrideValues};
 use model::{Config, ConfigSchema, Id, Object, Pack, PackOverrides};
 use store::{Query, StoreExt};
@@ -51,7 +51,7 @@ pub async fn apply_config(services: &Services, pack: &str, file: &Path) -> Resul
     }
     if !is_installed(services, pack).await? {
         // Without the pack's schema, the API of older nodes would show the secrets.
-        if services.require_upgraded_nodes("Configurations without a pack").is_err() {
+        if !services.supports(Feature::CONFIGS_WITHOUT_PACK) {
             return Ok(FileOutcome::Waiting(NOT_INSTALLED));
         }
         configure(services, pack, values, None).await?;

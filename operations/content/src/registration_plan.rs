@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use api::packs::{ChangedResource, ResourceChanges};
 use domain::rules::RuleInput;
 use domain::rules::flow_control::impact::{self, RuleChange};
-use domain::{DomainError, Result, Services, rules};
+use domain::{DomainError, Feature, Result, Services, rules};
 use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, RuleKey, Trigger};
 use store::{Query, StoreExt};
 
@@ -238,7 +238,7 @@ impl RegistrationPlan {
             self.stored.values().filter(|one| self.is_dropped(run, one)).cloned().collect();
         self.has_moves |= !dropped.is_empty();
         // The workflows on nodes of earlier releases can't run dropped actions.
-        let is_upgrading = run.services.require_upgraded_nodes("Removal").is_err();
+        let is_upgrading = !run.services.supports(Feature::RESOURCE_REMOVAL);
         if is_upgrading && !options.keep_removed && !dropped.is_empty() {
             let pack = &self.pack;
             self.warnings.push(format!(

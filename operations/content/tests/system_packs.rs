@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use content::{BootstrapOptions, Kind, RegisterRequest, bootstrap, register};
-use domain::{ClusterNodes, DomainError, Parts, Rbac, Services, Settings};
+use domain::{ClusterNodes, DomainError, Feature, Parts, Rbac, Services, Settings};
 use model::resource::to_object;
 use model::{Action, Object, Resource, Rule, Trigger};
 use reference::without_descriptions;
@@ -487,8 +487,8 @@ impl ClusterNodes for MixedNodes {
         None
     }
 
-    fn all_run_mistral(&self) -> bool {
-        false
+    fn supports(&self, feature: Feature) -> bool {
+        feature != Feature::MISTRAL
     }
 }
 

@@ -23,4 +23,4 @@ pub mod triggers;
 pub use chat::ChatReceiver;
 pub use error::{Denial, DomainError, Missing, Result};
 pub use executions::rights::Rbac;
-pub use services::{ClusterNodes, ExecutionObserver, Parts, Services, Settings};
+pub use services::{ClusterNodes, ExecutionObserver, Feature, Parts, Services, Settings};

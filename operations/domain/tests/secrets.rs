@@ -11,7 +11,7 @@ use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, f
 use domain::secrets::crypto::{KeyFile, KeyStage};
 use domain::secrets::key_rotation::{KeyDistribution, Rotation, advance};
 use domain::secrets::protection::{Position, protect_page};
-use domain::{ClusterNodes, DomainError, Parts, Services};
+use domain::{ClusterNodes, DomainError, Feature, Parts, Services};
 use model::{Claim, Execution, Id, Object, RunnerInfo, Scope, Status, Token, Versioned};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -32,8 +32,8 @@ impl ClusterNodes for Nodes {
         None
     }
 
-    fn all_read_protected(&self) -> bool {
-        self.0.load(Ordering::SeqCst)
+    fn supports(&self, feature: Feature) -> bool {
+        feature != Feature::PROTECTED_SECRETS || self.0.load(Ordering::SeqCst)
     }
 }
 

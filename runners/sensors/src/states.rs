@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::Services;
+use domain::{Feature, Services};
 use model::{Clock, SensorReport, SensorState};
 use parking_lot::Mutex;
 use store::{StoreError, StoreExt};
@@ -115,7 +115,7 @@ impl Reporter {
             }
         }
         for (reference, mut report) in now {
-            if report.state == SensorState::Failing && !self.services.all_run_0_3() {
+            if report.state == SensorState::Failing && !self.services.supports(Feature::FAILING_SENSORS) {
                 // Earlier releases can't read that state.
                 report.state = SensorState::Running;
             }

@@ -22,7 +22,6 @@ use std::sync::Arc;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use domain::executions::untrusted::has_untrusted_result;
-use domain::executions::view;
 use domain::executions::workflows::PastValues;
 use domain::{DomainError, Services};
 use futures::future::BoxFuture;
@@ -168,7 +167,7 @@ impl domain::executions::workflows::WorkflowService for Workflows {
         if !show_secrets && self.services.settings.mask_secrets {
             let program = conductor.program().clone();
             refuse_marked_results(&self.services, &program.definition).await?;
-            let (shown, by_value) = view::masked_parameters(&self.services, execution).await?;
+            let (shown, by_value) = domain::executions::view::masked_parameters(&self.services, execution).await?;
             conductor.amend_context(hidden(&execution.parameters, &shown));
             masker = Some(by_value);
         }

@@ -1,5 +1,6 @@
 //! Protection of secrets that an earlier release stored in clear.
 
+use domain::Feature;
 use domain::secrets::protection::{Position, protect_page};
 
 use super::{Collector, MIN_COLLECTION_INTERVAL, Result};
@@ -10,7 +11,7 @@ impl Collector {
     pub(super) async fn protect_secrets(&self) {
         loop {
             // Nodes that lag a little still write in clear after this one has heard of the agreement.
-            let is_agreed = self.services.writes_protected();
+            let is_agreed = self.services.supports(Feature::PROTECTED_SECRETS);
             if !pause(self.settings.key_expiry_interval.max(MIN_COLLECTION_INTERVAL), &self.stop).await {
                 return;
             }

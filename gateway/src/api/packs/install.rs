@@ -7,6 +7,7 @@ use api::packs::{
 use auth::Permission;
 use content::install::source::{Source, SourceLocation};
 use content::{Kind, RegisterOptions, RegisterRequest};
+use domain::Feature;
 use domain::executions::{self, Call, Requester};
 use http::StatusCode;
 use model::AuditEvent;
@@ -20,7 +21,7 @@ async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<R
     let sources = model::texts(parameters.get("packs"));
     ctx.audit.set_resource(&Vec::from_iter(sources.iter().map(|text| Source::parse(text).to_display())).join(", "));
     // Nodes of earlier releases neither record the outcome nor read this kind of entry.
-    if ctx.services().require_upgraded_nodes(action).is_ok() {
+    if ctx.services().supports(Feature::PACK_REVISIONS) {
         ctx.audit.defer_outcome();
     }
     let user = ctx.identity.user.as_str();
@@ -38,14 +39,14 @@ impl Handler for InstallPacks {
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
         let body = Self::body(&ctx)?;
         if body.keep_disabled == Some(true) {
-            ctx.services().require_upgraded_nodes("keep_disabled")?;
+            ctx.services().require(Feature::KEEP_DISABLED)?;
         }
         content::install::staging::check_python_settings(ctx.services(), &body.python_settings)?;
         for source in body.packs.iter().map(|text| Source::parse(text)) {
             match source.place {
-                SourceLocation::Installed { .. } => ctx.services().require_upgraded_nodes("Updates and rollbacks")?,
+                SourceLocation::Installed { .. } => ctx.services().require(Feature::PACK_REVISIONS)?,
                 SourceLocation::Git(_) if source.folder.is_some() => {
-                    ctx.services().require_upgraded_nodes("Folders of repositories")?;
+                    ctx.services().require(Feature::REPOSITORY_FOLDERS)?;
                 }
                 _ => {}
             }

@@ -16,7 +16,7 @@ mod worker;
 use std::time::Duration;
 
 use api::apply::ApplyInput;
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Feature, Result, Services};
 use model::pack::apply::{ApplyStatus, Switch};
 use model::{ApplyRun, Id, Versioned};
 use serde_json::json;
@@ -41,7 +41,7 @@ pub struct NewRun {
 /// Checks a manifest as far as that needs no packs, and queues its run.
 pub async fn enqueue(services: &Services, new: NewRun) -> Result<ApplyRun> {
     let NewRun { id, user, input, dry_run } = new;
-    services.require_upgraded_nodes("`st2 apply`")?;
+    services.require(Feature::APPLY)?;
     validation::check(&input).map_err(DomainError::invalid)?;
     if services.store.count_all::<ApplyRun>(&with_status(ApplyStatus::Queued)).await? >= MAX_QUEUED_RUNS {
         let text = format!("{MAX_QUEUED_RUNS} runs are already queued. Try again later.");

@@ -1,6 +1,6 @@
 //! Names of runner types: former ones, which old packs still use, and new ones, which earlier releases don't know.
 
-use domain::{DomainError, Result, Services};
+use domain::{DomainError, Feature, Result, Services};
 use model::WorkflowLanguage;
 
 /// Former names, each with the current one.
@@ -21,8 +21,7 @@ const MISTRAL: &str = WorkflowLanguage::Mistral.runner_type();
 
 /// Fails if some node may lack the runner type because it isn't upgraded yet.
 pub fn require_everywhere(services: &Services, name: &str) -> Result<()> {
-    let is_everywhere =
-        !name.starts_with("mistral-") || services.nodes.as_ref().is_none_or(|nodes| nodes.all_run_mistral());
+    let is_everywhere = !name.starts_with("mistral-") || services.supports(Feature::MISTRAL);
     if is_everywhere { Ok(()) } else { Err(DomainError::MistralNeedsUpgrade) }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use api::packs::PackPlan;
-use domain::Services;
+use domain::{Feature, Services};
 use model::{Id, Object, Pack, PackDeployment, PythonSettings, RevisionCause, RevisionOrigin};
 use store::{Query, StoreExt};
 
@@ -148,7 +148,7 @@ pub async fn stage(
 /// Fails if the settings are invalid, or if some node would ignore them.
 pub fn check_python_settings(services: &Services, settings: &PythonSettings) -> Result<()> {
     if !settings.is_empty() {
-        services.require_0_3("Python settings of packs")?;
+        services.require(Feature::PYTHON_SETTINGS)?;
     }
     settings.check().map_err(|error| InstallError::refused(error.to_string()))?;
     settings.override_requirements.iter().map(String::as_str).try_for_each(super::requirements::check_operators)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use domain::Services;
+use domain::{Feature, Services};
 use model::{Id, PackUpload};
 use store::{Order, Query, StoreExt};
 
@@ -17,7 +17,7 @@ const MAX_UPLOADS: usize = 500;
 
 /// Stores a bundle, and returns the source that names it.
 pub async fn store(services: &Services, bundle: Vec<u8>, commit: Option<String>) -> Result<String> {
-    services.require_upgraded_nodes("Uploads of packs")?;
+    services.require(Feature::PACK_UPLOADS)?;
     let (content, bundle) = blocking(move || Ok((Id::of_content(&bundle), bundle))).await?;
     let upload = PackUpload { id: Id::fresh(services.now()), content, commit, uploaded_at: services.now() };
     // The record comes first, so that no blob is ever without one.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use content::install::virtualenv::{self, BuildRequest};
 use content::install::{BasePackages, InstallContext, InstallRequest, install, node_status, sync, uninstall};
-use domain::{ClusterNodes, Parts, Rbac, Services, Settings};
+use domain::{ClusterNodes, Feature, Parts, Rbac, Services, Settings};
 use model::PythonSettings;
 use tokio_util::sync::CancellationToken;
 
@@ -144,8 +144,8 @@ impl ClusterNodes for SecondNode {
         None
     }
 
-    fn all_run_0_3(&self) -> bool {
-        self.is_upgraded
+    fn supports(&self, feature: Feature) -> bool {
+        feature != Feature::PYTHON_SETTINGS || self.is_upgraded
     }
 }
 

@@ -100,8 +100,8 @@ impl ClusterNodes for Upgrading {
         None
     }
 
-    fn all_have_flow_control(&self) -> bool {
-        false
+    fn supports(&self, feature: Feature) -> bool {
+        feature.since < Feature::RESOURCE_REMOVAL.since
     }
 }
 

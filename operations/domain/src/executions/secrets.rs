@@ -14,7 +14,7 @@ use super::update::update;
 use crate::executions::mask;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::masking::{Masker, SecretTexts};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 /// Decrypted secrets.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -75,7 +75,7 @@ pub fn protect(
 ) -> Result<bool> {
     let hidden = mask::hide(&execution.action, schemas, &execution.parameters);
     let has_secrets = hidden.is_some() || !texts.is_empty() || execution.secrets.is_some();
-    if !has_secrets || services.crypto.is_none() || !services.writes_protected() {
+    if !has_secrets || services.crypto.is_none() || !services.supports(Feature::PROTECTED_SECRETS) {
         return Ok(false);
     }
     let mut secrets = ExecutionSecrets::open(services, execution)?;

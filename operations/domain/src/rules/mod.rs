@@ -19,7 +19,7 @@ use crate::executions::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
 use crate::storage::conflict_retries::ConflictRetries;
 use crate::triggers::{check_parameters, find_trigger};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 /// A rule as given by the API or a pack.
 #[derive(Debug, Clone)]
@@ -152,7 +152,7 @@ async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
     crate::cluster::pools::require_support(services, input.rule.action.pool.is_some())?;
     if !input.rule.flow.is_empty() {
-        services.require_upgraded_nodes("The flow control of rules")?;
+        services.require(Feature::FLOW_CONTROL)?;
     }
     if let Some(trigger_type) = services.catalog.trigger_type(&input.trigger_type).await? {
         check_parameters(services, &trigger_type, &input.trigger_parameters)?;

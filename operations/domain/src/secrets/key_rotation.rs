@@ -13,7 +13,7 @@ use async_trait::async_trait;
 
 use crate::secrets::crypto::{KeyFile, KeyStage};
 use crate::secrets::protection::{Position, protect_page};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 /// Keeps the datastore's key file on all nodes. Implemented by the node.
 #[async_trait]
@@ -34,7 +34,7 @@ pub async fn advance(services: &Services, mut rotation: Rotation) -> Result<Rota
              datastore-key.json in each node's data directory, remove the setting and restart the nodes.",
         ));
     };
-    if !services.writes_protected() {
+    if !services.supports(Feature::PROTECTED_SECRETS) {
         return Err(invalid("Some nodes run an earlier release, which supports only one key: upgrade them first."));
     }
     let file = crypto.key_file();

@@ -7,9 +7,9 @@ use futures::future::try_join_all;
 use model::{Execution, Id, KeyValue, ProviderAccess, Resource, Token, User, Versioned};
 use store::{Batch, Condition, Fence, Query, StoreError, StoreExt};
 
-use crate::Services;
 use crate::executions::secrets;
 use crate::secrets::masking::SecretTexts;
+use crate::{Feature, Services};
 
 /// Number of documents in a page. An execution may have 64 KiB and more.
 const PAGE_SIZE: u64 = 100;
@@ -92,7 +92,8 @@ async fn write<T: Resource>(
 
 fn protected_token(services: &Services, token: &Versioned<Token>) -> Option<Versioned<Token>> {
     let hashed = token.hashed();
-    (services.writes_protected() && hashed != token.doc).then_some(Versioned { rev: token.rev, doc: hashed })
+    (services.supports(Feature::PROTECTED_SECRETS) && hashed != token.doc)
+        .then_some(Versioned { rev: token.rev, doc: hashed })
 }
 
 fn protected_pair(services: &Services, pair: &Versioned<KeyValue>) -> Option<Versioned<KeyValue>> {

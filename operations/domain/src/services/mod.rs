@@ -4,6 +4,7 @@ mod backlog;
 pub mod catalog;
 mod cluster_nodes;
 pub mod compiled;
+mod feature;
 mod observer;
 mod parts;
 mod settings;
@@ -31,6 +32,7 @@ use crate::{DomainError, Result};
 
 pub use backlog::Backlog;
 pub use cluster_nodes::ClusterNodes;
+pub use feature::Feature;
 pub use observer::ExecutionObserver;
 pub use parts::Parts;
 pub use settings::Settings;
@@ -128,32 +130,20 @@ impl Services {
         self.clock.now()
     }
 
-    /// Returns `true` if tokens are stored hashed and secret parameters encrypted: as soon as all nodes can read them.
-    pub fn writes_protected(&self) -> bool {
-        self.nodes.as_ref().is_none_or(|nodes| nodes.all_read_protected())
+    /// Returns `true` once every node has the feature.
+    pub fn supports(&self, feature: Feature) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.supports(feature))
     }
 
-    /// Fails while some node would ignore `feature`, which is part of the flow control of rules, of the settings of
-    /// webhooks, or of approvals.
-    pub fn require_upgraded_nodes(&self, feature: &str) -> Result<()> {
-        Self::require(self.nodes.as_ref().is_none_or(|nodes| nodes.all_have_flow_control()), feature)
-    }
-
-    /// Returns `true` once every node reads and applies what release 0.3.0 stores.
-    pub fn all_run_0_3(&self) -> bool {
-        self.nodes.as_ref().is_none_or(|nodes| nodes.all_run_0_3())
-    }
-
-    /// Fails while some node would ignore `feature`, which came with release 0.3.0.
-    pub fn require_0_3(&self, feature: &str) -> Result<()> {
-        Self::require(self.all_run_0_3(), feature)
-    }
-
-    fn require(is_upgraded: bool, feature: &str) -> Result<()> {
-        if is_upgraded {
+    /// Fails while some node lacks the feature.
+    pub fn require(&self, feature: Feature) -> Result<()> {
+        if self.supports(feature) {
             return Ok(());
         }
-        Err(DomainError::Invalid(format!("{feature} can't be used until all nodes of the cluster are upgraded.")))
+        Err(DomainError::Invalid(format!(
+            "{} can't be used until all nodes of the cluster are upgraded.",
+            feature.name
+        )))
     }
 
     /// Publishes a committed change of a resource. Every node then drops what it has cached of the collection.

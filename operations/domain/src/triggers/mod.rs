@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
 
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
-use crate::{DomainError, Missing, Result, Services};
+use crate::{DomainError, Feature, Missing, Result, Services};
 
 /// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
 const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
@@ -199,7 +199,7 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
             .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
     if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
-        services.require_upgraded_nodes("catch_up")?;
+        services.require(Feature::TIMER_CATCH_UP)?;
     }
     model::trigger::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
 }

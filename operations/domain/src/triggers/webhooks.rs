@@ -9,7 +9,7 @@ use store::{Batch, Condition, Query, StoreExt};
 
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::triggers::{self, NewTriggerInstance};
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 /// Time for which a repeated delivery is recognized. Senders retry for up to about three days.
 const DELIVERY_RETENTION: Duration = Duration::from_secs(4 * 24 * 60 * 60);
@@ -17,7 +17,7 @@ const DELIVERY_RETENTION: Duration = Duration::from_secs(4 * 24 * 60 * 60);
 /// Fails if some node would ignore the settings, or if their URL has other settings than those with the ref `replaced`.
 /// Between concurrent writes the unique index decides.
 pub async fn check_storable(services: &Services, settings: &WebhookSettings, replaced: &str) -> Result<()> {
-    services.require_upgraded_nodes("Webhook settings")?;
+    services.require(Feature::WEBHOOK_SETTINGS)?;
     match services.store.find_first::<WebhookSettings>(&Query::eq("url", settings.url.as_str())).await? {
         Some(other) if other.reference != replaced => Err(DomainError::Conflict {
             text: format!("The URL \"{}\" already has the settings {}: delete them first.", other.url, other.reference),

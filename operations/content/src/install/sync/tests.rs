@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use domain::{ClusterNodes, Parts, Rbac, Services, Settings};
+use domain::{ClusterNodes, Feature, Parts, Rbac, Services, Settings};
 use model::{Execution, PackNodeStatus, RegistrationLease};
 use serde_json::json;
 use store::Store;
@@ -31,6 +31,10 @@ struct Named(&'static str);
 impl ClusterNodes for Named {
     fn name(&self) -> &str {
         self.0
+    }
+
+    fn supports(&self, _: Feature) -> bool {
+        true
     }
 
     fn nodes_with_packs(&self) -> Option<Vec<String>> {

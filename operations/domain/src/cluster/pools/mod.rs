@@ -10,7 +10,7 @@ use model::{Execution, Pool, PoolName, Resource, Status, Timestamp};
 use store::{Condition, Query, StoreError, StoreExt};
 
 use crate::executions::unfinished;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 pub use choice::sensor_pool;
 pub(crate) use choice::{PoolRequest, choose};
 
@@ -66,7 +66,7 @@ pub fn check_setting(setting: Option<&str>) -> Result<()> {
 
 /// Fails if a pool is set while some node would ignore it.
 pub fn require_support(services: &Services, has_pool: bool) -> Result<()> {
-    if has_pool { services.require_upgraded_nodes("Pools") } else { Ok(()) }
+    if has_pool { services.require(Feature::POOLS) } else { Ok(()) }
 }
 
 /// Returns `false` if it is known that no node takes executions of the pool.

@@ -20,12 +20,12 @@ use crate::executions::{approval, draft, secrets, set_error};
 use crate::secrets::external_secrets::DeferredDefaults;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) -> Result<AdmittedExecution> {
     let plan = resolve(services, &mut request).await?;
     if plan.runner.name == approval::RUNNER {
-        services.require_upgraded_nodes(&request.action)?;
+        services.require(Feature::APPROVALS)?;
     }
     // The user is that of the parent execution, if there is one.
     if let Some(user) = request.context.parent.get().map(|parent| parent.user.clone()).filter(Field::is_present) {

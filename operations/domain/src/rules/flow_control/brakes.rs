@@ -8,7 +8,7 @@ use store::{Batch, Condition, Order, Query, Store, StoreError, StoreExt};
 
 use super::decider::Suppression;
 use super::lineage::Lineage;
-use crate::{DomainError, Result, Services};
+use crate::{DomainError, Feature, Result, Services};
 
 /// Maximum number of mutes in effect. The mute of all rules is the emergency stop, and is never refused.
 const MAX_MUTES: u64 = 1000;
@@ -116,7 +116,7 @@ pub async fn resume(services: &Services, rule: &Rule) -> Result<()> {
 
 /// Stores a mute, in place of one with the same id.
 pub async fn mute(services: &Services, mute: &RuleMute) -> Result<()> {
-    services.require_upgraded_nodes("A mute")?;
+    services.require(Feature::MUTES)?;
     let stored = services.store.read::<RuleMute>(mute.id).await?;
     let in_effect = Query::filter(Condition::Gt("until", mute.created_at.into()));
     let is_new = stored.as_ref().is_none_or(|stored| stored.until <= mute.created_at);

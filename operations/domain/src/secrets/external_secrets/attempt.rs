@@ -17,7 +17,7 @@ use crate::executions::update;
 use crate::rendering::pack_config::config_references;
 use crate::secrets::masking::SecretTexts;
 use crate::services::catalog::Plan;
-use crate::{Denial, DomainError, Result, Services};
+use crate::{Denial, DomainError, Feature, Result, Services};
 
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
@@ -69,7 +69,7 @@ impl AttemptSecrets {
             references.extend(config_references(services, pack).await?);
         }
         if !references.is_empty() {
-            services.require_upgraded_nodes("Secret references")?;
+            services.require(Feature::SECRET_REFERENCES)?;
         }
         let mut secrets = Self { deferred, ..Self::default() };
         let inherited = ExecutionSecrets::open(services, execution)?.placeholders;

@@ -1,0 +1,33 @@
+//! Features that a cluster may use only once all its nodes have them.
+
+/// A feature that nodes of an earlier release would ignore, or whose data they can't read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Feature {
+    /// Name that starts the message which refuses the feature.
+    pub name: &'static str,
+    /// First version of the Raft group's commands whose nodes have the feature.
+    pub since: u16,
+}
+
+impl Feature {
+    pub const PROTECTED_SECRETS: Self = Self { name: "Hashed tokens and encrypted parameters", since: 4 };
+    pub const MISTRAL: Self = Self { name: "Mistral workflows", since: 5 };
+    pub const CORDONS: Self = Self { name: "Cordons", since: 6 };
+    pub const RUNNER_LEASES: Self = Self { name: "Leases of runners", since: 6 };
+    pub const APPLY: Self = Self { name: "`st2 apply`", since: 7 };
+    pub const APPROVALS: Self = Self { name: "Approvals", since: 7 };
+    pub const CONFIGS_WITHOUT_PACK: Self = Self { name: "Configurations without a pack", since: 7 };
+    pub const FLOW_CONTROL: Self = Self { name: "The flow control of rules", since: 7 };
+    pub const KEEP_DISABLED: Self = Self { name: "keep_disabled", since: 7 };
+    pub const MUTES: Self = Self { name: "A mute", since: 7 };
+    pub const PACK_REVISIONS: Self = Self { name: "Updates and rollbacks", since: 7 };
+    pub const PACK_UPLOADS: Self = Self { name: "Uploads of packs", since: 7 };
+    pub const POOLS: Self = Self { name: "Pools", since: 7 };
+    pub const REPOSITORY_FOLDERS: Self = Self { name: "Folders of repositories", since: 7 };
+    pub const RESOURCE_REMOVAL: Self = Self { name: "Removal", since: 7 };
+    pub const SECRET_REFERENCES: Self = Self { name: "Secret references", since: 7 };
+    pub const TIMER_CATCH_UP: Self = Self { name: "catch_up", since: 7 };
+    pub const WEBHOOK_SETTINGS: Self = Self { name: "Webhook settings", since: 7 };
+    pub const FAILING_SENSORS: Self = Self { name: "The sensor state failing", since: 8 };
+    pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
+}
