@@ -2,8 +2,9 @@
 
 use std::cell::Cell;
 use std::future::poll_fn;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::cpu_clock::Reading;
 use crate::limits::{LimitExceeded, give_back, limits, overdraw, try_draw};
 use crate::overdraft::{OVERDRAFT_DELAY, Overdraft};
 use crate::workers::offer_worker;
@@ -21,7 +22,7 @@ struct Account {
     set_aside: usize,
     /// The part of `used` or `set_aside` that the node's counter includes.
     drawn: usize,
-    /// Time of computing before it was entered last.
+    /// CPU time that it used before it was entered last.
     spent: Duration,
     /// The latest limit that it reached.
     exceeded: Option<LimitExceeded>,
@@ -31,11 +32,11 @@ struct Account {
 
 thread_local! {
     /// The account of the work that this thread is doing, and when it began or resumed.
-    static CURRENT: Cell<Option<(Account, Instant)>> = const { Cell::new(None) };
+    static CURRENT: Cell<Option<(Account, Reading)>> = const { Cell::new(None) };
 }
 
 /// Calls `change` with the current account and the time at which it was entered. Returns `None` outside of budgets.
-fn with_current<T>(change: impl FnOnce(&mut Account, Instant) -> T) -> Option<T> {
+fn with_current<T>(change: impl FnOnce(&mut Account, Reading) -> T) -> Option<T> {
     let (mut account, entered) = CURRENT.get()?;
     let outcome = change(&mut account, entered);
     CURRENT.set(Some((account, entered)));
@@ -55,7 +56,7 @@ impl Budget {
 
     /// Runs `work` on this budget, also inside another one.
     pub fn enter<T>(&mut self, work: impl FnOnce() -> T) -> T {
-        let outer = CURRENT.replace(Some((self.0, Instant::now())));
+        let outer = CURRENT.replace(Some((self.0, Reading::now())));
         let _entered = Entered { budget: self, outer };
         work()
     }
@@ -84,16 +85,16 @@ impl Drop for Budget {
 /// Restores the outer budget, even after a panic.
 struct Entered<'b> {
     budget: &'b mut Budget,
-    outer: Option<(Account, Instant)>,
+    outer: Option<(Account, Reading)>,
 }
 
 impl Drop for Entered<'_> {
     fn drop(&mut self) {
         let Some((account, entered)) = CURRENT.get() else { return };
-        let elapsed = entered.elapsed();
-        self.budget.0 = Account { spent: account.spent + elapsed, ..account };
+        let spent = Reading::now().cpu_time_since(entered);
+        self.budget.0 = Account { spent: account.spent + spent, ..account };
         // The outer budget doesn't pay for this time.
-        CURRENT.set(self.outer.map(|(outer, since)| (outer, since + elapsed)));
+        CURRENT.set(self.outer.map(|(outer, since)| (outer, Reading { cpu_time: since.cpu_time + spent, ..since })));
     }
 }
 
@@ -235,9 +236,9 @@ pub(crate) fn has_budget() -> bool {
 /// other tasks.
 pub fn check_time() -> Result<(), LimitExceeded> {
     let checked = with_current(|account, entered| {
-        let now = Instant::now();
-        offer_worker(entered, now);
-        if account.spent + now.duration_since(entered) <= limits().work_time {
+        let now = Reading::now();
+        offer_worker(entered.at, now.at);
+        if account.spent + now.cpu_time_since(entered) <= limits().work_time {
             return Ok(());
         }
         account.exceeded = Some(LimitExceeded::Time);
@@ -249,6 +250,16 @@ pub fn check_time() -> Result<(), LimitExceeded> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_computing_uses_time() {
+        let left = Duration::from_millis(200);
+        Budget(Account { spent: limits().work_time - left, ..Account::default() }).enter(|| {
+            std::thread::sleep(left * 2);
+            assert_eq!(check_time(), Ok(()));
+            assert!((0..u32::MAX).any(|_| check_time() == Err(LimitExceeded::Time)));
+        });
+    }
 
     #[test]
     fn budget_without_time_left_fails_checks() {

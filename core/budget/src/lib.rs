@@ -8,6 +8,7 @@
 //! is unaffected.
 
 mod account;
+mod cpu_clock;
 pub mod json;
 mod limits;
 mod overdraft;
