@@ -1,5 +1,6 @@
 //! Look-up of resources by what paths and bodies call them.
 
+use budget::Budget;
 use domain::Services;
 use domain::cluster::jobs::memory_for;
 use model::{ApiKey, Execution, Id, Resource, Versioned};
@@ -7,23 +8,21 @@ use store::{Document, Order, Query, StoreError, StoreExt};
 
 type Found<T> = Result<Option<Versioned<T>>, StoreError>;
 
-/// Number of parsed copies of a document for which the node must have room: one, and what the handler makes of it.
-const COPIES: usize = 2;
 /// Memory up to which a document is parsed without waiting for other work.
 const MAX_UNCHARGED_BYTES: usize = 8 << 20;
 
 /// Parses a document, a large one when the node has room for it. The memory doesn't stay charged, because requests that
 /// read several documents would wait for each other.
 pub async fn parse<T: Resource>(document: Document) -> Result<Versioned<T>, StoreError> {
-    let bytes = memory_for(&document, COPIES);
+    let bytes = memory_for(&document);
     if bytes <= MAX_UNCHARGED_BYTES {
         return document.into_resource();
     }
     let parsing = async {
-        budget::reserve(bytes).await;
+        budget::wait::charge(bytes).await;
         domain::cluster::jobs::parse(&document)
     };
-    budget::unit(parsing).await
+    Budget::unit(parsing).await
 }
 
 /// Finds a resource by id; a text that is no id names none.

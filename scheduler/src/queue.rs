@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use budget::Budget;
 use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs;
 use domain::{DomainError, Services};
@@ -59,7 +60,7 @@ pub(crate) async fn serve<F>(
                     if delivery.is_redelivered {
                         services.crash_guard.note_loss(services.now());
                     }
-                    let work = budget::unit(handle(delivery.job.clone()));
+                    let work = Budget::unit(handle(delivery.job.clone()));
                     tasks.spawn(async move {
                         match work.await {
                             Ok(()) => delivery.ack(),

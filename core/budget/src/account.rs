@@ -48,6 +48,46 @@ fn with_current<T>(change: impl FnOnce(&mut Account, Reading) -> T) -> Option<T>
 pub struct Budget(Account);
 
 impl Budget {
+    /// Runs a future as a unit of work.
+    pub fn unit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+        let (mut budget, mut work) = (Self::default(), Box::pin(work));
+        poll_fn(move |context| budget.enter(|| work.as_mut().poll(context)))
+    }
+
+    /// Runs `work` on the current budget, or as a unit of work if there is none.
+    pub fn within<T>(work: impl FnOnce() -> T) -> T {
+        if CURRENT.get().is_some() { work() } else { Self::default().enter(work) }
+    }
+
+    /// Like [`Self::within`], but refunds what `work` charged: it has freed that memory when it returns.
+    pub fn transient<T>(work: impl FnOnce() -> T) -> T {
+        Self::within(|| {
+            let before = Self::mark();
+            let outcome = work();
+            before.refund();
+            outcome
+        })
+    }
+
+    /// Like [`Self::within`], but also returns the latest limit that `work` reached, even if it handled the error.
+    pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Option<LimitExceeded>) {
+        Self::within(|| {
+            with_current(|account, _| account.exceeded = None);
+            let outcome = work();
+            (outcome, with_current(|account, _| account.exceeded).flatten())
+        })
+    }
+
+    /// Notes the memory that the current budget holds.
+    pub fn mark() -> Mark {
+        Mark(CURRENT.get().map_or(0, |(account, _)| account.used))
+    }
+
+    /// Returns the number of bytes that the current budget has left.
+    pub fn remaining() -> usize {
+        limits().work_memory.saturating_sub(Self::mark().0)
+    }
+
     /// Returns a budget that may exceed the node's memory, if its work has `waited` long enough and gets a turn.
     pub fn with_overdraft(waited: Duration) -> Option<Self> {
         let overdraft = (waited >= OVERDRAFT_DELAY).then(Overdraft::try_acquire)??;
@@ -98,48 +138,14 @@ impl Drop for Entered<'_> {
     }
 }
 
-/// Runs a future as a unit of work.
-pub fn unit<F: Future>(work: F) -> impl Future<Output = F::Output> {
-    let (mut budget, mut work) = (Budget::default(), Box::pin(work));
-    poll_fn(move |context| budget.enter(|| work.as_mut().poll(context)))
-}
-
-/// Runs `work` on the current budget, or as a unit of work if there is none.
-pub fn within<T>(work: impl FnOnce() -> T) -> T {
-    if CURRENT.get().is_some() { work() } else { Budget::default().enter(work) }
-}
-
-/// Like [`within`], but refunds what `work` charged: it has freed that memory when it returns.
-pub fn transient<T>(work: impl FnOnce() -> T) -> T {
-    within(|| {
-        let before = mark();
-        let outcome = work();
-        before.refund();
-        outcome
-    })
-}
-
-/// Like [`within`], but also returns the latest limit that `work` reached, even if it handled the error.
-pub fn observe<T>(work: impl FnOnce() -> T) -> (T, Option<LimitExceeded>) {
-    within(|| {
-        with_current(|account, _| account.exceeded = None);
-        let outcome = work();
-        (outcome, with_current(|account, _| account.exceeded).flatten())
-    })
-}
-
 /// The memory that a budget held at some moment.
 #[derive(Debug, Clone, Copy)]
 pub struct Mark(usize);
 
-pub fn mark() -> Mark {
-    Mark(CURRENT.get().map_or(0, |(account, _)| account.used))
-}
-
 impl Mark {
     /// Returns the number of bytes that were charged since the mark.
     pub fn charged(self) -> usize {
-        mark().0.saturating_sub(self.0)
+        Budget::mark().0.saturating_sub(self.0)
     }
 
     /// Refunds what was charged since the mark.
@@ -155,11 +161,6 @@ impl Mark {
 
 const fn in_steps(bytes: usize) -> usize {
     bytes - bytes % DRAW_STEP_BYTES
-}
-
-/// Returns the number of bytes that the current budget has left.
-pub fn remaining() -> usize {
-    limits().work_memory.saturating_sub(mark().0)
 }
 
 /// Charges memory that is about to be allocated. After an error nothing is charged, and the caller must not allocate.
@@ -182,7 +183,7 @@ pub(crate) fn set_aside(bytes: usize) -> Result<(), LimitExceeded> {
 
 /// Takes the node's memory for stored data that the current work is about to parse. The data was accepted before, so it
 /// leaves the work's own limit whole, and all of it together counts at most half of that limit.
-pub fn occupy(bytes: usize) -> Result<(), LimitExceeded> {
+pub fn charge_stored(bytes: usize) -> Result<(), LimitExceeded> {
     let outcome = with_current(|account, _| {
         account.keep(GUARANTEED_BYTES, account.set_aside.saturating_add(bytes).min(limits().work_memory / 2))
     });

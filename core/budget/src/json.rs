@@ -12,6 +12,10 @@ pub const OBJECT_BYTES: usize = 256;
 /// Further bytes of a field, without the text of its name.
 pub const FIELD_BYTES: usize = 48;
 
+/// Number of parsed copies that work on a document holds at a time: the document, what the work makes of it, and the form
+/// in which that is passed on.
+pub const WORKING_COPIES: usize = 3;
+
 /// Returns the number of bytes that a value takes in memory.
 pub fn footprint(value: &Value) -> usize {
     match value {

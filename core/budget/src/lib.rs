@@ -1,21 +1,23 @@
 //! Limits on the memory and time of each unit of work, and of all work on a node.
 //!
 //! A unit of work is a request, an event, a workflow step or a pack. It runs inside a [`Budget`], which the code below
-//! it finds through its thread. Code that parses, renders, converts or copies users' data calls [`charge`] before it
-//! allocates, inside [`transient`] if the memory is freed soon after. [`json`] estimates what values cost.
+//! it finds through its thread. All budgets draw on the node's memory.
 //!
-//! All budgets draw on the node's memory. While that is used up, large work waits ([`hold`], [`compute`]), and small work
-//! is unaffected.
+//! | to | use |
+//! |---|---|
+//! | begin a unit of work, or refund what a part of it has freed | [`Budget`] |
+//! | account for memory or time, and fail at once if there is none | [`charge`], [`charge_stored`], [`check_time`] |
+//! | wait while other work uses the node's memory | [`wait`] |
+//! | estimate what a value costs | [`json`] |
 
 mod account;
 mod cpu_clock;
 pub mod json;
 mod limits;
 mod overdraft;
-mod waiting;
+pub mod wait;
 mod workers;
 
-pub use account::{Budget, Mark, charge, check_time, mark, observe, occupy, remaining, transient, unit, within};
-pub use limits::{LimitExceeded, Limits, configure, limits, node_usage};
-pub use waiting::{compute, compute_blocking, hold, load, load_with_headroom, reserve};
+pub use account::{Budget, Mark, charge, charge_stored, check_time};
+pub use limits::{LimitExceeded, Limits, limits, node_usage};
 pub use workers::uninterruptible;

@@ -12,7 +12,7 @@ static DRAWN: AtomicUsize = AtomicUsize::new(0);
 pub struct Limits {
     /// Maximum number of bytes that one unit of work holds.
     pub work_memory: usize,
-    /// Maximum time that one unit of work computes. Waiting doesn't count.
+    /// Maximum CPU time of one unit of work.
     pub work_time: Duration,
     /// Maximum number of bytes that all units of work hold together.
     pub node_memory: usize,
@@ -22,15 +22,15 @@ impl Limits {
     pub const DEFAULT: Self =
         Self { work_memory: 256 << 20, work_time: Duration::from_secs(30), node_memory: 512 << 20 };
 
+    /// Makes these the limits of this process. Only the first call has an effect.
+    pub fn install(self) {
+        LIMITS.get_or_init(|| self);
+    }
+
     /// Returns the maximum number of bytes of one parsed input. The rest of a budget is left for work on it.
     pub const fn document_memory(&self) -> usize {
         self.work_memory / 4
     }
-}
-
-/// Sets the limits of this process. Only the first call has an effect.
-pub fn configure(limits: Limits) {
-    LIMITS.get_or_init(|| limits);
 }
 
 pub fn limits() -> &'static Limits {

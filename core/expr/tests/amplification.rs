@@ -7,7 +7,7 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use budget::Limits;
+use budget::{Budget, Limits};
 use expr::EmptyKeySource;
 use expr::workflow::{NoTasks, Scope, evaluate};
 use model::Object;
@@ -51,10 +51,10 @@ unsafe impl GlobalAlloc for Counting {
 static ALLOCATOR: Counting = Counting;
 
 fn run(value: &Value) -> Result<Value, String> {
-    budget::configure(Limits { work_memory: WORK_MEMORY, ..Limits::DEFAULT });
+    Limits { work_memory: WORK_MEMORY, ..Limits::DEFAULT }.install();
     let ctx = Object::from_iter([("rows".to_owned(), json!(vec![json!({"a": "x".repeat(100)}); 1_000]))]);
     let scope = Scope { ctx: &ctx, task: None, item: None, tasks: &NoTasks, keys: &EmptyKeySource };
-    budget::within(|| evaluate(value, &scope)).map_err(|error| error.message)
+    Budget::within(|| evaluate(value, &scope)).map_err(|error| error.message)
 }
 
 /// Fails with all the expressions that take too much memory.

@@ -1,7 +1,7 @@
 //! Python literals in texts, such as the output of programs.
 
-use budget::LimitExceeded;
 use budget::json::{FIELD_BYTES, OBJECT_BYTES, ParseError, VALUE_BYTES};
+use budget::{Budget, LimitExceeded};
 use serde_json::{Map, Number, Value};
 
 use crate::json::key_text;
@@ -42,7 +42,7 @@ pub fn parse_printed(text: &str) -> Result<Value, LiteralError> {
 }
 
 fn parse_json_or_words(text: &str, has_json_words: bool) -> Result<Value, LiteralError> {
-    let before = budget::mark();
+    let before = Budget::mark();
     match budget::json::parse(text) {
         Ok(value) => Ok(value),
         Err(ParseError::Limit(limit)) => Err(limit.into()),

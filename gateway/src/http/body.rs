@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Body;
-use budget::LimitExceeded;
-use budget::json::{Shape, VALUE_BYTES, measure_up_to};
+use budget::json::{Shape, VALUE_BYTES, WORKING_COPIES, measure_up_to};
+use budget::{Budget, LimitExceeded};
 use bytes::{Bytes, BytesMut};
 use encoding_rs::Encoding;
 use http::header::CONTENT_TYPE;
@@ -25,8 +25,6 @@ const DRAIN_FACTOR: usize = 16;
 
 /// Size in bytes up to which a body needs so little memory that it isn't measured before it is parsed.
 const SMALL_BODY_BYTES: usize = 1024;
-/// Number of parsed copies of a body that handlers have at once.
-const COPIES: usize = 2;
 
 /// Reads a body, and charges it and its parsed form to the budget. 413 if it has more bytes than `limit`, which the error
 /// text explains with `setting`, 408 if it doesn't arrive within `timeout`, 503 if the node has no memory for it now.
@@ -50,7 +48,7 @@ pub async fn discard(mut body: Body, limit: usize) {
 }
 
 async fn collect(mut body: Body, limit: usize, setting: &str) -> Result<Bytes> {
-    let (mut all, before) = (BytesMut::new(), budget::mark());
+    let (mut all, before) = (BytesMut::new(), Budget::mark());
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|_| ApiError::bad_request("The request body could not be read."))?;
         let Ok(data) = frame.into_data() else { continue };
@@ -59,7 +57,7 @@ async fn collect(mut body: Body, limit: usize, setting: &str) -> Result<Bytes> {
             let fault = format!("The request body of at least {size} bytes is over the limit of {limit} ({setting}).");
             Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, fault))
         } else {
-            budget::hold(data.len()).await.map_err(over)
+            budget::wait::try_charge(data.len()).await.map_err(over)
         };
         if let Err(error) = accepted {
             drop(all);
@@ -72,11 +70,11 @@ async fn collect(mut body: Body, limit: usize, setting: &str) -> Result<Bytes> {
     // The parser rejects a body whose value is too large, and a text has no value.
     let parsed = (all.len() > SMALL_BODY_BYTES).then(|| measure(&all).bytes);
     let parsed = parsed.filter(|bytes| *bytes <= budget::limits().document_memory()).unwrap_or(0);
-    // There must be room for one more: the allocator keeps freed copies for a while, and the scheduler reads its own.
-    let unparsed = budget::mark();
-    budget::hold((COPIES + 1) * parsed).await.map_err(over)?;
+    // There must be room for all copies, although the last is the scheduler's and isn't charged to the request.
+    let unparsed = Budget::mark();
+    budget::wait::try_charge(WORKING_COPIES * parsed).await.map_err(over)?;
     unparsed.refund();
-    budget::hold(COPIES * parsed).await.map_err(over)?;
+    budget::wait::try_charge((WORKING_COPIES - 1) * parsed).await.map_err(over)?;
     Ok(all.freeze())
 }
 

@@ -7,6 +7,7 @@ use std::any::type_name;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
+use budget::Budget;
 use futures::future::{BoxFuture, try_join_all};
 use http::header::{CONTENT_ENCODING, VARY};
 use model::{Resource, Versioned};
@@ -26,8 +27,6 @@ const MAX_CACHED_ROWS: u64 = 10_000;
 const MAX_GROUP_BYTES: usize = 128 << 10;
 /// Size in bytes from which rendered text is handed on before the rest of its page is rendered.
 const PART_BYTES: usize = 2 << 20;
-/// Number of parsed copies of a document that showing it takes.
-const COPIES: usize = 3;
 
 type Show<T, A> = dyn Fn(Arc<RequestContext>, Vec<Versioned<T>>) -> BoxFuture<'static, Result<Vec<A>>> + Send + Sync;
 
@@ -121,7 +120,7 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
         }
         let full = self.text.len() + PART_BYTES;
         while !self.page.is_empty() && self.text.len() < full {
-            let rows = budget::unit(self.render(first_group(&self.page))).await?;
+            let rows = Budget::unit(self.render(first_group(&self.page))).await?;
             if rows.is_empty() {
                 return Err(ApiError::internal("a list's view returned no entry"));
             }
@@ -145,7 +144,10 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
         if let [large] = documents
             && large.body.len() > MAX_GROUP_BYTES
         {
-            budget::reserve(budget::json::measure(large.body.as_bytes()).bytes.saturating_mul(COPIES)).await;
+            budget::wait::charge(
+                budget::json::measure(large.body.as_bytes()).bytes.saturating_mul(budget::json::WORKING_COPIES),
+            )
+            .await;
         }
         loop {
             match self.render_together(documents).await {

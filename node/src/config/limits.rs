@@ -31,7 +31,7 @@ impl Limits {
     /// Makes these the limits of the process.
     pub fn apply(&self) {
         let Self { work_memory, work_time, node_memory } = *self;
-        budget::configure(budget::Limits { work_memory, work_time: work_time.0, node_memory });
+        budget::Limits { work_memory, work_time: work_time.0, node_memory }.install();
     }
 }
 

@@ -96,7 +96,7 @@ impl Target {
         }
         let root = dir.to_owned();
         let read = move || {
-            budget::compute_blocking(|| auth::rbac::definitions::read(&root)).inspect(|definitions| {
+            budget::wait::compute_blocking(|| auth::rbac::definitions::read(&root)).inspect(|definitions| {
                 for warning in crate::rbac_warnings::find(&root, definitions) {
                     tracing::warn!("{warning}");
                 }

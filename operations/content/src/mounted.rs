@@ -35,7 +35,7 @@ async fn read(pack: &str, file: &Path) -> Result<Object> {
         return Err(DomainError::Invalid(format!("\"{pack}\" is not a valid pack name")));
     }
     let file = file.to_owned();
-    blocking(move || Ok(budget::compute_blocking(|| read_object(&file)))).await?.map_err(DomainError::invalid)
+    blocking(move || Ok(budget::wait::compute_blocking(|| read_object(&file)))).await?.map_err(DomainError::invalid)
 }
 
 pub async fn is_installed(services: &Services, pack: &str) -> Result<bool> {

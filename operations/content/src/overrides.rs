@@ -51,7 +51,7 @@ impl Overrides {
             let mut edits = Vec::new();
             let mut current = |name: &str, stored: Option<OverrideValues>| -> Result<OverrideValues> {
                 let file = OverrideFile::new(&base_path, name);
-                let edit = budget::compute_blocking(|| file.read_edit(stored.is_some()))?;
+                let edit = budget::wait::compute_blocking(|| file.read_edit(stored.is_some()))?;
                 edits.extend(edit.clone());
                 Ok(edit.map(|edit| edit.values).or(stored).unwrap_or_default())
             };

@@ -84,7 +84,7 @@ pub async fn read(
     only: Option<BTreeSet<String>>,
 ) -> Result<PackFiles> {
     let work = move || read_blocking(dir.clone(), &base_path, &pack_dirs, only.as_ref());
-    Ok(blocking(move || Ok(budget::compute_blocking(work))).await?)
+    Ok(blocking(move || Ok(budget::wait::compute_blocking(work))).await?)
 }
 
 fn read_blocking(dir: PackDir, base_path: &Path, pack_dirs: &[PathBuf], only: Option<&BTreeSet<String>>) -> PackFiles {

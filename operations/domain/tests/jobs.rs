@@ -1,5 +1,6 @@
 //! Reading the document of a job charges the memory that work on it takes.
 
+use budget::Budget;
 use domain::cluster::jobs;
 use domain::executions::request;
 use model::Execution;
@@ -15,8 +16,8 @@ async fn large_execution_is_charged_with_its_copies() {
     let bytes = budget::json::footprint(&data);
     let execution = request(&bench.services, Bench::asking("p.take", json!({"data": data}))).await.unwrap();
     assert!(jobs::hint(execution.clone()).is_none());
-    let charged = budget::unit(async {
-        let before = budget::mark();
+    let charged = Budget::unit(async {
+        let before = Budget::mark();
         jobs::load::<Execution>(&bench.services, execution.id, None).await.unwrap().unwrap();
         before.charged()
     });

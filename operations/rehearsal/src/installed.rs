@@ -78,6 +78,6 @@ impl InstalledWorkflow {
 
 /// Runs a unit of work on a thread that may block.
 pub(crate) async fn compute<T: Send + 'static>(work: impl FnMut() -> Result<T, String> + Send + 'static) -> Result<T> {
-    let done = tokio::task::spawn_blocking(move || budget::compute_blocking(work)).await;
+    let done = tokio::task::spawn_blocking(move || budget::wait::compute_blocking(work)).await;
     done.map_err(|error| DomainError::Internal(format!("The test can't run: {error}")))?.map_err(DomainError::Invalid)
 }

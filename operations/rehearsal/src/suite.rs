@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use api::test_files::{RULE_TESTS, WorkflowTest};
 use api::workflow_tests::{TestFailure, TestResult, TestStatus, WorkflowCoverage};
+use budget::Budget;
 use model::{Object, WorkflowLanguage};
 use serde_json::Value;
 
@@ -44,7 +45,7 @@ impl<'a> Suite<'a> {
             self.includes(&fields).then(|| self.check(file, fields)).transpose()
         };
         // A workflow that fails on a limit must not pass for one that fails as expected.
-        let (status, failures) = match budget::transient(|| budget::observe(attempt)) {
+        let (status, failures) = match Budget::transient(|| Budget::observe(attempt)) {
             (_, Some(limit)) => (TestStatus::Error, vec![failure(limit.to_string())]),
             (Err(reason), _) => (TestStatus::Error, vec![failure(reason)]),
             (Ok(None), _) => return None,

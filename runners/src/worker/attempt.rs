@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
-use domain::cluster::jobs::{JobDocument, memory_for};
+use domain::cluster::jobs::memory_for;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
 use domain::secrets::external_secrets::AttemptSecrets;
@@ -67,13 +67,13 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         shared.services.crash_guard.note_loss(shared.services.now());
     }
     let stored = if hint.is_some() { Ok(None) } else { shared.services.store.get(Execution::COLLECTION, *id).await };
-    let bytes = if let Ok(Some(stored)) = &stored { memory_for(stored, Execution::COPIES) } else { 0 };
+    let bytes = if let Ok(Some(stored)) = &stored { memory_for(stored) } else { 0 };
     let Some(_memory) = shared.memory.try_acquire(*id, route, bytes) else {
         // Its next job must not be taken for a repeated delivery.
         drop(registration);
         return delivery.ack();
     };
-    budget::reserve(bytes).await;
+    budget::wait::charge(bytes).await;
     let known = stored.and_then(|stored| stored.as_ref().map(domain::cluster::jobs::parse).transpose());
     let known = known.map(|known| known.map(Arc::new).or_else(|| hint.clone()));
     if matches!(&known, Ok(Some(known)) if !shared.services.settings.pools.contains(&known.pool)) {

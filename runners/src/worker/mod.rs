@@ -11,6 +11,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
+use budget::Budget;
 use bus::{BusError, Consumer, Event, Queue, SubscriptionItem, Topic};
 use domain::Services;
 use domain::access::action_token::ActionTokens;
@@ -169,7 +170,7 @@ impl Worker {
             let attempt = async move {
                 let work = domain::cluster::jobs::beside_other_tasks(Box::pin(attempt::serve(&shared, delivery, slot)));
                 // Its claim, if there is one, is released by `release_stale_claims`.
-                if AssertUnwindSafe(budget::unit(work)).catch_unwind().await.is_err() {
+                if AssertUnwindSafe(Budget::unit(work)).catch_unwind().await.is_err() {
                     tracing::error!("the execution's task panicked");
                 }
             };

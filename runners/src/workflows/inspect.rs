@@ -73,7 +73,7 @@ pub async fn examine_for(
         Some(known) => known,
         None => {
             let work = move || {
-                INSPECTED.get_or_compile(&text, || budget::compute_blocking(|| InspectedDefinition::read(&text)))
+                INSPECTED.get_or_compile(&text, || budget::wait::compute_blocking(|| InspectedDefinition::read(&text)))
             };
             let done = tokio::task::spawn_blocking(work).await;
             done.map_err(|error| DomainError::Internal(format!("The definition can't be inspected: {error}")))?
@@ -137,7 +137,7 @@ pub async fn examine_mistral_for(
         let inline = mistral::inline_warnings(&document);
         Ok((Workbook::read(&document), document, faults, duplicate, inline))
     };
-    let done = tokio::task::spawn_blocking(move || budget::compute_blocking(work)).await;
+    let done = tokio::task::spawn_blocking(move || budget::wait::compute_blocking(work)).await;
     let read = done.map_err(|error| DomainError::Internal(format!("The definition can't be inspected: {error}")))?;
     let (workbook, document, further, duplicate, inline) = match read {
         Ok(read) => read,

@@ -21,6 +21,7 @@ use std::sync::Arc;
 
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
+use budget::Budget;
 use domain::executions::untrusted::has_untrusted_result;
 use domain::executions::workflows::PastValues;
 use domain::{DomainError, Services};
@@ -184,7 +185,7 @@ impl domain::executions::workflows::WorkflowService for Workflows {
             });
             Some(answers.collect())
         };
-        let done = tokio::task::spawn_blocking(move || budget::within(work)).await;
+        let done = tokio::task::spawn_blocking(move || Budget::within(work)).await;
         done.map_err(|error| DomainError::Internal(format!("The expressions can't be evaluated: {error}")))
     }
 
@@ -222,7 +223,7 @@ impl domain::executions::workflows::WorkflowService for Workflows {
 
     async fn reconcile(&self, execution: Id) -> Result<(), DomainError> {
         for _ in 0..MAX_RECONCILED_STEPS {
-            if !budget::unit(self.reconcile_step(execution)).await? {
+            if !Budget::unit(self.reconcile_step(execution)).await? {
                 break;
             }
         }

@@ -86,7 +86,7 @@ impl Parents {
     }
 
     async fn acquire_memory(&self, document: &Document) -> Result<Option<OwnedSemaphorePermit>, StoreError> {
-        let mib = jobs::memory_for(document, Execution::COPIES) >> 20;
+        let mib = jobs::memory_for(document) >> 20;
         if mib <= MAX_SMALL_MIB {
             return Ok(None);
         }

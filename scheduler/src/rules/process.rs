@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use budget::Budget;
 use domain::executions::{AdmittedExecution, submit};
 use domain::rules::flow_control::brakes::rate_of;
 use domain::rules::flow_control::lineage::Lineage;
@@ -57,7 +58,7 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
         }
     };
     metrics::counter!("squall_trigger_instances_matched_total").increment(1);
-    let (mut executions, before) = (Vec::new(), budget::mark());
+    let (mut executions, before) = (Vec::new(), Budget::mark());
     // Each execution has a copy of the payload.
     let payload_bytes = if matched.len() > 1 { budget::json::footprint(&instance.payload) } else { 0 };
     let lineage = if matched.is_empty() { Lineage::default() } else { Lineage::read(services, instance).await? };

@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 use std::sync::Arc;
 
-use budget::LimitExceeded;
+use budget::{Budget, LimitExceeded};
 use domain::DomainError;
 use domain::rules::matching::with_payload;
 use expr::FetchedKeys;
@@ -84,7 +84,7 @@ async fn decide_all(
     }
     let _permit = engine.blocking_matches.acquire().await;
     let (rules, instance) = (rules.clone(), instance.clone());
-    let deciding = tokio::task::spawn_blocking(move || budget::within(|| decide(&rules, &instance, backstops, now)));
+    let deciding = tokio::task::spawn_blocking(move || Budget::within(|| decide(&rules, &instance, backstops, now)));
     deciding.await.map_err(|error| DomainError::Internal(format!("matching rules: {error}")))
 }
 
@@ -101,7 +101,7 @@ fn decide(rules: &TriggerRules, instance: &TriggerInstance, backstops: bool, now
         if !rule.rule.flow.is_empty() {
             return Some((index, None));
         }
-        let (decided, exceeded) = budget::observe(|| rule.criteria.matches(&input));
+        let (decided, exceeded) = Budget::observe(|| rule.criteria.matches(&input));
         if decided.as_ref().is_ok_and(|verdict| !verdict.matched && verdict.failures.is_empty()) {
             return None;
         }

@@ -18,7 +18,7 @@ pub struct Target {
 impl Target {
     /// Runs the target as a unit of work. Bytes that aren't UTF-8 are replaced.
     pub fn run(&self, input: &[u8]) {
-        budget::within(|| (self.run)(&String::from_utf8_lossy(input)));
+        budget::Budget::within(|| (self.run)(&String::from_utf8_lossy(input)));
     }
 }
 

@@ -16,6 +16,7 @@ mod text_pattern;
 
 use std::borrow::Cow;
 
+use budget::Budget;
 use model::Object;
 use serde_json::Value;
 
@@ -201,7 +202,7 @@ impl Criterion {
         match self.pattern {
             Pattern::Plain(_) => self.compare(input, failures),
             // The rendered pattern isn't kept.
-            Pattern::Template { .. } => budget::transient(|| self.compare(input, failures)),
+            Pattern::Template { .. } => Budget::transient(|| self.compare(input, failures)),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
+use budget::Budget;
 use model::{FlowControl, Object};
 use serde_json::Value;
 
@@ -158,7 +159,7 @@ impl Selector {
     /// Returns the elements that match the criteria or `cancel_when`, and those with errors. `rule` is for messages.
     pub fn select(&self, rule: &str, criteria: &CompiledCriteria, input: &MatchInput<'_>) -> Vec<Element> {
         let element = |item: Option<usize>, input: &MatchInput<'_>| {
-            let selection = budget::transient(|| self.select_one(rule, criteria, input)).transpose()?;
+            let selection = Budget::transient(|| self.select_one(rule, criteria, input)).transpose()?;
             Some(Element { item, selection: selection.map_err(|error| error.chars().take(MAX_ERROR_CHARS).collect()) })
         };
         match self.for_each.as_ref().map(|list| list.items(&input.root[input.name])) {

@@ -1,5 +1,6 @@
 //! Filters for JSON, YAML and JSONPath.
 
+use budget::Budget;
 use minijinja::{Environment, Error, Value};
 use pycompat::json::Style;
 use pycompat::yaml;
@@ -36,7 +37,7 @@ fn with_options(mut style: Style, [indent, sort, separators]: [Option<Value>; 3]
 
 /// Writes a value as JSON. The engine charges the text when the filter returns it.
 fn write_json(style: &Style, value: &Value) -> Result<String, Error> {
-    budget::transient(|| {
+    Budget::transient(|| {
         let value = from_jinja(value)?;
         charge(style.layout_bytes(&value))?;
         Ok(style.write(&value))
@@ -77,7 +78,7 @@ pub(super) fn to_yaml_string(value: &Value, args: Args) -> Result<String, Error>
     let indent = not_none(indent).and_then(|indent| indent.as_usize()).unwrap_or(2);
     let allow_unicode = unicode.is_none_or(|allow| allow.is_true());
     let style = yaml::Style { indent, allow_unicode, sort_keys: true, ..yaml::Style::default() };
-    budget::transient(|| {
+    Budget::transient(|| {
         let value = from_jinja(value)?;
         charge(style.layout_bytes(&value))?;
         Ok(style.write(&value))
@@ -97,7 +98,7 @@ pub(super) fn jsonpath_query(value: &Value, args: Args) -> Result<Value, Error> 
 
 fn matches(value: &Value, query: &str, frozen: bool) -> Result<Value, Error> {
     let path = JsonPath::parse(query).map_err(failed)?;
-    let root = budget::transient(|| from_jinja(value))?;
+    let root = Budget::transient(|| from_jinja(value))?;
     let found = if frozen { path.find_frozen(&root) } else { path.find(&root) };
     if found.is_empty() {
         return Ok(Value::from(()));

@@ -1,5 +1,6 @@
 //! Jinja2's filters for lists and mappings: MiniJinja's, with Python's arguments.
 
+use budget::Budget;
 use minijinja::value::{Kwargs, Value, ValueKind};
 use minijinja::{Environment, Error, State, filters, tests};
 
@@ -51,7 +52,7 @@ pub(super) fn register(env: &mut Environment<'_>) {
 /// Returns a list whose items are about to be compared. MiniJinja counts a comparison as one step whatever its operands,
 /// so their size has to be limited.
 fn comparable(list: Value) -> Result<Value, Error> {
-    budget::transient(|| charge_expansion(&list)).map(|()| list)
+    Budget::transient(|| charge_expansion(&list)).map(|()| list)
 }
 
 /// MiniJinja adds lists and texts by copying the sum so far, and consumes no fuel for that.

@@ -1,5 +1,6 @@
 //! Methods of Python's strings and lists that MiniJinja's `pycompat` module lacks.
 
+use budget::Budget;
 use minijinja::value::{Tuple, ValueKind};
 use minijinja::{Error, ErrorKind, State, Value};
 use pycompat::strings;
@@ -82,7 +83,7 @@ fn string_method(text: &str, method: &str, args: &[Value]) -> Result<Option<Valu
             check_keys(text)?;
             // Any field may repeat the longest argument.
             let longest = args.iter().try_fold(0, |longest, arg| check_printable(arg).map(|size| size.max(longest)))?;
-            budget::transient(|| charge(longest.saturating_mul(text.matches('{').count())))?;
+            Budget::transient(|| charge(longest.saturating_mul(text.matches('{').count())))?;
             return Ok(None);
         }
         "replace" => {
@@ -249,7 +250,7 @@ pub(super) fn is_method(value: &Value, name: &str) -> bool {
 
 /// Fails unless the budget has room to split a text into this number of parts.
 pub(super) fn check_parts(count: usize) -> Result<(), Error> {
-    budget::transient(|| charge(count.saturating_mul(PART_BYTES)))
+    Budget::transient(|| charge(count.saturating_mul(PART_BYTES)))
 }
 
 /// Like [`check_parts`], for the lines of a text.

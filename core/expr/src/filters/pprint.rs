@@ -1,5 +1,6 @@
 //! The filter `pprint`, like Python's `pprint.pformat`: mappings are sorted, and lines broken at 80 characters.
 
+use budget::Budget;
 use minijinja::value::ValueKind;
 use minijinja::{Error, Value};
 use pycompat::{str_repr, strings, write_str_repr};
@@ -12,7 +13,7 @@ const WIDTH: usize = 80;
 
 pub(super) fn pprint(value: &Value) -> Result<String, Error> {
     // Rejects undefined values, and those that are too large or nested too deeply.
-    budget::transient(|| from_jinja(value))?;
+    Budget::transient(|| from_jinja(value))?;
     let mut out = String::new();
     Part::new(value)?.write(&mut out, 0, 0)?;
     Ok(out)

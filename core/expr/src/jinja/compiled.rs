@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use budget::Budget;
 use minijinja::machinery::parse;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{Environment, Expression, Value as Jinja};
@@ -110,9 +111,9 @@ impl Compiled {
         budget::check_time()?;
         let evaluate = || {
             let (value, has_read_placeholder) =
-                placeholders::watch(|| budget::transient(|| self.evaluate_until_settled(variable, answer)));
+                placeholders::watch(|| Budget::transient(|| self.evaluate_until_settled(variable, answer)));
             if has_read_placeholder {
-                budget::transient(|| self.check_placeholders(variable, answer))?;
+                Budget::transient(|| self.check_placeholders(variable, answer))?;
             }
             value
         };
@@ -149,7 +150,7 @@ impl Compiled {
         let variables = || Jinja::from_pairs(self.names.iter().filter_map(known));
         let mut root = variables();
         begin_rendering();
-        let before = budget::mark();
+        let before = Budget::mark();
         for repetition in 0..=MAX_REPETITIONS {
             before.refund();
             if repetition > 0 && self.changes {

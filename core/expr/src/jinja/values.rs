@@ -3,6 +3,7 @@
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
 
+use budget::Budget;
 use budget::json::{FIELD_BYTES, OBJECT_BYTES, VALUE_BYTES, footprint};
 use minijinja::value::{Enumerator, Object, ObjectRepr, Serde, ValueKind};
 use minijinja::{Error, Value as Jinja};
@@ -69,7 +70,7 @@ pub(crate) fn from_jinja(value: &Jinja) -> Result<Value, Error> {
 /// long text or another list many times.
 pub(crate) fn charge_expansion(value: &Jinja) -> Result<(), Error> {
     let mut bytes = 0;
-    measure(value, 0, budget::remaining(), &mut bytes)?;
+    measure(value, 0, Budget::remaining(), &mut bytes)?;
     charge(bytes)
 }
 

@@ -30,6 +30,7 @@ mod value;
 use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
 
+use budget::Budget;
 use pycompat::TextCache;
 use serde_json::Value;
 
@@ -65,7 +66,7 @@ pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<E
         budget::charge(budget::json::footprint(data))?;
         return Ok(Evaluated { value: data.clone(), text: String::new(), is_list: data.is_array() });
     }
-    let value = budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &environment)?, &evaluator))?;
+    let value = Budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &environment)?, &evaluator))?;
     let is_list = matches!(&value, value::YaqlValue::Sequence(sequence) if !sequence.kind.is_set());
     let json = value.to_json()?;
     let text = if as_text { python_str::to_exported_str(&value) } else { String::new() };

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-use budget::LimitExceeded;
 use budget::json::{OBJECT_BYTES, VALUE_BYTES, footprint};
+use budget::{Budget, LimitExceeded};
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, StrInput, Tag};
 use serde_json::{Map, Value};
 
@@ -57,7 +57,7 @@ fn compose(text: &str) -> Result<(Value, Option<YamlError>), YamlError> {
     let (parser, length) = (Parser::new_from_str(text), text.chars().count());
     let mut composer = Composer { text, length, parser, anchors: HashMap::new(), bytes: 0, duplicate: None };
     let over = |limit: LimitExceeded| error(&Marker::default(), limit.to_string());
-    let value = budget::transient(|| {
+    let value = Budget::transient(|| {
         budget::charge(lookahead_bytes(text)).map_err(over)?;
         composer.document()
     })?;

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use budget::Budget;
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle};
 
 use super::compose::{error, with_repairs};
@@ -49,7 +50,7 @@ impl<'t> Outline<'t> {
     pub fn new(text: &'t str) -> Self {
         let lines = lines(text.strip_prefix('\u{feff}').unwrap_or(text));
         // Loading enforces the limits on memory.
-        let is_valid = budget::transient(|| super::load(text).is_ok());
+        let is_valid = Budget::transient(|| super::load(text).is_ok());
         let root = is_valid.then(|| with_repairs(text, |repaired| read(repaired, &lines)).ok()?).flatten();
         Self { lines, root }
     }

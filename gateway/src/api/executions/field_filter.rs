@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use budget::Budget;
 use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Id, Versioned};
 use serde_json::Value;
@@ -77,7 +78,7 @@ impl FieldFilter {
         let end = list.page.limit.map_or(u64::MAX, |limit| skipped.saturating_add(limit));
         let mut pages = DocumentPages::find::<Execution>(ctx, &find).await?;
         let (mut read, mut total, mut page): (u64, u64, Vec<Id>) = (0, 0, Vec::new());
-        while let Some(execution) = budget::unit(pages.next_row::<Execution>()).await? {
+        while let Some(execution) = Budget::unit(pages.next_row::<Execution>()).await? {
             if total < end && begun.elapsed() > MAX_SEARCH_TIME {
                 return Err(too_many(read));
             }
@@ -85,7 +86,7 @@ impl FieldFilter {
                 break;
             }
             read += 1;
-            match budget::unit(self.matches(ctx, &execution)).await {
+            match Budget::unit(self.matches(ctx, &execution)).await {
                 Ok(true) => {
                     page.extend((skipped..end).contains(&total).then_some(execution.id));
                     total += 1;

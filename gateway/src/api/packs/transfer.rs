@@ -59,7 +59,7 @@ impl Handler for ExportPack {
         };
         // The files in Base64, and the response with them.
         let size: usize = exported(&Tree::parse(&bundle)?).map(|(_, content, _)| content.len()).sum();
-        budget::hold(3 * size).await.map_err(body::over)?;
+        budget::wait::try_charge(3 * size).await.map_err(body::over)?;
         let files = tokio::task::spawn_blocking(move || to_files(&bundle)).await.map_err(ApiError::internal)??;
         Response::json(&ExportedPack { pack, files, drift })
     }

@@ -9,8 +9,6 @@ use store::{Condition, Document, Query, StoreError};
 
 /// Maximum size in bytes of the documents that are shown together, unless they belong to a single enforcement.
 const MAX_BYTES: usize = 256 << 10;
-/// Number of parsed copies of a document that showing it takes.
-const COPIES: usize = 3;
 
 type Rows = Vec<Versioned<RuleEnforcement>>;
 
@@ -34,8 +32,8 @@ impl Related {
             bytes > MAX_BYTES
         });
         rows.truncate(excess.unwrap_or(usize::MAX).max(1));
-        let memory = rows.iter().flat_map(|row| related.documents(row)).map(|found| memory_for(found, COPIES)).sum();
-        budget::reserve(memory).await;
+        let memory = rows.iter().flat_map(|row| related.documents(row)).map(memory_for).sum();
+        budget::wait::charge(memory).await;
         Ok(related)
     }
 

@@ -36,7 +36,7 @@ impl Declared {
             let mut declared = HashMap::new();
             for (kind, _) in SWITCHABLE {
                 for path in dir.metadata_files(kind.plural()) {
-                    let Ok(file) = budget::compute_blocking(|| read_object(&path)) else { continue };
+                    let Ok(file) = budget::wait::compute_blocking(|| read_object(&path)) else { continue };
                     let name = file.get(if kind == Kind::Sensor { "class_name" } else { "name" });
                     let enabled = file.get("enabled").and_then(Value::as_bool).unwrap_or(kind != Kind::Rule);
                     declared.extend(name.and_then(Value::as_str).map(|name| ((kind, name.to_owned()), enabled)));

@@ -63,7 +63,7 @@ impl PackFiles {
             return None;
         }
         let loaded =
-            self.text(file).map(|text| budget::compute_blocking(|| pycompat::yaml::load_with_duplicate(&text)));
+            self.text(file).map(|text| budget::wait::compute_blocking(|| pycompat::yaml::load_with_duplicate(&text)));
         let (place, message) = match loaded {
             Ok(Ok((value @ Value::Object(_), duplicate))) => {
                 if let Some(error) = duplicate {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
+use budget::Budget;
 use pycompat::yaml::{Outline, Position};
 
 use super::files::PackFiles;
@@ -98,7 +99,7 @@ impl Findings {
 
     /// Runs checks of a file as a unit of work, and reports if they run out of time.
     pub fn bounded<T>(&mut self, file: &Place, checks: impl FnOnce(&mut Self) -> T) -> T {
-        budget::within(|| {
+        Budget::within(|| {
             let outcome = checks(self);
             if let Err(limit) = budget::check_time() {
                 self.warning(Code::NotChecked, file.clone(), format!("The file was only checked in part: {limit}."));
@@ -130,7 +131,7 @@ impl Findings {
             let file = &of_file[0].place.file;
             // A file that can't be read has a finding that says so.
             let text = files.text(file).unwrap_or_default();
-            let outline = budget::compute_blocking(|| Outline::new(&text));
+            let outline = budget::wait::compute_blocking(|| Outline::new(&text));
             findings.extend(of_file.iter().filter_map(|entry| {
                 let Position { line, column } = entry.locate(&outline)?;
                 let (severity, code, message) = (entry.severity, entry.code, entry.message.clone());

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
 use api::file_schemas::FileKind;
+use budget::Budget;
 use model::WorkflowLanguage;
 
 use super::findings::{Findings, Place};
@@ -42,7 +43,7 @@ pub fn entry_point(file: &Metadata) -> Option<String> {
 /// `paths` are those of all files in the pack. Blocks.
 pub fn check(source: &PackSource, paths: &[String], findings: &mut Findings) {
     for file in &source.metadata {
-        budget::within(|| check_entry_point(file, source, paths, findings));
+        Budget::within(|| check_entry_point(file, source, paths, findings));
     }
     let folders = FOLDERS.map(|(_, folder)| folder);
     for folder in folders {

@@ -30,6 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::file_schemas::FileKind;
+use budget::Budget;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::Timestamp;
@@ -161,9 +162,9 @@ impl Run {
         let pack = &source.files.dir.name;
         // The variables of the pack's pool depend on the action.
         let place = Place::file("pack.yaml").at("pool");
-        budget::within(|| pools::check_template(&source.pool, &place, None, pack, &known, &mut findings));
+        Budget::within(|| pools::check_template(&source.pool, &place, None, pack, &known, &mut findings));
         for file in &source.metadata {
-            budget::within(|| match file.kind {
+            Budget::within(|| match file.kind {
                 FileKind::Action => actions::check(file, &known, &mut findings),
                 FileKind::Rule => rules::check(file, &known, &mut findings),
                 FileKind::Alias => aliases::check(file, &known, &mut findings),

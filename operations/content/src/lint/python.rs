@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use api::file_schemas::FileKind;
+use budget::Budget;
 use futures::future::join_all;
 use regex::Regex;
 use serde::Deserialize;
@@ -77,7 +78,7 @@ pub fn check_names(source: &PackSource, files: &[PythonFile], findings: &mut Fin
     for file in files {
         // The interpreter reports files that can't be read.
         let text = crate::pack_dir::read_text(&file.path).unwrap_or_default();
-        budget::within(|| check_config_keys(&text, &file.place, &source.files.dir.name, declared, findings));
+        Budget::within(|| check_config_keys(&text, &file.place, &source.files.dir.name, declared, findings));
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use api::definitions;
 use api::file_schemas::FileKind;
+use budget::Budget;
 use domain::DomainError;
 use model::schema::{SchemaError, check_parameter_schemas, validate};
 use model::{Object, Timestamp};
@@ -77,7 +78,7 @@ impl PackSource {
 
     fn read_file(&mut self, kind: FileKind, file: &str, findings: &mut Findings) -> Option<Metadata> {
         let (place, mut content) = (Place::file(file), self.files.mapping(file, Severity::Error, findings)?);
-        budget::within(|| fields::correct(file_schemas::cached(kind), &mut content, &place, findings));
+        Budget::within(|| fields::correct(file_schemas::cached(kind), &mut content, &place, findings));
         Some(Metadata { kind, place, content })
     }
 
@@ -119,7 +120,7 @@ impl PackSource {
             return;
         }
         let mut file = self.read_file(kind, &relative, findings);
-        let is_valid = file.as_mut().is_some_and(|file| budget::within(|| self.check(file, runners, findings)));
+        let is_valid = file.as_mut().is_some_and(|file| Budget::within(|| self.check(file, runners, findings)));
         if !is_valid {
             // References to what the file was meant to define aren't mistakes.
             let stem = path.file_stem().unwrap_or_default().to_string_lossy();

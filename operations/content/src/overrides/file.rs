@@ -59,7 +59,7 @@ impl OverrideFile {
         match self.file.hash()? {
             Some(file) if mark.is_none_or(|mark| mark.file != file) => {
                 // The same file may have been put on every node. It follows the store from now on.
-                let is_same = budget::compute_blocking(|| self.parse()).is_ok_and(|own| own == *stored);
+                let is_same = budget::wait::compute_blocking(|| self.parse()).is_ok_and(|own| own == *stored);
                 if is_same { self.file.set_mark(Some(Mark { values, file })) } else { Ok(()) }
             }
             _ if stored.is_empty() => self.file.remove(),

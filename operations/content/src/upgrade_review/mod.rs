@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use api::upgrade_review::UpgradeReview;
+use budget::Budget;
 use domain::datastore::DatastoreCaller;
 use domain::executions::rights;
 use domain::rendering::pack_config;
@@ -45,7 +46,7 @@ pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
             .for_each(|alias| review.alias(alias));
         for pack in services.store.find_all::<Pack>(&Query::all()).await? {
             if is_own(&pack.reference) {
-                let before = budget::mark();
+                let before = Budget::mark();
                 review.pack(&pack.reference).await?;
                 before.refund();
             }

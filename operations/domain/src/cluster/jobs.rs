@@ -4,7 +4,9 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use budget::json::{footprint, measure, object_footprint};
+use budget::Budget;
+use budget::json::{WORKING_COPIES, footprint, measure, object_footprint};
+use budget::wait::Headroom;
 use bus::{Job, Route, Source};
 use model::{Execution, Id, Resource, ResultValue, TriggerInstance, Versioned};
 use store::{Document, StoreError};
@@ -20,8 +22,6 @@ const SLOW_WORK_BYTES: usize = 16 << 20;
 
 /// A document whose size depends on users' data.
 pub trait JobDocument: Resource {
-    /// Number of copies of the data that work on it holds at a time.
-    const COPIES: usize;
     /// Maximum footprint of a document that waits in a queue with its job. Larger ones are read when their turn has come.
     const MAX_HINT_BYTES: usize;
 
@@ -30,8 +30,6 @@ pub trait JobDocument: Resource {
 }
 
 impl JobDocument for TriggerInstance {
-    // Matching and rendering work on copies of their own.
-    const COPIES: usize = 3;
     const MAX_HINT_BYTES: usize = 16 << 10;
 
     fn footprint(&self) -> usize {
@@ -40,8 +38,6 @@ impl JobDocument for TriggerInstance {
 }
 
 impl JobDocument for Execution {
-    // The document, the parameters that the runner gets, and the form in which it passes them on.
-    const COPIES: usize = 3;
     const MAX_HINT_BYTES: usize = 48 << 10;
 
     fn footprint(&self) -> usize {
@@ -86,7 +82,7 @@ pub async fn load<T: JobDocument>(
     if let Some(hint) = hint {
         return Ok(Some(hint.clone()));
     }
-    let found = budget::load(|| services.store.get(T::COLLECTION, id), memory_for_job::<T>).await?;
+    let found = budget::wait::load(|| services.store.get(T::COLLECTION, id), memory_for_job, Headroom::None).await?;
     Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
 }
 
@@ -100,21 +96,21 @@ pub async fn load_for_rules(
         return Ok(hint);
     }
     let read = || services.store.get(TriggerInstance::COLLECTION, id);
-    let found = budget::load_with_headroom(read, memory_for_job::<TriggerInstance>).await?;
+    let found = budget::wait::load(read, memory_for_job, Headroom::Equal).await?;
     Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
 }
 
-fn memory_for_job<T: JobDocument>(found: &Option<Document>) -> usize {
-    found.as_ref().map_or(0, |found| memory_for(found, T::COPIES))
+fn memory_for_job(found: &Option<Document>) -> usize {
+    found.as_ref().map_or(0, memory_for)
 }
 
 /// Returns the memory to charge for parsed copies of a stored document. That is at most half of a budget: the document
 /// was accepted before, and the work on it needs the rest.
-pub fn memory_for(document: &Document, copies: usize) -> usize {
+pub fn memory_for(document: &Document) -> usize {
     if document.body.len() <= SMALL_DOCUMENT_BYTES {
         return 0;
     }
-    measure(document.body.as_bytes()).bytes.saturating_mul(copies).min(budget::limits().work_memory / 2)
+    measure(document.body.as_bytes()).bytes.saturating_mul(WORKING_COPIES).min(budget::limits().work_memory / 2)
 }
 
 /// Parses a document, a large one without holding up other tasks. The caller bounds how many are parsed at once.
@@ -127,7 +123,7 @@ pub fn parse<T: Resource>(document: &Document) -> Result<Versioned<T>, StoreErro
 /// copying and serializing large values would delay the runtime's timers, and with them the node's leases.
 pub fn beside_other_tasks<F: Future>(mut work: Pin<Box<F>>) -> impl Future<Output = F::Output> {
     poll_fn(move |context| {
-        let is_slow = budget::limits().work_memory - budget::remaining() >= SLOW_WORK_BYTES;
+        let is_slow = budget::limits().work_memory - Budget::remaining() >= SLOW_WORK_BYTES;
         let mut poll = || work.as_mut().poll(context);
         if is_slow { budget::uninterruptible(poll) } else { poll() }
     })

@@ -2,6 +2,7 @@
 
 pub mod pack_config;
 
+use budget::Budget;
 use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
 use model::{Object, Scope};
 use parking_lot::Mutex;
@@ -137,10 +138,10 @@ async fn render_in_rounds<R: Send>(
 ) -> Result<(R, SecretTexts)> {
     let mut fetched =
         Fetched { keys: FetchedKeys::default(), crypto: services.crypto.as_ref(), decrypted: Mutex::default() };
-    let before = budget::mark();
+    let before = Budget::mark();
     for _ in 0..MAX_LOOKUP_ROUNDS {
         before.refund();
-        let rendered = budget::compute(|| render(&Context { vars, keys: &fetched })).await;
+        let rendered = budget::wait::compute(|| render(&Context { vars, keys: &fetched })).await;
         let missing = fetched.keys.take_missing();
         if missing.is_empty() {
             return Ok((rendered, fetched.decrypted.into_inner()));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::test_files::{ExpectedInputs, MockExecution, TestDatastore, WorkflowTest};
+use budget::Budget;
 use expr::KeyRequest;
 use model::resource::to_object;
 use model::schema::MASK;
@@ -60,7 +61,7 @@ pub(super) fn replay(
             ..recording.test.clone()
         };
         let keys = TestKeys::new(Some(keys));
-        let rehearsal = budget::transient(|| workflow.rehearse(&installed.pack, &test, &keys));
+        let rehearsal = Budget::transient(|| workflow.rehearse(&installed.pack, &test, &keys));
         let missing = keys.missing();
         if !missing.is_empty() {
             return Ok(ReplayOutcome::MissingKeys(missing));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use api::test_files::RuleTest;
+use budget::Budget;
 use budget::json::object_footprint;
 use domain::rules::flow_control::brakes::Brakes;
 use domain::rules::flow_control::decider::{Decision, Outcome};
@@ -130,7 +131,7 @@ impl Driver<'_> {
 
     /// Records the execution of a firing. Returns `false` if there is none.
     fn request(&mut self, key: &str, firing: &Firing) -> Result<bool> {
-        let (parameters, pool) = match budget::transient(|| self.renderer.render(key, firing)) {
+        let (parameters, pool) = match Budget::transient(|| self.renderer.render(key, firing)) {
             Ok(rendered) => rendered,
             Err(reason) => {
                 self.fail(key, reason);

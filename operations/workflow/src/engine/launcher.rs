@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use budget::Budget;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use model::{GuardOutcome, Id, Timestamp};
 use workflow_state::OutboxEntry;
@@ -64,7 +65,7 @@ impl Engine {
             }
             tracing::trace!(%workflow, count = batch.len(), "launching");
             let attempt =
-                |launch| budget::unit(self.launch(workflow, launch, launcher)).map(move |done| (launch, done)).boxed();
+                |launch| Budget::unit(self.launch(workflow, launch, launcher)).map(move |done| (launch, done)).boxed();
             let attempts: Vec<_> = batch.iter().map(attempt).collect();
             let mut attempts = stream::iter(attempts).buffer_unordered(MAX_CONCURRENT_LAUNCHES);
             while let Some((OutboxEntry { id, kind, .. }, outcome)) = attempts.next().await {

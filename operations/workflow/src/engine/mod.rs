@@ -147,10 +147,10 @@ impl Engine {
     ) -> Result<()> {
         let now = self.clock.now();
         let mut keys = StepKeys::new(&*self.host);
-        let (before, room) = (budget::mark(), budget::remaining());
+        let (before, room) = (Budget::mark(), Budget::remaining());
         let mut instance = loop {
             before.refund();
-            let started = budget::compute(|| start(&begin, Env { keys: &keys, now })).await;
+            let started = budget::wait::compute(|| start(&begin, Env { keys: &keys, now })).await;
             if !keys.fetch_missing(|| context(&begin)).await? {
                 break started;
             }
@@ -371,16 +371,16 @@ impl Engine {
     ) -> Result<Step> {
         let head = transaction.state();
         let mut keys = StepKeys::new(&*self.host);
-        let (mut cached, room) = (self.cache.take(head), budget::remaining());
+        let (mut cached, room) = (self.cache.take(head), Budget::remaining());
         let (mut instance, size) = loop {
             let (mut instance, size) = match cached.take() {
-                Some((instance, size)) => budget::occupy(size).map(|()| (instance, size))?,
+                Some((instance, size)) => budget::charge_stored(size).map(|()| (instance, size))?,
                 None => instance::load(transaction, head).await?,
             };
             // Results may be large, so they are read again rather than copied.
             let bodies = self.read_messages(messages).await?;
-            let (before, has_several) = (budget::mark(), bodies.len() > 1);
-            let ((), exceeded) = budget::observe(|| {
+            let (before, has_several) = (Budget::mark(), bodies.len() > 1);
+            let ((), exceeded) = Budget::observe(|| {
                 for (source, body) in bodies {
                     instance.handle_message(source, body, Env { keys: &keys, now });
                 }
@@ -420,7 +420,7 @@ impl Engine {
                 && status.is_completed()
             {
                 let fetched = result.insert(self.host.result(message.source).await?);
-                budget::occupy(budget::json::footprint(fetched))?;
+                budget::charge_stored(budget::json::footprint(fetched))?;
             }
             read.push((message.source, body));
         }
@@ -443,7 +443,7 @@ type Step = (Option<(Box<dyn WorkflowInstance>, usize)>, WorkflowChanges);
 /// Estimates by how many bytes a step has grown its workflow: by what it stores, or by the results of its expressions, such
 /// as the inputs of items. `room` is what the budget had left before.
 fn growth(changes: &WorkflowChanges, room: usize) -> usize {
-    changes.state_size().max(room.saturating_sub(budget::remaining()))
+    changes.state_size().max(room.saturating_sub(Budget::remaining()))
 }
 
 /// Returns changes that fail the workflow instead of applying the messages.

@@ -203,7 +203,7 @@ impl<'a> Loader<'a> {
     fn count(&self, body: &[u8]) -> Result<()> {
         let bytes = parsed_size(body);
         self.size.fetch_add(bytes, Ordering::Relaxed);
-        Ok(budget::occupy(bytes)?)
+        Ok(budget::charge_stored(bytes)?)
     }
 
     pub fn corrupt(&self, reason: impl Into<String>) -> EngineError {

@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use budget::Budget;
 use domain::cluster::crash_guard::{Work, guard};
 use domain::rules::flow_control::decider::discard;
 use domain::{DomainError, Services};
@@ -69,7 +70,7 @@ async fn check_page(engine: &Arc<RulesEngine>) -> Result<Duration> {
         while checks.len() < CONCURRENCY
             && let Some(id) = due.pop()
         {
-            checks.spawn(budget::unit(check(engine.clone(), id)));
+            checks.spawn(Budget::unit(check(engine.clone(), id)));
         }
         match checks.join_next().await {
             None => return Ok(delay),

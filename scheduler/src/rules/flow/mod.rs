@@ -11,6 +11,7 @@ mod transaction;
 
 use std::time::Duration;
 
+use budget::Budget;
 use domain::DomainError;
 use domain::rules::flow_control::brakes::rate_of;
 use domain::rules::flow_control::events::StoredInstance;
@@ -76,7 +77,7 @@ impl Chunk<'_> {
     /// Returns `false` if the chunk was decided before, or if its decisions can't be stored.
     async fn enforce(&self) -> Result<bool> {
         let services = &self.target.engine.services;
-        let (mut conflicts, before) = (ConflictRetries::default(), budget::mark());
+        let (mut conflicts, before) = (ConflictRetries::default(), Budget::mark());
         loop {
             let attempt = self.attempt().await;
             before.refund();

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use budget::Budget;
 use domain::cluster::jobs::JobDocument;
 use domain::executions::{AdmittedExecution, cancel, submit, unfinished};
 use domain::rules::flow_control::brakes::{Brake, Brakes, count_execution, rate_of};
@@ -123,7 +124,7 @@ impl<'a> Transaction<'a> {
     /// Prepares and records the execution of a firing. Returns `false` if none will run.
     async fn start(&mut self, key: &RuleKey, firing: &Firing) -> Result<bool> {
         let EventReader { services, rule, .. } = self.reader;
-        let (event, before) = (firing.last, budget::mark());
+        let (event, before) = (firing.last, Budget::mark());
         let FiringRequest { request, instance, note } = match self.reader.request(&key.key, firing).await? {
             Ok(fired) => fired,
             Err(reason) => {
@@ -154,7 +155,7 @@ impl<'a> Transaction<'a> {
         self.records.push(&key.key, RuleEnforcement { reason: note, ..record });
         // Of the events that were read and the values that were rendered, only the execution stays in memory.
         before.refund();
-        budget::reserve(execution.as_ref().map_or(0, |prepared| prepared.execution().footprint())).await;
+        budget::wait::charge(execution.as_ref().map_or(0, |prepared| prepared.execution().footprint())).await;
         self.executions.extend(execution);
         Ok(will_run)
     }

@@ -1,5 +1,6 @@
 //! Orquesta's and StackStorm's own functions.
 
+use budget::Budget;
 use pycompat::json::error_message;
 use serde_json::Value;
 
@@ -138,7 +139,7 @@ fn call_filter(c: &mut Call<'_, '_>, name: &str) -> YaqlResult {
     let mut arguments: Vec<Argument> = c.rest(0).collect();
     // The filter has defaults for those after the last one given.
     while arguments.pop_if(|argument| matches!(argument, Argument::Unset)).is_some() {}
-    let result = budget::transient(|| {
+    let result = Budget::transient(|| {
         let values = arguments.into_iter().map(|argument| to_json(c, argument.into_value()));
         template::call_filter(name, &values.collect::<YaqlResult<Vec<_>>>()?)
     })?;

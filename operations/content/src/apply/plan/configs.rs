@@ -88,7 +88,7 @@ async fn staged_schema(packs: &Inventory, pack: &str) -> Result<Option<Object>> 
     let Some(dir) = packs.staged_dir(pack) else { return Ok(None) };
     let path = dir.path.join("config.schema.yaml");
     // Staging has rejected an invalid schema, so an error means that there is none.
-    Ok(Some(blocking(move || Ok(budget::compute_blocking(|| read_object(&path)).unwrap_or_default())).await?))
+    Ok(Some(blocking(move || Ok(budget::wait::compute_blocking(|| read_object(&path)).unwrap_or_default())).await?))
 }
 
 /// Rejects secrets in clear text, and warns of references that can't be resolved.

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use api::file_schemas::FileKind;
 use api::workflows::{WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
+use budget::Budget;
 use domain::{Result, Services};
 use model::{Action, WorkflowLanguage};
 use pycompat::yaml::Outline;
@@ -72,7 +73,7 @@ pub async fn of_action(services: &Services, action: &Action) -> Result<Option<Wo
     let read = move || {
         let mut findings = Findings::default();
         let document = PackFiles::new(dir).mapping(&file, Severity::Warning, &mut findings)?;
-        budget::within(|| inspect(language, document, &Place::default(), &mut findings))
+        Budget::within(|| inspect(language, document, &Place::default(), &mut findings))
     };
     Ok(blocking(move || Ok(read())).await?)
 }
@@ -87,7 +88,7 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
     }
     for (file, workflow) in workflows {
         let parameters = parameters.remove(file).unwrap_or_default();
-        budget::within(|| {
+        Budget::within(|| {
             workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
             for call in &workflow.calls {
                 call.check(workflow.notation == Notation::Context, known, findings);
@@ -138,7 +139,7 @@ impl Workflow {
 
 /// Returns the likely mistakes in an Orquesta definition that don't keep it from starting. Blocks.
 pub fn workflow_warnings(text: &str) -> Vec<WorkflowFault> {
-    budget::compute_blocking(|| {
+    budget::wait::compute_blocking(|| {
         let document = pycompat::yaml::load(text).ok().filter(|document| !workflow::mistral::is_mistral(document));
         let mut findings = Findings::default();
         findings.bounded(&Place::default(), |findings| {

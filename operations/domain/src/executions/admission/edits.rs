@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use budget::Budget;
 use model::{Execution, Object};
 use serde_json::Value;
 use store::StoreExt;
@@ -113,7 +114,7 @@ async fn compare(
     task: &str,
     input: &Object,
 ) -> Result<(Option<Execution>, BTreeSet<String>)> {
-    let (mut former, mut changed, before) = (None, BTreeSet::new(), budget::mark());
+    let (mut former, mut changed, before) = (None, BTreeSet::new(), Budget::mark());
     for id in history.tasks.get(task).into_iter().flatten().rev() {
         before.refund();
         let Some(execution) = services.store.read::<Execution>(*id).await? else { continue };

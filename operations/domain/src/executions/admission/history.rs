@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use budget::Budget;
 use model::{Execution, Id, Status, Timestamp, Versioned};
 use store::{Query, StoreExt};
 
@@ -76,7 +77,7 @@ impl History {
         let Some(first) = generations(services, execution).await?.pop() else { return Ok(history) };
         let (mut runs, mut count) = (BTreeSet::from([first.id]), 0);
         let mut unread = vec![(first.workflow_id(), Place::default())];
-        let before = budget::mark();
+        let before = Budget::mark();
         while let Some((workflow, above)) = unread.pop() {
             let (query, mut after) = (Query::eq("workflow_execution", workflow), None);
             while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use budget::Budget;
 use budget::json::footprint;
 use expr::criteria::Selector;
 use model::rule::flow_control::Throttle;
@@ -102,7 +103,7 @@ impl EventReader<'_> {
 
     /// Returns the values of the events, oldest first.
     async fn events(&self, firing: &Firing, last: &StoredInstance) -> Result<Vec<Value>> {
-        let (mut values, mut bytes, mut instance, before) = (Vec::new(), 0, last.clone(), budget::mark());
+        let (mut values, mut bytes, mut instance, before) = (Vec::new(), 0, last.clone(), Budget::mark());
         for event in firing.earlier.iter().chain((firing.count > 0).then_some(&firing.last)).rev() {
             if instance.id != event.instance {
                 before.refund();

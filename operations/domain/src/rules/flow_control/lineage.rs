@@ -1,5 +1,6 @@
 //! The rules whose executions led to an event, which reveal loops.
 
+use budget::Budget;
 use model::{Execution, Id, Rule, TriggerInstance};
 use store::StoreError;
 
@@ -36,7 +37,7 @@ impl Lineage {
         // Of the executions of a workflow, only the root names the rule.
         for _ in 0..=services.settings.max_workflow_depth {
             let Some(id) = next else { break };
-            let before = budget::mark();
+            let before = Budget::mark();
             let found = jobs::load::<Execution>(services, id, None).await;
             before.refund();
             let execution = match found {

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use api::rules::{TrialDecision, TrialResult};
+use budget::Budget;
 use budget::json::object_footprint;
 use expr::criteria::Selection;
 use model::rule::key::{EventRef, Firing};
@@ -86,7 +87,7 @@ impl Replay<'_> {
         for Decision { event, outcome } in self.simulation.decide(key, event, now) {
             let shown = match outcome {
                 Outcome::Start(firing) => {
-                    let before = budget::mark();
+                    let before = Budget::mark();
                     let shown = Box::pin(self.start(key, &firing, now)).await?;
                     before.refund();
                     if shown.0 != TrialResult::Fires {

@@ -1,25 +1,23 @@
-//! Waiting for the node's memory.
+//! Charges and computations that wait while the node's memory is used up.
 
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::account::{
-    Budget, charge_beyond, drawn, has_budget, mark, observe, remaining, set_aside, try_begin_overdraft,
-};
+use crate::account::{Budget, charge_beyond, drawn, has_budget, set_aside, try_begin_overdraft};
 use crate::limits::{LimitExceeded, limits, node_usage};
 use crate::overdraft::OVERDRAFT_DELAY;
 
 /// Time for which work that can be rejected waits.
-const HOLD_TIMEOUT: Duration = Duration::from_millis(500);
+const ADMISSION_TIMEOUT: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Charges memory for work that is being admitted. Fails with [`LimitExceeded::Node`] if the node doesn't have it soon.
-pub async fn hold(bytes: usize) -> Result<(), LimitExceeded> {
+pub async fn try_charge(bytes: usize) -> Result<(), LimitExceeded> {
     let mut since = None;
     loop {
         match charge_beyond(0, bytes) {
-            Err(LimitExceeded::Node) if !has_passed(&mut since, HOLD_TIMEOUT) => sleep(POLL_INTERVAL).await,
+            Err(LimitExceeded::Node) if !has_passed(&mut since, ADMISSION_TIMEOUT) => sleep(POLL_INTERVAL).await,
             outcome => return outcome,
         }
     }
@@ -28,9 +26,9 @@ pub async fn hold(bytes: usize) -> Result<(), LimitExceeded> {
 /// Returns the result of a computation without side effects. If the node's memory wasn't enough for it, the result is
 /// dropped, and the computation is repeated once other work has returned memory.
 pub async fn compute<T>(mut work: impl FnMut() -> T) -> T {
-    let (before, mut since) = (mark(), None);
+    let (before, mut since) = (Budget::mark(), None);
     loop {
-        match observe(&mut work) {
+        match Budget::observe(&mut work) {
             // Without a budget, no turn at exceeding the node's memory ends the wait.
             (_, Some(LimitExceeded::Node)) if has_budget() || !has_passed(&mut since, OVERDRAFT_DELAY * 2) => {
                 before.refund();
@@ -57,26 +55,19 @@ pub fn compute_blocking<T>(mut work: impl FnMut() -> T) -> T {
     }
 }
 
+/// Memory of the node that [`load`] keeps for the work on a value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Headroom {
+    None,
+    /// As much again, for a value with which a unit of work begins. Otherwise several units would fill the node with their
+    /// values, and then all wait for memory to continue.
+    Equal,
+}
+
 /// Reads a value whose size is known only afterwards, and charges it. If the node's memory isn't enough, the value is
 /// dropped and read again later. At most half of the budget is charged: the value was accepted before, and the work on it
 /// needs the rest.
-pub async fn load<T, E, F>(read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
-where
-    F: Future<Output = Result<T, E>>,
-{
-    load_setting_aside(read, size, 0).await
-}
-
-/// Like [`load`], for a value with which a unit of work begins. As much of the node's memory again is kept for that work.
-/// Otherwise several units would fill the node with their values, and then all wait for memory to go on.
-pub async fn load_with_headroom<T, E, F>(read: impl FnMut() -> F, size: fn(&T) -> usize) -> Result<T, E>
-where
-    F: Future<Output = Result<T, E>>,
-{
-    load_setting_aside(read, size, 2).await
-}
-
-async fn load_setting_aside<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize, factor: usize) -> Result<T, E>
+pub async fn load<T, E, F>(mut read: impl FnMut() -> F, size: fn(&T) -> usize, headroom: Headroom) -> Result<T, E>
 where
     F: Future<Output = Result<T, E>>,
 {
@@ -84,18 +75,19 @@ where
     loop {
         let value = read().await?;
         let bytes = size(&value).min(limits().work_memory / 2);
-        if set_aside(bytes * factor).and_then(|()| charge_beyond(0, bytes)) != Err(LimitExceeded::Node) {
+        let kept = if headroom == Headroom::Equal { 2 * bytes } else { 0 };
+        if set_aside(kept).and_then(|()| charge_beyond(0, bytes)) != Err(LimitExceeded::Node) {
             return Ok(value);
         }
         drop(value);
-        wait_for_room(bytes * factor.max(1), &mut since).await;
+        wait_for_room(bytes.max(kept), &mut since).await;
     }
 }
 
 /// Charges memory for work on data that was accepted before, at most all that the budget has left. Waits while the
 /// node's memory isn't enough.
-pub async fn reserve(bytes: usize) {
-    let (bytes, mut since) = (bytes.min(remaining()), None);
+pub async fn charge(bytes: usize) {
+    let (bytes, mut since) = (bytes.min(Budget::remaining()), None);
     while charge_beyond(0, bytes) == Err(LimitExceeded::Node) {
         wait_for_room(bytes, &mut since).await;
     }
