@@ -96,7 +96,7 @@ impl WorkflowHost for Files {
         Ok(())
     }
 
-    async fn signal(&self, _: Id, _: &ControlRequest) -> Result<(), HostError> {
+    async fn forward(&self, _: Id, _: &ControlRequest) -> Result<(), HostError> {
         Ok(())
     }
 

@@ -49,7 +49,7 @@ impl WorkflowHost for Recorder {
         Ok(())
     }
 
-    async fn signal(&self, _: Id, _: &ControlRequest) -> Result<(), HostError> {
+    async fn forward(&self, _: Id, _: &ControlRequest) -> Result<(), HostError> {
         Ok(())
     }
 

@@ -12,7 +12,7 @@ pub(super) async fn control_request(
     execution: &Execution,
     now: Timestamp,
 ) -> Result<Option<(Id, Message)>, StateError> {
-    let wish = match execution.status {
+    let operation = match execution.status {
         _ if !execution.action_is_workflow => return Ok(None),
         Status::Pausing => ControlOperation::Pause,
         Status::Resuming => ControlOperation::Resume,
@@ -29,7 +29,7 @@ pub(super) async fn control_request(
     let context = &execution.context;
     let is_former_request =
         context.paused_by.is_present() && !context.resumed_by.is_present() && head.status == Status::Running.as_str();
-    if wish == ControlOperation::Pause && execution.pause.is_none() && !is_former_request {
+    if operation == ControlOperation::Pause && execution.pause.is_none() && !is_former_request {
         return Ok(None);
     }
     // A request to pause adds nothing to the log of an execution that is `pausing` already.
@@ -39,9 +39,9 @@ pub(super) async fn control_request(
         None => "wish",
     };
     let request = Id::derive(kind, head.created, &[&execution.id.to_string(), &execution.log.len().to_string()]);
-    let message = match wish {
+    let message = match operation {
         ControlOperation::Pause if execution.pause.is_some() => message::explicit_pause(request, now),
-        _ => message::wish(request, wish, now),
+        _ => message::control(request, operation, now),
     };
     Ok(Some((head.id, message)))
 }

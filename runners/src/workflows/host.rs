@@ -90,17 +90,17 @@ impl NodeHost {
     }
 
     /// Moves a workflow's execution to a status that isn't final, by way of `running` if necessary, and gives it the result
-    /// so far. Does nothing if the request is outdated, which `hears` checks by its revision.
+    /// so far. Does nothing if the request is outdated, which `accept` checks by its revision.
     async fn show(
         &self,
         execution: Id,
         status: Status,
         result: Option<&InterimResult>,
-        hears: impl Fn(&mut WorkflowRevisions) -> bool + Send + Sync,
+        accept: impl Fn(&mut WorkflowRevisions) -> bool + Send + Sync,
     ) -> Result<Arc<Versioned<Execution>>, DomainError> {
         executions::update(&self.services, execution, |execution, now| {
-            let known = execution.heard;
-            if execution.status.is_completed() || !hears(&mut execution.heard) {
+            let known = execution.workflow_revisions;
+            if execution.status.is_completed() || !accept(&mut execution.workflow_revisions) {
                 return Ok(false);
             }
             // The request to pause is still on its way to the workflow.
@@ -110,7 +110,7 @@ impl NodeHost {
             if let Some(result) = result.filter(|_| execution.status == status) {
                 result.assign_to(execution);
             }
-            Ok(!steps.is_empty() || execution.heard != known)
+            Ok(!steps.is_empty() || execution.workflow_revisions != known)
         })
         .await
     }
@@ -128,20 +128,20 @@ impl NodeHost {
         &self,
         workflow: Id,
         task: Versioned<Execution>,
-        signal: &ControlRequest,
+        request: &ControlRequest,
     ) -> Result<(), DomainError> {
-        let is_pause = signal.wish == ControlOperation::Pause;
+        let is_pause = request.operation == ControlOperation::Pause;
         if hold::can_be_held(&task) {
             let task = hold::review(&self.services, &task).await?;
             if task.is_held {
-                return self.report_held(workflow, task.id, signal).await;
+                return self.report_held(workflow, task.id, request).await;
             }
         }
         if !task.action_is_workflow {
             return Ok(());
         }
         let changed = executions::update(&self.services, task.id, |execution, now| {
-            if execution.status.is_completed() || !execution.heard.accept_parent(signal.revision) {
+            if execution.status.is_completed() || !execution.workflow_revisions.accept_parent(request.revision) {
                 return Ok(false);
             }
             let steps: &[Status] = match execution.status {
@@ -162,16 +162,16 @@ impl NodeHost {
     }
 
     /// Passes a pause on to a task whose launch is still under way. It will be held when a runner is about to claim it.
-    async fn forward_pause_early(&self, workflow: Id, task: Id, signal: &ControlRequest) -> Result<(), DomainError> {
+    async fn forward_pause_early(&self, workflow: Id, task: Id, request: &ControlRequest) -> Result<(), DomainError> {
         let Some(head) = self.state.head(workflow).await.map_err(domain_error)? else { return Ok(()) };
         if hold::holds_tasks(&self.services, head.execution).await? {
-            self.report_held(workflow, task, signal).await?;
+            self.report_held(workflow, task, request).await?;
         }
         Ok(())
     }
 
-    async fn report_held(&self, workflow: Id, task: Id, signal: &ControlRequest) -> Result<(), DomainError> {
-        let held = message::held(task, &format!("pause@{}", signal.revision), self.services.now());
+    async fn report_held(&self, workflow: Id, task: Id, request: &ControlRequest) -> Result<(), DomainError> {
+        let held = message::held(task, &format!("pause@{}", request.revision), self.services.now());
         self.state.deliver(workflow, &held).await.map(drop).map_err(domain_error)
     }
 
@@ -276,7 +276,7 @@ fn is_stopping(status: Status) -> bool {
 }
 
 /// Returns `true` if it runs again after a pause, or after a pause that was only requested.
-fn goes_on(execution: &Execution) -> bool {
+fn has_resumed(execution: &Execution) -> bool {
     let before = execution.log.iter().rev().nth(1).map(|entry| entry.status);
     execution.status == Status::Running && matches!(before, Some(Status::Pausing | Status::Paused | Status::Resuming))
 }
@@ -352,7 +352,7 @@ impl WorkflowHost for NodeHost {
         } else {
             let max_bytes = self.services.settings.inline_result_limit;
             let result = report.result.clone().map(|result| InterimResult::new(result, max_bytes));
-            let shown = self.show(report.execution, status, result.as_ref(), |heard| heard.accept_own(report.revision));
+            let shown = self.show(report.execution, status, result.as_ref(), |known| known.accept_own(report.revision));
             shown.await.map_err(failed)?
         };
         if status == Status::Running && execution.status == Status::Pausing {
@@ -360,20 +360,21 @@ impl WorkflowHost for NodeHost {
         }
         // The parent workflow learns of completions by other means. A repeated report is sent again, because the first
         // one may have been cut short.
-        if execution.status == status && (status == Status::Paused || goes_on(&execution) || cancels_parent(&execution))
+        if execution.status == status
+            && (status == Status::Paused || has_resumed(&execution) || cancels_parent(&execution))
         {
             self.notify_parent(&execution, report.at).await?;
         }
         Ok(())
     }
 
-    async fn signal(&self, workflow: Id, signal: &ControlRequest) -> Result<(), HostError> {
-        for id in &signal.executions {
-            let done = match (self.execution(*id).await?, signal.wish) {
+    async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError> {
+        for id in &request.executions {
+            let done = match (self.execution(*id).await?, request.operation) {
                 (Some(execution), _) if execution.status.is_completed() => Ok(()),
                 (Some(execution), ControlOperation::Cancel) => self.stop(&execution).await,
-                (Some(execution), _) => Box::pin(self.forward_pause(workflow, execution, signal)).await,
-                (None, ControlOperation::Pause) => self.forward_pause_early(workflow, *id, signal).await,
+                (Some(execution), _) => Box::pin(self.forward_pause(workflow, execution, request)).await,
+                (None, ControlOperation::Pause) => self.forward_pause_early(workflow, *id, request).await,
                 (None, _) => Ok(()),
             };
             match done {

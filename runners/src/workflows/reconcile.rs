@@ -75,7 +75,7 @@ impl Workflows {
         };
         // Each is read after what leads to it, so nothing is missed on its way from one to the next.
         let outbox = self.state.outbox(head.id, MAX_PAGE).await.map_err(domain_error)?;
-        let (unheard, mut missing) = self.find_children(&awaited).await?;
+        let (unreported, mut missing) = self.find_children(&awaited).await?;
         let inbox = self.state.inbox(head.id, 1).await.map_err(domain_error)?;
         let stored = self.services.store.get(Execution::COLLECTION, id).await?;
         let execution = stored.is_some_and(|now| now.rev == before.rev).then_some(before);
@@ -83,7 +83,7 @@ impl Workflows {
         let Some(execution) = execution.filter(|_| is_settled) else { return Ok(false) };
 
         let mut has_missed = false;
-        for child in unheard {
+        for child in unreported {
             let Some(child) = self.services.store.read::<Execution>(child).await? else { continue };
             for mut notice in self.notices(&child).await? {
                 // A workflow gets each kind once, and may have ignored this one before it had launched the task again.
@@ -126,7 +126,7 @@ impl Workflows {
 
     /// Returns the executions of which no further notice will come, in the order of their ends, and those that don't exist.
     async fn find_children(&self, awaited: &[Id]) -> Result<(Vec<Id>, BTreeSet<Id>)> {
-        let (mut unheard, mut missing) = (Vec::new(), BTreeSet::from_iter(awaited.iter().copied()));
+        let (mut unreported, mut missing) = (Vec::new(), BTreeSet::from_iter(awaited.iter().copied()));
         let statuses = Status::ALL.into_iter().filter(|status| status.is_completed() || *status == Status::Pending);
         let is_over = Condition::In("status", statuses.map(Into::into).collect());
         for ids in awaited.chunks(PAGE_SIZE) {
@@ -137,12 +137,12 @@ impl Workflows {
             let (query, mut after) = (query.and(is_over.clone()), None);
             while let Some(mut over) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
                 over.retain(|child| !child.postrun_pending);
-                unheard.extend(over.iter().map(|child| (child.end_timestamp, child.id)));
+                unreported.extend(over.iter().map(|child| (child.end_timestamp, child.id)));
             }
         }
         // An inquiry that is still pending has no end, and comes last.
-        unheard.sort_unstable_by_key(|(end, id)| (end.is_none(), *end, *id));
-        Ok((unheard.into_iter().map(|(_, id)| id).collect(), missing))
+        unreported.sort_unstable_by_key(|(end, id)| (end.is_none(), *end, *id));
+        Ok((unreported.into_iter().map(|(_, id)| id).collect(), missing))
     }
 
     /// Gives an execution the status of its workflow, which has nothing more to report.
@@ -194,7 +194,7 @@ impl Workflows {
                 execution.transition_to(*step, now).map_err(|illegal| DomainError::Superseded(illegal.to_string()))?;
             }
             // The workflow's revisions may have begun again at an earlier one.
-            execution.heard = model::WorkflowRevisions::default();
+            execution.workflow_revisions = model::WorkflowRevisions::default();
             Ok(!steps.is_empty())
         };
         executions::change_stored(&self.services, id, Some(execution), Some(rev), change).await

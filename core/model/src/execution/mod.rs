@@ -201,8 +201,8 @@ pub struct Execution {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited_approvals: Vec<Id>,
     /// Revisions of the workflows that changed this execution's status.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub heard: WorkflowRevisions,
+    #[serde(default, rename = "heard", skip_serializing_if = "is_default")]
+    pub workflow_revisions: WorkflowRevisions,
     /// Set while an outside system works on the execution, and no runner does. `check_at` is the time of the next question.
     pub external: Option<ExternalWork>,
     /// When the scheduler released the execution. Set only in messages: the runner that claims the execution writes it
@@ -488,10 +488,10 @@ mod tests {
 
     #[test]
     fn older_workflow_revision_is_ignored() {
-        let mut heard = WorkflowRevisions::default();
-        assert!(heard.accept_own(3) && heard.accept_own(3) && heard.accept_own(5));
-        assert!(!heard.accept_own(4), "a late one");
-        assert!(heard.accept_parent(1), "the workflow above counts by itself");
-        assert!(heard.accept_own(0) && !heard.accept_own(4), "versions before name none");
+        let mut known = WorkflowRevisions::default();
+        assert!(known.accept_own(3) && known.accept_own(3) && known.accept_own(5));
+        assert!(!known.accept_own(4), "a late one");
+        assert!(known.accept_parent(1), "the workflow above counts by itself");
+        assert!(known.accept_own(0) && !known.accept_own(4), "versions before name none");
     }
 }

@@ -157,7 +157,7 @@ impl Chain {
         }
         if status == Status::Pending && self.status == Status::Canceling {
             // The inquiry was still running when the chain was canceled. Its response is no longer needed.
-            self.effects.signal(ControlOperation::Cancel, [current.execution]);
+            self.effects.forward(ControlOperation::Cancel, [current.execution]);
         }
         if !status.is_completed() {
             return;
@@ -197,15 +197,15 @@ impl Chain {
         self.fail_with(error);
     }
 
-    fn handle_control_request(&mut self, wish: ControlOperation, env: Env<'_>) {
+    fn handle_control_request(&mut self, operation: ControlOperation, env: Env<'_>) {
         let running = self.current.as_ref().map(|current| (current.execution, current.status));
         let effects = &mut self.effects;
-        let mut signal = |execution| effects.signal(wish, [execution]);
-        match (wish, running) {
+        let mut forward = |execution| effects.forward(operation, [execution]);
+        match (operation, running) {
             (ControlOperation::Cancel, None) => self.status = Status::Canceled,
             (ControlOperation::Cancel, Some((execution, _))) => {
                 self.status = Status::Canceling;
-                signal(execution);
+                forward(execution);
             }
             _ if self.status == Status::Canceling => {}
             (ControlOperation::Pause, running) => {
@@ -215,7 +215,7 @@ impl Chain {
                 if let Some(current) = &mut self.current {
                     // From now on the chain stays paused until it is resumed, whatever its child does.
                     current.holds_up = false;
-                    signal(current.execution);
+                    forward(current.execution);
                 }
                 self.effects.repeat_report();
             }
@@ -227,7 +227,7 @@ impl Chain {
                         self.status = Status::Paused;
                         current.holds_up = true;
                     }
-                    Some(current) => signal(current.execution),
+                    Some(current) => forward(current.execution),
                     None => self.proceed(env),
                 }
                 self.effects.repeat_report();
@@ -435,9 +435,9 @@ impl WorkflowInstance for Chain {
                     self.take_refusal(&reason, known, env);
                 }
             }
-            MessageBody::Wish { wish, .. } => {
-                self.effects.note("wish", json!({ "wish": wish }));
-                self.handle_control_request(wish, env);
+            MessageBody::Control { operation, .. } => {
+                self.effects.note("wish", json!({ "wish": operation }));
+                self.handle_control_request(operation, env);
             }
             MessageBody::UntrustedResult => {
                 if let Some(current) = self.current.as_ref().filter(|current| current.execution == source) {

@@ -20,13 +20,17 @@ struct Bench {
     chain: Chain,
     orders: Vec<ChildExecutionRequest>,
     reports: Vec<StatusReport>,
-    signals: Vec<ControlOperation>,
+    control_requests: Vec<ControlOperation>,
 }
 
 impl Bench {
     fn with(begin: Begin) -> Self {
-        let mut bench =
-            Self { chain: Chain::start(begin, ENV), orders: Vec::new(), reports: Vec::new(), signals: Vec::new() };
+        let mut bench = Self {
+            chain: Chain::start(begin, ENV),
+            orders: Vec::new(),
+            reports: Vec::new(),
+            control_requests: Vec::new(),
+        };
         bench.take_effects();
         bench
     }
@@ -40,7 +44,7 @@ impl Bench {
             match effect {
                 Effect::Launch(order) => self.orders.push(order),
                 Effect::Report(report) => self.reports.push(report),
-                Effect::Signal(signal) => self.signals.push(signal.wish),
+                Effect::Control(request) => self.control_requests.push(request.operation),
                 Effect::Timer(_) | Effect::Note(..) => {}
             }
         }
@@ -56,8 +60,8 @@ impl Bench {
         self.take(MessageBody::Status { status, result: Some(result), has_waited: false });
     }
 
-    fn wish(&mut self, wish: ControlOperation) {
-        self.take(MessageBody::Wish { wish, is_explicit: true });
+    fn control(&mut self, operation: ControlOperation) {
+        self.take(MessageBody::Control { operation, is_explicit: true });
     }
 
     fn names(&self) -> Vec<&str> {
@@ -175,13 +179,13 @@ fn failed_chain_names_the_cause() {
 #[test]
 fn paused_between_nodes_and_resumed() {
     let mut bench = Bench::new(two(), json!({"n": 1}));
-    bench.wish(ControlOperation::Pause);
-    assert_eq!((bench.chain.status, bench.signals.len()), (Status::Pausing, 1));
+    bench.control(ControlOperation::Pause);
+    assert_eq!((bench.chain.status, bench.control_requests.len()), (Status::Pausing, 1));
     bench.ends(Status::Succeeded, json!({"result": 1}));
     assert_eq!((bench.chain.status, bench.orders.len()), (Status::Paused, 1));
-    bench.wish(ControlOperation::Resume);
+    bench.control(ControlOperation::Resume);
     assert_eq!((bench.chain.status, bench.names()), (Status::Running, vec!["a", "b"]));
-    bench.wish(ControlOperation::Cancel);
+    bench.control(ControlOperation::Cancel);
     assert_eq!(bench.chain.status, Status::Canceling);
     bench.ends(Status::Succeeded, json!({}));
     assert_eq!(bench.chain.status, Status::Canceled);
@@ -195,17 +199,17 @@ fn a_child_that_waits_pauses_it() {
     let mut bench = Bench::new(two(), json!({"n": 1}));
     bench.ends(Status::Pending, Value::Null);
     assert_eq!(bench.chain.status, Status::Paused);
-    bench.wish(ControlOperation::Resume);
+    bench.control(ControlOperation::Resume);
     assert_eq!(bench.chain.status, Status::Paused, "there is no answer yet");
     bench.ends(Status::Succeeded, json!({"result": 1}));
     assert_eq!((bench.chain.status, bench.names()), (Status::Running, vec!["a", "b"]), "nothing holds it up any more");
     bench.ends(Status::Paused, Value::Null);
-    bench.wish(ControlOperation::Resume);
-    assert_eq!((bench.chain.status, &bench.signals[..]), (Status::Running, &[ControlOperation::Resume][..]));
+    bench.control(ControlOperation::Resume);
+    assert_eq!((bench.chain.status, &bench.control_requests[..]), (Status::Running, &[ControlOperation::Resume][..]));
     // The response may arrive while a resume is in progress.
     let mut other = Bench::new(two(), json!({"n": 1}));
     other.ends(Status::Paused, Value::Null);
-    other.wish(ControlOperation::Resume);
+    other.control(ControlOperation::Resume);
     other.ends(Status::Succeeded, json!({"result": 1}));
     assert_eq!(other.names(), ["a", "b"]);
 }
@@ -213,10 +217,10 @@ fn a_child_that_waits_pauses_it() {
 #[test]
 fn inquiry_that_waits_after_a_cancellation_is_canceled() {
     let mut bench = Bench::new(asking(), json!({}));
-    bench.wish(ControlOperation::Cancel);
-    assert_eq!(bench.signals.len(), 1, "the action runs, and may finish");
+    bench.control(ControlOperation::Cancel);
+    assert_eq!(bench.control_requests.len(), 1, "the action runs, and may finish");
     bench.ends(Status::Pending, Value::Null);
-    assert_eq!(bench.signals, [ControlOperation::Cancel; 2]);
+    assert_eq!(bench.control_requests, [ControlOperation::Cancel; 2]);
     bench.ends(Status::Canceled, Value::Null);
     assert_eq!(bench.chain.status, Status::Canceled);
 }
@@ -263,7 +267,7 @@ fn an_answer_may_come_before_the_question_is_known() {
 }
 
 #[test]
-fn a_chain_of_an_earlier_version_goes_on_with_its_answer() {
+fn a_chain_of_an_earlier_version_continues_with_its_answer() {
     let mut bench = Bench::new(asking(), json!({}));
     bench.ends(Status::Pending, Value::Null);
     let mut stored = serde_json::to_value(&bench.chain.current).unwrap();
@@ -290,7 +294,7 @@ fn oversized_chain_state_fails_with_reason_only() {
     bench.ends(Status::Succeeded, json!({"result": 7}));
     bench.chain.fail(
         Id::of_content(b"x"),
-        &MessageBody::Wish { wish: ControlOperation::Pause, is_explicit: true },
+        &MessageBody::Control { operation: ControlOperation::Pause, is_explicit: true },
         "too large",
         NOW,
     );

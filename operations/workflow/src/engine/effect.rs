@@ -18,7 +18,7 @@ use crate::orquesta::Status;
 pub enum Effect {
     Launch(ChildExecutionRequest),
     Report(StatusReport),
-    Signal(ControlRequest),
+    Control(ControlRequest),
     /// Sends the workflow a message later.
     Timer(Timer),
     /// Event for the log: its kind and details.
@@ -96,10 +96,10 @@ impl Effects {
     }
 
     /// Forwards a control request to executions, if there are any.
-    pub fn signal(&mut self, wish: ControlOperation, executions: impl IntoIterator<Item = Id>) {
+    pub fn forward(&mut self, operation: ControlOperation, executions: impl IntoIterator<Item = Id>) {
         let executions: Vec<Id> = executions.into_iter().collect();
         if !executions.is_empty() {
-            self.push(Effect::Signal(ControlRequest { wish, executions, revision: 0 }));
+            self.push(Effect::Control(ControlRequest { operation, executions, revision: 0 }));
         }
     }
 }
@@ -190,7 +190,8 @@ pub struct StatusReport {
 /// Control request for active executions of a workflow.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlRequest {
-    pub wish: ControlOperation,
+    #[serde(rename = "wish")]
+    pub operation: ControlOperation,
     pub executions: Vec<Id>,
     /// Revision of the workflow, set when the request is stored. Requests may arrive out of order.
     pub revision: u64,

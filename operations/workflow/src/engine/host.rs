@@ -37,7 +37,7 @@ pub trait WorkflowHost: Send + Sync + Debug {
 
     /// Forwards a control request to executions of a workflow. It affects child workflows, delayed executions and
     /// inquiries; plain actions run to completion.
-    async fn signal(&self, workflow: Id, signal: &ControlRequest) -> Result<(), HostError>;
+    async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError>;
 
     /// Returns the result of an execution whose message doesn't contain it.
     async fn result(&self, execution: Id) -> Result<Value, HostError>;

@@ -29,7 +29,7 @@ pub trait WorkflowInstance: Debug + Send + Sync {
         self.status().is_completed()
     }
 
-    /// Returns the executions that it has launched, and whose end it hasn't heard of.
+    /// Returns the executions that it has launched, and whose end hasn't been reported to it.
     fn awaited(&self) -> Vec<Id>;
 
     /// Returns the context that names the user for whom datastore keys are fetched.

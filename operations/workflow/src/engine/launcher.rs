@@ -55,7 +55,7 @@ impl Engine {
 
     /// Carries out launches and removes them from the outbox. Failed ones stay there for a relay.
     pub(super) async fn launch_all(&self, workflow: Id, launches: &[OutboxEntry], launcher: Launcher) -> Result<()> {
-        // Consecutive orders are launched concurrently; reports and signals are carried out one by one, in order.
+        // Consecutive orders are launched concurrently; other entries are carried out one by one, in order.
         let groups = launches.chunk_by(|one, next| is_order(one) && is_order(next));
         let batches: Vec<&[OutboxEntry]> = groups.flat_map(|group| group.chunks(OUTBOX_ACK_BATCH)).collect();
         let mut done = Vec::new();
@@ -99,7 +99,7 @@ impl Engine {
                 self.state.deliver(workflow, &refused).await?;
             }
             Effect::Report(report) => self.host.report(workflow, &report).await?,
-            Effect::Signal(signal) => self.host.signal(workflow, &signal).await?,
+            Effect::Control(request) => self.host.forward(workflow, &request).await?,
             Effect::Timer(timer) => {
                 let due = message::timer(launch.id, timer, self.clock.now());
                 self.state.deliver(workflow, &due).await?;

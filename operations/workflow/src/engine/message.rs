@@ -35,8 +35,10 @@ pub enum MessageBody {
         reason: String,
         known: bool,
     },
-    Wish {
-        wish: ControlOperation,
+    #[serde(rename = "wish")]
+    Control {
+        #[serde(rename = "wish")]
+        operation: ControlOperation,
         /// Set if someone is known to have asked for the pause. Earlier releases also send one to a workflow that is
         /// `pausing` beside an inquiry.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -121,13 +123,13 @@ pub fn held(execution: Id, occasion: &str, at: Timestamp) -> Message {
 }
 
 /// Pauses, resumes or cancels a workflow. `request` must differ for each control request.
-pub fn wish(request: Id, wish: ControlOperation, at: Timestamp) -> Message {
-    message(request, 1, "wish", &MessageBody::Wish { wish, is_explicit: false }, at)
+pub fn control(request: Id, operation: ControlOperation, at: Timestamp) -> Message {
+    message(request, 1, "wish", &MessageBody::Control { operation, is_explicit: false }, at)
 }
 
 /// Pauses a workflow until it is resumed, even if it is paused for another reason already.
 pub fn explicit_pause(request: Id, at: Timestamp) -> Message {
-    message(request, 1, "wish", &MessageBody::Wish { wish: ControlOperation::Pause, is_explicit: true }, at)
+    message(request, 1, "wish", &MessageBody::Control { operation: ControlOperation::Pause, is_explicit: true }, at)
 }
 
 pub(super) fn timer(id: Id, timer: Timer, at: Timestamp) -> Message {

@@ -144,13 +144,13 @@ impl OrquestaInstance {
             if let Some(item) = item.filter(|_| status.is_completed()) {
                 self.conductor.record_late_item(&task, route, item, status, result.unwrap_or_default());
             } else if status == Status::Pending {
-                self.effects.signal(ControlOperation::Cancel, [source]);
+                self.effects.forward(ControlOperation::Cancel, [source]);
             }
             return;
         }
         self.conductor.wake(&task, route);
-        let goes_on = status == Status::Running || (waits.is_some() && status.is_completed());
-        if goes_on && !self.is_pause_requested && self.conductor.status() == Status::Pausing {
+        let has_resumed = status == Status::Running || (waits.is_some() && status.is_completed());
+        if has_resumed && !self.is_pause_requested && self.conductor.status() == Status::Pausing {
             // A workflow that was paused with its child continues with it.
             let is_answer = item.is_none() && waits == Some(Status::Pending);
             let _ = self.conductor.request_status(if is_answer { Status::Resuming } else { Status::Running });
@@ -173,7 +173,7 @@ impl OrquestaInstance {
             self.touched.insert(*id);
             inquiries.extend((execution.waits == Some(Status::Pending)).then_some(*id));
         }
-        self.effects.signal(ControlOperation::Cancel, inquiries);
+        self.effects.forward(ControlOperation::Cancel, inquiries);
     }
 
     /// Returns `true` if items of an earlier run of a task haven't ended. They still count towards its concurrency.
@@ -189,9 +189,9 @@ impl OrquestaInstance {
         }
     }
 
-    fn handle_control_request(&mut self, wish: ControlOperation, env: Env<'_>) {
-        self.effects.note("wish", json!({ "wish": wish }));
-        match wish {
+    fn handle_control_request(&mut self, operation: ControlOperation, env: Env<'_>) {
+        self.effects.note("wish", json!({ "wish": operation }));
+        match operation {
             // A completed workflow keeps its status, but its active executions are still canceled.
             ControlOperation::Cancel => drop(self.conductor.request_status(Status::Canceled)),
             _ if self.is_canceled() || self.is_finished() => return,
@@ -210,7 +210,7 @@ impl OrquestaInstance {
                 self.effects.repeat_report();
             }
         }
-        self.effects.signal(wish, self.running.keys().copied());
+        self.effects.forward(operation, self.running.keys().copied());
     }
 
     fn is_canceled(&self) -> bool {
@@ -369,7 +369,7 @@ impl OrquestaInstance {
     /// Cancels pending inquiries, because their responses are no longer needed.
     fn cancel_pending_inquiries(&mut self) {
         let pending = self.running.iter().filter(|(_, running)| running.waits == Some(Status::Pending));
-        self.effects.signal(ControlOperation::Cancel, pending.map(|(id, _)| *id));
+        self.effects.forward(ControlOperation::Cancel, pending.map(|(id, _)| *id));
     }
 
     fn result(&self) -> Value {
@@ -417,7 +417,7 @@ impl WorkflowInstance for OrquestaInstance {
     }
 
     fn handle_message(&mut self, source: Id, body: MessageBody, env: Env<'_>) {
-        let (was_canceled, is_wish) = (self.is_canceled(), matches!(body, MessageBody::Wish { .. }));
+        let (was_canceled, is_control_request) = (self.is_canceled(), matches!(body, MessageBody::Control { .. }));
         match body {
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
             // No executions are launched for a workflow that is being canceled, so this one counts as canceled, not
@@ -426,8 +426,9 @@ impl WorkflowInstance for OrquestaInstance {
                 self.take_status(source, Status::Canceled, None, env);
             }
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
-            MessageBody::Wish { wish: ControlOperation::Pause, is_explicit: false } if self.status().is_held() => {}
-            MessageBody::Wish { wish, .. } => self.handle_control_request(wish, env),
+            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false }
+                if self.status().is_held() => {}
+            MessageBody::Control { operation, .. } => self.handle_control_request(operation, env),
             MessageBody::Held => {
                 if self.is_pause_requested && self.running.get(&source).is_some_and(|running| running.waits.is_none()) {
                     self.take_status(source, Status::Paused, None, env);
@@ -443,10 +444,10 @@ impl WorkflowInstance for OrquestaInstance {
             MessageBody::Timer { .. } => {}
         }
         self.proceed(env);
-        if !was_canceled && !is_wish && self.is_canceled() {
+        if !was_canceled && !is_control_request && self.is_canceled() {
             // The cancellation of one execution cancels the whole workflow. The other executions are canceled after the
             // status was reported, so that those that don't exist yet are stopped by that status.
-            self.effects.signal(ControlOperation::Cancel, self.running.keys().copied());
+            self.effects.forward(ControlOperation::Cancel, self.running.keys().copied());
         }
     }
 
@@ -460,17 +461,18 @@ impl WorkflowInstance for OrquestaInstance {
             }
             MessageBody::Status { status, .. } => Some(*status),
             MessageBody::Refused { .. } => Some(Status::Failed),
-            MessageBody::Wish { .. } | MessageBody::Timer { .. } | MessageBody::UntrustedResult | MessageBody::Held => {
-                None
-            }
+            MessageBody::Control { .. }
+            | MessageBody::Timer { .. }
+            | MessageBody::UntrustedResult
+            | MessageBody::Held => None,
         };
-        let heard = status.and_then(|status| self.record_status(source, status));
-        if let Some(ActiveExecution { task, route, .. }) = &heard {
+        let active = status.and_then(|status| self.record_status(source, status));
+        if let Some(ActiveExecution { task, route, .. }) = &active {
             entry = entry.of_task(&task.as_str().into(), Some(*route));
         }
         let result = entry.as_result();
         self.conductor.fail_with(entry);
-        if let Some(ActiveExecution { task, route, item, .. }) = heard
+        if let Some(ActiveExecution { task, route, item, .. }) = active
             && !self.running.contains_key(&source)
         {
             self.conductor.fail_execution(&task, route, item, now);

@@ -26,7 +26,7 @@ const REFERENCE: &str = "\u{1}document:";
 /// Kinds of outbox entries.
 const ORDER: &str = "order";
 const REPORT: &str = "report";
-const SIGNAL: &str = "signal";
+const CONTROL: &str = "signal";
 const TIMER: &str = "timer";
 
 /// Returns `true` if an outbox entry requests an execution.
@@ -140,7 +140,9 @@ impl WriteRows for WorkflowChanges {
                 }
                 Effect::Launch(order) => (ORDER, order.id, to_json(&order)?),
                 Effect::Report(report) => (REPORT, derived(REPORT), to_json(&StatusReport { revision, ..report })?),
-                Effect::Signal(signal) => (SIGNAL, derived(SIGNAL), to_json(&ControlRequest { revision, ..signal })?),
+                Effect::Control(request) => {
+                    (CONTROL, derived(CONTROL), to_json(&ControlRequest { revision, ..request })?)
+                }
             };
             let body = self.body(&format!("launch/{id}"), body);
             self.launches.push(OutboxEntry { id, kind: kind.to_owned(), body });
@@ -244,7 +246,7 @@ impl<'a> Loader<'a> {
         match launch.kind.as_str() {
             ORDER => self.body(&launch.body).await.map(Effect::Launch),
             REPORT => self.body(&launch.body).await.map(Effect::Report),
-            SIGNAL => self.body(&launch.body).await.map(Effect::Signal),
+            CONTROL => self.body(&launch.body).await.map(Effect::Control),
             TIMER => self.body(&launch.body).await.map(Effect::Timer),
             other => Err(self.corrupt(format!("a launch of the unknown kind '{other}'"))),
         }

@@ -18,7 +18,10 @@ pub fn is_grace_period_over(transaction: &dyn WorkflowTransaction, now: Timestam
     transaction.state().finished.is_some()
         || transaction.messages().iter().any(|InboxMessage { message, .. }| {
             now.saturating_duration_since(message.at) >= UNREADABLE_STATE_GRACE_PERIOD
-                || matches!(MessageBody::of(message), Some(MessageBody::Wish { wish: ControlOperation::Cancel, .. }))
+                || matches!(
+                    MessageBody::of(message),
+                    Some(MessageBody::Control { operation: ControlOperation::Cancel, .. })
+                )
         })
 }
 

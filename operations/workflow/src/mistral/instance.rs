@@ -196,9 +196,9 @@ impl Instance {
     }
 
     /// Pauses, resumes or cancels the workflow, and forwards the request to its executions.
-    pub(super) fn handle_control_request(&mut self, wish: ControlOperation) {
-        self.effects.note("wish", json!({ "wish": wish }));
-        match wish {
+    pub(super) fn handle_control_request(&mut self, operation: ControlOperation) {
+        self.effects.note("wish", json!({ "wish": operation }));
+        match operation {
             ControlOperation::Cancel => self.control = Control::Cancel,
             _ if self.control == Control::Cancel => return,
             ControlOperation::Pause => self.control = Control::Pause,
@@ -214,7 +214,7 @@ impl Instance {
                 self.is_held = self.running.values().any(|execution| execution.waits.is_some());
             }
         }
-        self.effects.signal(wish, self.running.keys().copied());
+        self.effects.forward(operation, self.running.keys().copied());
     }
 
     /// Decides what follows until nothing is left to do, and reports a changed status.
@@ -276,7 +276,7 @@ impl Instance {
         };
         let needless = self.running.iter().filter(|(_, execution)| is_needless(execution)).map(|(id, _)| *id);
         let needless: Vec<Id> = needless.collect();
-        self.effects.signal(ControlOperation::Cancel, needless);
+        self.effects.forward(ControlOperation::Cancel, needless);
     }
 
     /// Adds a timer for a task and returns its number.
@@ -376,12 +376,13 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
             MessageBody::Refused { reason, known } => self.take_refusal(source, reason, known, env),
-            MessageBody::Wish { wish: ControlOperation::Pause, is_explicit: false } if self.status().is_held() => {}
-            MessageBody::Wish { wish, .. } => {
-                if wish != ControlOperation::Cancel && !self.is_finished() {
+            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false }
+                if self.status().is_held() => {}
+            MessageBody::Control { operation, .. } => {
+                if operation != ControlOperation::Cancel && !self.is_finished() {
                     self.effects.repeat_report();
                 }
-                self.handle_control_request(wish);
+                self.handle_control_request(operation);
             }
             MessageBody::Held => {
                 let is_busy = self.running.get(&source).is_some_and(|execution| execution.waits.is_none());
@@ -407,9 +408,10 @@ impl WorkflowInstance for Instance {
             MessageBody::Rerun { execution, .. } => return self.effects.reject_rerun(*execution, result, now),
             MessageBody::Status { status, .. } => status.is_completed(),
             MessageBody::Refused { .. } => true,
-            MessageBody::Wish { .. } | MessageBody::Timer { .. } | MessageBody::UntrustedResult | MessageBody::Held => {
-                false
-            }
+            MessageBody::Control { .. }
+            | MessageBody::Timer { .. }
+            | MessageBody::UntrustedResult
+            | MessageBody::Held => false,
         };
         if is_over && self.running.remove(&source).is_some() {
             self.unstored.executions.insert(source);

@@ -15,8 +15,8 @@ async fn a_question_holds_up_nothing_beside_it() {
     engine.begin(begin(text, json!({}))).await.unwrap();
     engine.deliver(id(1), &told(&world, "ask", None, Status::Pending)).await.unwrap();
     assert_eq!(world.reports.lock().last().unwrap().status, Status::Pausing);
-    engine.deliver(id(1), &message::wish(id(70), ControlOperation::Pause, now())).await.unwrap();
-    assert!(world.signals.lock().is_empty());
+    engine.deliver(id(1), &message::control(id(70), ControlOperation::Pause, now())).await.unwrap();
+    assert!(world.control_requests.lock().is_empty());
     for item in [0, 1] {
         engine.deliver(id(1), &told(&world, "many", Some(item), Status::Succeeded)).await.unwrap();
     }
@@ -35,9 +35,9 @@ async fn workflows_beside_a_canceled_one_are_canceled() {
         }
         engine.deliver(id(1), &told(&world, "a", None, Status::Canceled)).await.unwrap();
         let other = world.orders.lock().values().find(|order| order.task == "b").unwrap().id;
-        let signals = world.signals.lock().clone();
+        let control_requests = world.control_requests.lock().clone();
         assert!(
-            matches!(&signals[..], [ControlRequest { wish: ControlOperation::Cancel, executions, .. }] if *executions == [other])
+            matches!(&control_requests[..], [ControlRequest { operation: ControlOperation::Cancel, executions, .. }] if *executions == [other])
         );
         engine.deliver(id(1), &told(&world, "b", None, Status::Canceled)).await.unwrap();
         assert_eq!(world.end().unwrap().status, Status::Canceled);
@@ -45,14 +45,14 @@ async fn workflows_beside_a_canceled_one_are_canceled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cancel_waits_for_what_runs_and_a_rerun_goes_on() {
+async fn cancel_waits_for_what_runs_and_a_rerun_continues() {
     let (_database, state, world, engine) = setup(World::default(), 8).await;
     let text = "tasks:\n  a: {action: x.y, next: [{when: <% succeeded() %>, do: b}]}\n  \
                 b: {action: x.y, input: {by: <% ctx(st2) %>}}\n";
     engine.begin(begin(text, json!({}))).await.unwrap();
     let first = world.orders.lock().values().next().cloned().unwrap();
-    engine.deliver(id(1), &message::wish(id(70), ControlOperation::Cancel, now())).await.unwrap();
-    assert_eq!(world.signals.lock().len(), 1);
+    engine.deliver(id(1), &message::control(id(70), ControlOperation::Cancel, now())).await.unwrap();
+    assert_eq!(world.control_requests.lock().len(), 1);
     assert!(world.end().is_none(), "an execution is under way");
     engine.deliver(id(1), &message::status(first.id, 1, Status::Failed, Some(&json!("x")), now())).await.unwrap();
     assert_eq!(world.end().unwrap().status, Status::Canceled);

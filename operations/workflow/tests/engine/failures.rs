@@ -133,7 +133,7 @@ async fn a_workflow_whose_state_nobody_can_read_fails_after_a_while() {
     let completed = told(&world, "a", None, Status::Succeeded);
     engine.deliver(id(1), &completed).await.unwrap();
     assert!(engine.process_one().await.is_err() && world.end().is_none());
-    let cancel = message::wish(id(7), ControlOperation::Cancel, now());
+    let cancel = message::control(id(7), ControlOperation::Cancel, now());
     let long_ago = Message { source: id(8), at: now().saturating_sub(Duration::from_secs(3600)), ..completed };
     state.deliver(id(1), &long_ago).await.unwrap();
     assert!(engine.process_one().await.unwrap());

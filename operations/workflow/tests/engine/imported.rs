@@ -72,7 +72,7 @@ fn imported() -> ImportedWorkflow {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn imported_workflow_goes_on_when_its_inquiry_is_answered() {
+async fn imported_workflow_continues_when_its_inquiry_is_answered() {
     let (_database, state, world, engine) = setup(World::default(), 8).await;
     assert!(state.create(imported().convert().unwrap(), Duration::from_secs(1)).await.unwrap());
     let tasks = state.tasks(id(1), &workflow_state::TaskQuery { limit: 10, ..Default::default() }).await.unwrap();

@@ -25,7 +25,7 @@ use crate::support::sqlite::Database;
 pub struct World {
     pub orders: Mutex<BTreeMap<Id, ChildExecutionRequest>>,
     pub reports: Mutex<Vec<StatusReport>>,
-    pub signals: Mutex<Vec<ControlRequest>>,
+    pub control_requests: Mutex<Vec<ControlRequest>>,
     pub calls: Mutex<u32>,
     pub fail_every: u32,
     /// Makes results that aren't part of messages unavailable.
@@ -70,8 +70,8 @@ impl WorkflowHost for World {
         Ok(())
     }
 
-    async fn signal(&self, _: Id, signal: &ControlRequest) -> Result<(), HostError> {
-        self.signals.lock().push(signal.clone());
+    async fn forward(&self, _: Id, request: &ControlRequest) -> Result<(), HostError> {
+        self.control_requests.lock().push(request.clone());
         Ok(())
     }
 

@@ -134,7 +134,7 @@ impl Player {
                 Effect::Timer(timer) => {
                     self.timers.insert((timer.due, timer.number), timer);
                 }
-                Effect::Signal(_) | Effect::Note(..) => {}
+                Effect::Control(_) | Effect::Note(..) => {}
             }
         }
     }
@@ -174,11 +174,11 @@ impl Player {
 
     fn request(&mut self, request: &Request) {
         let source = Id::of_content(b"request");
-        let wish = |wish| MessageBody::Wish { wish, is_explicit: true };
+        let control = |operation| MessageBody::Control { operation, is_explicit: true };
         match request.op.as_str() {
-            "pause" => self.send(source, wish(ControlOperation::Pause)),
-            "resume" => self.send(source, wish(ControlOperation::Resume)),
-            "cancel" => self.send(source, wish(ControlOperation::Cancel)),
+            "pause" => self.send(source, control(ControlOperation::Pause)),
+            "resume" => self.send(source, control(ControlOperation::Resume)),
+            "cancel" => self.send(source, control(ControlOperation::Cancel)),
             "respond" => {
                 let inquiry = self.pending.pop_front().unwrap();
                 let result = Some(json!({"response": {}}));
@@ -350,13 +350,13 @@ fn inquiry_that_waits_after_a_cancellation_is_canceled() {
     let mut player = Player::new(&case);
     let inquiry = player.orders.iter().find(|order| order.task == "ask").unwrap().id;
     let env = Env { keys: &EmptyKeySource, now: player.now };
-    let cancel = MessageBody::Wish { wish: ControlOperation::Cancel, is_explicit: true };
+    let cancel = MessageBody::Control { operation: ControlOperation::Cancel, is_explicit: true };
     player.instance.handle_message(Id::of_content(b"request"), cancel, env);
     player.instance.effects.take();
     let waits = MessageBody::Status { status: Status::Pending, result: None, has_waited: false };
     player.instance.handle_message(inquiry, waits, env);
     let effects = player.instance.effects.take();
-    let cancels = |effect: &Effect| matches!(effect, Effect::Signal(signal) if signal.executions == [inquiry]);
+    let cancels = |effect: &Effect| matches!(effect, Effect::Control(request) if request.executions == [inquiry]);
     assert!(effects.iter().any(cancels), "{effects:?}");
 }
 
@@ -374,7 +374,7 @@ fn inquiry_is_canceled_when_its_task_times_out() {
     instance.effects.take();
     instance.handle_message(Id::of_content(b"timer"), MessageBody::Timer { task, number }, env);
     let effects = instance.effects.take();
-    let cancels = |effect: &Effect| matches!(effect, Effect::Signal(signal) if signal.executions == [inquiry]);
+    let cancels = |effect: &Effect| matches!(effect, Effect::Control(request) if request.executions == [inquiry]);
     assert!(effects.iter().any(cancels), "{effects:?}");
     instance.handle_message(inquiry, told(Status::Canceled), env);
     let effects = instance.effects.take();

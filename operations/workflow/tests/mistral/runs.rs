@@ -124,7 +124,7 @@ fn play(instance: &mut dyn WorkflowInstance, seed: Option<u64>) -> Run {
                     messages.push_back((Id::of_content(b"timer"), body));
                 }
                 Effect::Report(report) => result = report.result,
-                Effect::Signal(_) | Effect::Note(..) => {}
+                Effect::Control(_) | Effect::Note(..) => {}
             }
         }
         let Some((source, body)) = messages.pop_front() else { break };

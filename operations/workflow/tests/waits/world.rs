@@ -109,9 +109,9 @@ impl World {
                     );
                     self.shown = report.status;
                 }
-                Effect::Signal(signal) => {
-                    for child in self.children.iter_mut().filter(|child| signal.executions.contains(&child.id)) {
-                        match (signal.wish, child.status) {
+                Effect::Control(request) => {
+                    for child in self.children.iter_mut().filter(|child| request.executions.contains(&child.id)) {
+                        match (request.operation, child.status) {
                             (ControlOperation::Cancel, _) => child.is_canceled = true,
                             (ControlOperation::Resume, Status::Delayed | Status::Paused) => {
                                 child.status = Status::Running
@@ -176,15 +176,15 @@ impl World {
         }
     }
 
-    pub fn request(&mut self, wish: ControlOperation) {
-        self.note(format!("{wish:?}"));
-        self.is_paused = wish == ControlOperation::Pause;
-        self.shown = match wish {
+    pub fn request(&mut self, operation: ControlOperation) {
+        self.note(format!("{operation:?}"));
+        self.is_paused = operation == ControlOperation::Pause;
+        self.shown = match operation {
             ControlOperation::Pause => Status::Pausing,
             ControlOperation::Resume => Status::Resuming,
             ControlOperation::Cancel => Status::Canceling,
         };
-        self.send(Id::of_content(b"request"), MessageBody::Wish { wish, is_explicit: true });
+        self.send(Id::of_content(b"request"), MessageBody::Control { operation, is_explicit: true });
     }
 
     /// Re-runs tasks, without the items that have succeeded in a task that hasn't.

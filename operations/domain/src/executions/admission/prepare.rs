@@ -221,7 +221,7 @@ fn build(
         task_input: request.task_input,
         continuation: request.continuation.filter(|_| plan.is_workflow() || plan.runner.name == approval::RUNNER),
         awaited_approvals: Vec::new(),
-        heard: model::WorkflowRevisions::default(),
+        workflow_revisions: model::WorkflowRevisions::default(),
         external: None,
         released_at: None,
         pinned: request.pinned,

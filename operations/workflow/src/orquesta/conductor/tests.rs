@@ -159,11 +159,11 @@ proptest! {
         let mut conductor = conductor(&text, Object::from_iter([("list".to_owned(), json!(["a", "b", "c"]))]));
         let mut running = Vec::new();
         schedule(&mut conductor, &mut running);
-        for (which, end, wish) in choices {
+        for (which, end, operation) in choices {
             let other = reloaded(&conductor);
             // Both the reloaded and the original conductor process the step, and must agree.
             let mut twin = std::mem::replace(&mut conductor, other);
-            match wish {
+            match operation {
                 0 => { let _ = conductor.request_status(Status::Paused); let _ = twin.request_status(Status::Paused); }
                 1 => { let _ = conductor.request_status(Status::Canceled); let _ = twin.request_status(Status::Canceled); }
                 2 | 3 => { let _ = conductor.request_status(Status::Resuming); let _ = twin.request_status(Status::Resuming); }
