@@ -55,7 +55,7 @@ run: deps ## Start a single box with the demo, which responds to sample alerts; 
 cluster: ## Start three nodes, their servers and a load balancer on this machine, to try
 	@scripts/deps.sh cluster
 	@scripts/build-web.sh
-	$(CARGO) build --release --locked -p squall -p st2 -p servers
+	@scripts/build-debug.sh --bin servers
 	@scripts/cluster.sh up
 
 cluster-down: ## Stop what `make cluster` started

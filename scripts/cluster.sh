@@ -12,7 +12,7 @@ cd "$(dirname "$0")/.."
 base=${TRIAL_PORT:-21000}
 members=${TRIAL_MONGO_MEMBERS:-1}
 names=(n1 n2 n3)
-bin=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/release
+bin=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/debug
 root=$PWD/target/cluster
 haproxy=$(command -v haproxy || echo /usr/sbin/haproxy)
 
@@ -167,7 +167,7 @@ Try:
   export PATH=$bin:\$PATH
   st2 run core.local cmd='hostname; date'
   squall cluster status                                    # leader, sessions, duties
-  kill -9 \$(cat target/cluster/nodes/n1/pid)               # it goes on; scripts/cluster.sh up starts n1 again
+  kill -9 \$(cat target/cluster/nodes/n1/pid)               # the others continue; scripts/cluster.sh up starts n1 again
   make cluster-down
 END
 }
