@@ -188,7 +188,7 @@ impl Roles {
             let applier = workshop.clone();
             roles.runners.run("apply", |cancel| async move { content::apply::run_worker(&applier, cancel).await });
             roles.after.run("content", |cancel| async move {
-                content::install::sync::run_sync(&workshop, cancel).await;
+                content::install::nodes::sync::run_sync(&workshop, cancel).await;
             });
         }
         let python = PythonOptions {

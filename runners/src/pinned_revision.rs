@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use content::former_actions;
-use content::install::virtualenv::{self, BuildRequest};
-use content::install::{activation, history, packs_root, revision_of};
+use content::install::python::virtualenv::{self, BuildRequest};
+use content::install::{history, packs_root, revision_of};
+use content::registration::former_actions;
+use content::revisions::activation;
 use domain::executions;
 use model::{Id, PinnedRevisions};
 

@@ -179,7 +179,7 @@ impl Attempt<'_> {
             return Ok(found);
         }
         // Another node may have installed the pack a moment ago.
-        content::install::sync::ensure_deployed(&self.install_context().await?, pack).await?;
+        content::install::nodes::sync::ensure_deployed(&self.install_context().await?, pack).await?;
         if let Some(found) = self.pack_on_disk(pack).await? {
             return Ok(found);
         }
@@ -197,7 +197,8 @@ impl Attempt<'_> {
         let Some(version) = text(&self.parameters.runner, "content_version") else {
             return Ok(pack_directory.to_owned());
         };
-        Ok(content::install::revision::checkout(self.services, &self.action.pack, pack_directory, version).await?)
+        Ok(content::install::source::revision::checkout(self.services, &self.action.pack, pack_directory, version)
+            .await?)
     }
 
     /// Resolves a directory named in the action's metadata. A path below StackStorm's directory of packs, if it doesn't

@@ -116,7 +116,7 @@ async fn show(ctx: &RequestContext, mut config: Config, secrets: SecretsQuery) -
 
 async fn masked(ctx: &RequestContext, config: &Config) -> Result<Object> {
     let store = &ctx.services().store;
-    let is_installed = content::mounted::is_installed(ctx.services(), &config.pack).await?;
+    let is_installed = content::install::mounted::is_installed(ctx.services(), &config.pack).await?;
     // The catalog may not have the schema of a new pack yet.
     let schema = store.find_first::<ConfigSchema>(&Find::eq("pack", config.pack.as_str())).await?;
     // A mounted configuration is stored before its pack, and any of its values may be a secret.

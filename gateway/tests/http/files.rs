@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
-use content::install::{activation, edit};
+use content::install::edit;
+use content::revisions::activation;
 use domain::{Parts, Rbac, Services, Settings};
 use gateway::GatewayOptions;
 use model::{Action, Collection, Id, Key, Pack, Resource};

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use content::mounted::{FileOutcome, NOT_INSTALLED};
+use content::install::mounted::{FileOutcome, NOT_INSTALLED};
 use tokio::sync::watch;
 
 use self::listing::Listing;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use api::rbac::Applied;
-use content::mounted::{FileOutcome, apply_config, apply_overrides, is_installed};
+use content::install::mounted::{FileOutcome, apply_config, apply_overrides, is_installed};
 use domain::Services;
 use gateway::Access;
 use model::{Config, Id, RoleAssignment};

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use content::install::validation::Limits;
+use content::revisions::validation::Limits;
 use walkdir::{DirEntry, WalkDir};
 
 /// Endings of the files that editors, Python and redirected output leave in a pack.

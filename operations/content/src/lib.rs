@@ -13,36 +13,25 @@
 //! The changes are made by functions of `domain`. The gateway and the node call this crate.
 
 pub mod apply;
-pub mod bootstrap;
 pub mod builtin;
 pub mod checks;
-mod config_sync;
+pub mod error;
 pub mod file_schemas;
-pub mod former_actions;
 pub mod install;
 mod kind;
 pub mod lint;
 pub mod mentions;
-pub mod mounted;
-pub mod overrides;
 pub mod pack_dir;
-mod pack_registration;
-mod pack_resource;
 mod read;
-pub mod register;
-mod registration_plan;
-mod removal;
-pub mod resource_origins;
-mod synced_file;
+pub mod registration;
+pub mod revisions;
 pub mod system_user;
-pub mod unregister;
 pub mod upgrade_review;
-mod upsert;
 
-pub use bootstrap::{BootstrapOptions, DEMO_PACK, bootstrap};
-pub use config_sync::configure;
+pub use crate::registration::bootstrap::{BootstrapOptions, DEMO_PACK, bootstrap};
+pub use crate::registration::config_sync::configure;
+pub use crate::registration::register::{RegisterOptions, RegisterRequest, RegistrationCounts, register};
 pub use install::{InstallContext, InstallError, InstallRequest, Installed};
 pub use kind::Kind;
 pub use pack_dir::PackDir;
-pub use register::{RegisterOptions, RegisterRequest, RegistrationCounts, register};
 pub use system_user::SystemUser;

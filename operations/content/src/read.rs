@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use domain::{DomainError, Result};
 use model::Object;
 
-use crate::install::error::blocking;
+use crate::error::blocking;
 use crate::kind::Kind;
 use crate::pack_dir::{PackDir, ReadError, read_metadata, read_text};
 

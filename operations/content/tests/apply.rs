@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use content::apply::{NewRun, enqueue, run_worker};
-use content::install::{InstallContext, Progress, sync};
+use content::install::nodes::sync;
+use content::install::{InstallContext, Progress};
 use content::{RegisterRequest, register};
 use domain::{Parts, Rbac, Services, Settings};
 use model::pack::apply::ApplyStatus;
@@ -62,7 +63,7 @@ impl Node {
         let inner = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
         let faulty = Faulty { inner, remaining: (-1).into(), stops_node: false.into(), stopped: Notify::new() };
         let node = Self::with_store(dir, Arc::new(Intercepted(faulty)));
-        content::register::register_trigger_types(&node.context.services).await.unwrap();
+        content::registration::register::register_trigger_types(&node.context.services).await.unwrap();
         node.register("core").await;
         node
     }

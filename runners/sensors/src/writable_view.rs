@@ -9,7 +9,7 @@ use std::io::Result;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};
 
-use content::install::draft::Draft;
+use content::revisions::draft::Draft;
 use runners::process::SystemUser;
 
 /// Directory of the views, in the data directory.

@@ -9,10 +9,12 @@ use std::time::Duration;
 use api::packs::UninstallPacks;
 use async_trait::async_trait;
 use content::install::audit::{self, AuditedPack};
-use content::install::{
-    InstallContext, Progress, activation, import_check, index, installer as whole, node_status, packs_root, proxies,
-    staging, sync, virtualenv,
-};
+use content::install::nodes::{node_status, sync};
+use content::install::planning::staging;
+use content::install::python::{import_check, virtualenv};
+use content::install::source::index;
+use content::install::{InstallContext, Progress, installer as whole, packs_root, proxies};
+use content::revisions::activation;
 use content::{InstallError, InstallRequest, Kind, RegisterOptions};
 use model::{Object, OutputType, PythonSettings, Status, texts};
 use serde_json::{Value, json};
@@ -175,7 +177,7 @@ async fn perform(
             whole::download(workshop, &packs, flag("force"), timeout(parameters), stop).await
         }
         "unload" => {
-            content::unregister::unload(&workshop.services, &packs).await?;
+            content::registration::unregister::unload(&workshop.services, &packs).await?;
             Ok(Value::Null)
         }
         "delete" => {

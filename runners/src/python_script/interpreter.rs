@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
-use content::install::virtualenv::{OWN_BASE_PACKAGES, has_settings};
-use content::install::{SYSTEM_PACKS, requirements};
+use content::install::SYSTEM_PACKS;
+use content::install::python::requirements;
+use content::install::python::virtualenv::{OWN_BASE_PACKAGES, has_settings};
 
 use crate::host::PythonOptions;
 use crate::process::spawn::{Environment, own_environment};
@@ -97,7 +98,7 @@ pub async fn virtualenv(
     if is_system(pack) {
         return Ok(None);
     }
-    let name = environment.map_or_else(|| pack.into(), content::install::virtualenv::relative_path);
+    let name = environment.map_or_else(|| pack.into(), content::install::python::virtualenv::relative_path);
     let directory = std::path::absolute(base_path)?.join("virtualenvs").join(name);
     let (wanted, pack_directory) = (directory.clone(), pack_directory.to_owned());
     let find = move || {

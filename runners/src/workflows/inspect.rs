@@ -190,7 +190,9 @@ async fn content(
             continue;
         }
         let former = match subworkflow {
-            Some(execution) => content::former_actions::resolve(services, execution, reference).await?.former,
+            Some(execution) => {
+                content::registration::former_actions::resolve(services, execution, reference).await?.former
+            }
             None => None,
         };
         let Some(action) = former.or(services.catalog.action(reference).await?) else {

@@ -1,6 +1,6 @@
 //! Describes the engine's request for a task to admission.
 
-use content::former_actions;
+use content::registration::former_actions;
 use domain::executions::{AdmittedExecution, Task, admit};
 use domain::{DomainError, Result, Services};
 use model::{Execution, Id, Object};

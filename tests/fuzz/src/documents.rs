@@ -55,13 +55,13 @@ pub const BUNDLE: Target = Target {
     name: "bundle",
     run: |text| {
         let bytes = text.as_bytes();
-        if content::install::bundle::files(bytes).is_err() {
+        if content::revisions::bundle::files(bytes).is_err() {
             return;
         }
         let Ok(outer) = tempfile::tempdir() else { return };
         let root = outer.path().join("pack");
         if std::fs::create_dir(&root).is_ok() {
-            drop(content::install::bundle::read(bytes, &root));
+            drop(content::revisions::bundle::read(bytes, &root));
             let entries = std::fs::read_dir(outer.path()).map_or(1, Iterator::count);
             assert_eq!(entries, 1, "something was written beside the pack");
         }

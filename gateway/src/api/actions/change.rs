@@ -171,7 +171,7 @@ impl Handler for DeleteAction {
         let mut batch = Batch::new();
         batch.delete::<Action>(action.id, ctx.expected(&action));
         former_secrets::keep::<Action>(ctx.services(), action.id).await?;
-        content::former_actions::keep_for_masking(ctx.services(), &action).await?;
+        content::registration::former_actions::keep_for_masking(ctx.services(), &action).await?;
         changes::commit(&ctx, &action.pack, &files, batch).await?;
         ctx.publish_change::<Action>(action.id);
         tracing::info!(action = action.reference, user = ctx.identity.user, "action deleted");

@@ -4,7 +4,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use api::executions::{ExecutionDefinition, GetExecutionDefinition};
 use auth::{Permission, Target};
-use content::install::{activation, bundle, history};
+use content::install::history;
+use content::revisions::{activation, bundle};
 use domain::executions::draft;
 use model::{Id, PackDeployment, PackRevision, ResourceSnapshot, Timestamp};
 use store::StoreExt;

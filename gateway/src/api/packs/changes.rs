@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::path::{Path, PathBuf};
 
+use content::Kind;
 use content::install::edit;
-use content::{Kind, resource_origins};
+use content::registration::resource_origins;
 use http::StatusCode;
 use store::{Batch, StoreError};
 

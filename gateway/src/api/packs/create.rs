@@ -3,9 +3,10 @@
 use api::packs::CreatePack;
 use auth::Permission;
 use content::InstallRequest;
-use content::install::bundle::{Entry, Tree};
-use content::install::{installer, uploads};
+use content::install::installer;
+use content::install::source::uploads;
 use content::pack_dir::is_pack_ref;
+use content::revisions::bundle::{Entry, Tree};
 use http::StatusCode;
 use model::Pack;
 use serde_json::json;

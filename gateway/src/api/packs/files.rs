@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use content::install::edit;
-use content::install::listing::{self, Listing};
+use content::revisions::listing::{self, Listing};
 
 use crate::http::{ApiError, RequestContext, Result};
 

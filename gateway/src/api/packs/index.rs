@@ -4,8 +4,8 @@ use api::packs::{
     GetPackIndex, GetPackIndexHealth, IndexedPack, PackIndex, PackIndexHealth, PackSearchResult, SearchPackIndex,
 };
 use auth::Permission;
-use content::install::index::{self, Indexes};
 use content::install::proxies;
+use content::install::source::index::{self, Indexes};
 use model::AuditEvent;
 
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};

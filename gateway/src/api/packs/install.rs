@@ -41,7 +41,7 @@ impl Handler for InstallPacks {
         if body.keep_disabled == Some(true) {
             ctx.services().require(Feature::KEEP_DISABLED)?;
         }
-        content::install::staging::check_python_settings(ctx.services(), &body.python_settings)?;
+        content::install::planning::staging::check_python_settings(ctx.services(), &body.python_settings)?;
         for source in body.packs.iter().map(|text| Source::parse(text)) {
             match source.place {
                 SourceLocation::Installed { .. } => ctx.services().require(Feature::PACK_REVISIONS)?,
@@ -94,7 +94,7 @@ impl Handler for PlanRegistration {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
         let (request, options) = registration(Self::body(&ctx)?);
-        let counts = content::register::dry_run(ctx.services(), &request, &options).await?;
+        let counts = content::registration::register::dry_run(ctx.services(), &request, &options).await?;
         let warnings = Some([counts.warnings, counts.skipped].concat());
         Response::json(&RegisteredPacks { counts: counts.processed, changes: Some(counts.changes), warnings })
     }
@@ -109,7 +109,7 @@ impl Handler for RegisterPacks {
         if let Some(packs) = &request.packs {
             ctx.audit.set_resource(&packs.join(", "));
         }
-        let counts = content::register::register_with(ctx.services(), &request, &options).await?;
+        let counts = content::registration::register::register_with(ctx.services(), &request, &options).await?;
         tracing::info!(user = ctx.identity.user, packs = ?request.packs, "packs registered");
         if let Some([pack]) = request.packs.as_deref()
             && let Some(pack) = ctx.services().catalog.pack(pack).await?

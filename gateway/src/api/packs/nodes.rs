@@ -2,7 +2,8 @@
 
 use api::packs::{GetPackNodes, GetPackStates, PackNode, PackNodes, PackState, PackStates};
 use auth::Permission;
-use content::install::{activation, node_status};
+use content::install::nodes::node_status;
+use content::revisions::activation;
 use model::{Pack, PackDeployment, PackNodeStatus};
 use store::{Query, StoreExt};
 

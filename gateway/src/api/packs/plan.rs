@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use api::packs::{ChangedFile, GetPackDrift, PackPlan, PlanPacks};
 use auth::{Permission, Target};
-use content::install::{Progress, drift, installer, plan, proxies};
+use content::install::planning::{drift, plan};
+use content::install::{Progress, installer, proxies};
 use content::{InstallContext, InstallRequest};
 use model::{AuditEvent, Pack};
 use tokio::sync::Semaphore;

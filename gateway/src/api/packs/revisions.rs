@@ -6,7 +6,9 @@ use api::packs::{
     DiffPackRevision, FileDifference, ListPackRevisions, MAX_DIFFERENCES, PackRevision, is_generated_file,
 };
 use auth::Permission;
-use content::install::{activation, bundle, drift, history, source};
+use content::install::planning::drift;
+use content::install::{history, source};
+use content::revisions::{activation, bundle};
 use model::{Id, Pack};
 
 use super::files::MAX_SHOWN_BYTES;

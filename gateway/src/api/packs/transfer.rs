@@ -3,8 +3,9 @@
 use api::packs::{ExportPack, ExportedPack, TransferredFile, UploadPack, UploadedPack, is_generated_file};
 use auth::Permission;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use content::install::bundle::{Entry, Tree};
-use content::install::{drift, plan, uploads};
+use content::install::planning::{drift, plan};
+use content::install::source::uploads;
+use content::revisions::bundle::{Entry, Tree};
 use model::Pack;
 
 use super::revisions;

@@ -8,7 +8,6 @@ mod lease;
 mod plan;
 mod rollback;
 mod settings;
-pub(crate) mod switches;
 mod transaction;
 mod validation;
 mod worker;

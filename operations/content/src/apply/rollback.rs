@@ -6,12 +6,14 @@ use model::{ConfigSchema, Pack, ResourceOrigin};
 use store::Query;
 
 use super::registered_kinds;
-use crate::install::{InstallContext, activation, history, sync};
-use crate::pack_resource::PackResource;
-use crate::register::{RegisterRequest, register};
-use crate::registration_plan::RegistrationPlan;
-use crate::removal;
-use crate::unregister::all;
+use crate::install::nodes::sync;
+use crate::install::{InstallContext, history};
+use crate::registration::pack_resource::PackResource;
+use crate::registration::register::{RegisterRequest, register};
+use crate::registration::registration_plan::RegistrationPlan;
+use crate::registration::removal;
+use crate::registration::unregister::all;
+use crate::revisions::activation;
 
 /// How far the installation of a pack has got, judging by its desired revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

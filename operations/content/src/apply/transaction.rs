@@ -20,10 +20,11 @@ use tokio_util::sync::CancellationToken;
 use super::lease::Lease;
 use super::plan::{self, Prepared};
 use super::rollback::{self, StepState};
-use super::{MAX_QUEUE_TIME, settings, switches};
-use crate::config_sync;
+use super::{MAX_QUEUE_TIME, settings};
 use crate::install::audit::{self, AuditedPack};
 use crate::install::{InstallContext, InstallError, installer, proxies};
+use crate::registration::config_sync;
+use crate::registration::switches;
 
 const INTERRUPTED: &str = "The run was interrupted, because its node stopped or lost its connection to the store.";
 

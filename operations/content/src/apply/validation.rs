@@ -7,8 +7,8 @@ use model::pack::overrides::GLOBAL;
 use model::pack::python_settings::PythonSettingsError;
 
 use crate::install::source::Source;
-use crate::overrides::{KINDS, of_kind};
 use crate::pack_dir::is_pack_ref;
+use crate::registration::overrides::{KINDS, of_kind};
 
 /// Keeps the changes of a run, and the removal of as many resources, within one batch.
 const MAX_RESOURCES: usize = 2_000;

@@ -14,14 +14,17 @@ use domain::Services;
 use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 
-use super::activation::{Obstacle, SHIPPED};
-use super::bundle::{Entry, Tree};
-use super::draft::Draft;
-use super::error::{InstallError, Result, blocking};
-use super::expiry::sweep;
-use super::pack_path::{PackPath, TURN, Turn};
-use super::{activation, bundle, drift, registration_lease, resolution};
+use super::planning::drift;
+use super::registration_lease;
+use super::source::resolution;
+use crate::error::{InstallError, Result, blocking};
 use crate::pack_dir;
+use crate::revisions::activation::{Obstacle, SHIPPED};
+use crate::revisions::bundle::{Entry, Tree};
+use crate::revisions::draft::Draft;
+use crate::revisions::expiry::sweep;
+use crate::revisions::pack_path::{PackPath, TURN, Turn};
+use crate::revisions::{activation, bundle};
 
 /// Copies the files of a pack.
 pub async fn copy(services: &Services, pack: &str, directory: PathBuf) -> Result<Draft> {

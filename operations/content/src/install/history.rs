@@ -6,8 +6,8 @@ use domain::{DomainError, Services};
 use model::{Id, PackDeployment, PackRevision, PythonSettings, RevisionCause, Timestamp};
 use store::{Order, Query, StoreError, StoreExt};
 
-use super::activation::drop_bundles;
-use crate::former_actions;
+use crate::registration::former_actions;
+use crate::revisions::activation::drop_bundles;
 
 /// Maximum number of former revisions of a pack.
 const MAX_REVISIONS: usize = 10;

@@ -11,15 +11,19 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use super::audit::{self, AuditedPack};
-use super::error::{InstallError, Result};
+use super::nodes::node_status;
+use super::planning::plan;
+use super::planning::staging::{StagedPack, missing, stage};
+use super::python::import_check;
+use super::python::virtualenv::{self, BuildRequest, Requester};
 use super::source::{Source, SourceLocation};
-use super::staging::{StagedPack, missing, stage};
-use super::virtualenv::{self, BuildRequest, Requester};
+use super::transaction;
 use super::{InstallContext, SYSTEM_PACKS};
-use super::{activation, import_check, node_status, plan, transaction};
+use crate::error::{InstallError, Result};
 use crate::kind::Kind;
-use crate::register::{RegisterOptions, RegisterRequest};
-use crate::unregister::unload;
+use crate::registration::register::{RegisterOptions, RegisterRequest};
+use crate::registration::unregister::unload;
+use crate::revisions::activation;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(600);
 

@@ -6,55 +6,26 @@
 //! revision, activates it on this node ([`activation`]) and registers it. If something fails, all of that is undone
 //! (`registration_backup`).
 
-pub mod activation;
 pub mod audit;
-mod base_modules;
-pub mod base_packages;
 mod bounded_reader;
-mod build_failure;
-mod builder;
-pub mod bundle;
-pub mod differences;
-pub mod draft;
-pub mod drift;
 pub mod edit;
-pub mod error;
-mod expiry;
-pub mod fetch;
-mod foreign_repository;
-mod git_login;
 pub mod history;
-pub mod import_check;
-pub mod index;
 pub mod installer;
-mod linked_tree;
-pub mod listing;
-mod managed_link;
-pub mod node_status;
-mod ownership;
-pub(crate) mod pack_path;
-pub mod plan;
+pub mod mounted;
+pub mod nodes;
+pub mod planning;
 pub mod proxies;
+pub mod python;
 pub(crate) mod registration_backup;
 mod registration_lease;
-mod requirement_filter;
-pub mod requirements;
-mod resolution;
-pub mod revision;
 pub mod source;
-pub mod staging;
-pub mod sync;
 mod transaction;
-pub mod uploads;
-mod uv;
-pub mod validation;
-pub mod virtualenv;
 
-pub use base_modules::default_requirements;
-pub use base_packages::BasePackages;
-pub use error::InstallError;
+pub use crate::error::InstallError;
+pub use crate::install::python::base_modules::default_requirements;
+pub use crate::install::python::base_packages::BasePackages;
+pub use crate::revisions::pack_path::revision_of;
 pub use installer::{InstallRequest, Installed, install, uninstall};
-pub use pack_path::revision_of;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -13,9 +13,9 @@ use model::{
 };
 use store::{Condition, Query, StoreExt};
 
-use crate::config_sync;
-use crate::unregister;
-use crate::upsert::{Upsert, upsert};
+use crate::registration::config_sync;
+use crate::registration::unregister;
+use crate::registration::upsert::{Upsert, upsert};
 
 #[derive(Debug)]
 pub struct RegistrationBackup {

@@ -10,9 +10,9 @@ use domain::storage::conflict_retries::ConflictRetries;
 use model::{PackDeployment, RegistrationLease, Timestamp, Versioned};
 use store::{Batch, Query, StoreError, StoreExt};
 
-use super::error::Result;
+use crate::error::Result;
 use crate::kind::Kind;
-use crate::register::{RegisterOptions, RegisterRequest, register_with};
+use crate::registration::register::{RegisterOptions, RegisterRequest, register_with};
 
 /// Time without a renewal after which a registration is considered lost.
 const REGISTRATION_LEASE_TTL: Duration = Duration::from_secs(30);

@@ -5,13 +5,16 @@ use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::error::{InstallError, Result};
-use super::pack_path::PackPath;
+use super::nodes::{node_status, sync};
+use super::planning::staging::StagedPack;
+use super::python::virtualenv;
 use super::registration_backup::RegistrationBackup;
-use super::staging::StagedPack;
-use super::{InstallContext, InstallRequest, activation, node_status, registration_lease, sync, virtualenv};
-use crate::register::{FileChanges, RegisterRequest, register_changes};
-use crate::upsert::announce;
+use super::{InstallContext, InstallRequest, registration_lease};
+use crate::error::{InstallError, Result};
+use crate::registration::register::{FileChanges, RegisterRequest, register_changes};
+use crate::registration::upsert::announce;
+use crate::revisions::activation;
+use crate::revisions::pack_path::PackPath;
 
 /// Maximum number of changed resources among the lines of progress.
 const MAX_REPORTED_CHANGES: usize = 100;

@@ -44,7 +44,7 @@ use self::source::PackSource;
 use self::workflows::Workflow;
 pub use self::workflows::workflow_warnings;
 use crate::builtin;
-use crate::install::error::blocking;
+use crate::error::blocking;
 use crate::pack_dir::{self, PackDir};
 
 const MAX_INSTALL_WARNINGS: usize = 100;

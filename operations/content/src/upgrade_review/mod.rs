@@ -23,7 +23,7 @@ use store::{Query, StoreExt};
 use self::changes::Change;
 use crate::install::SYSTEM_PACKS;
 use crate::lint::{code, workflows};
-use crate::resource_origins;
+use crate::registration::resource_origins;
 
 /// Reviews all content except that of the system packs.
 pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {

@@ -138,7 +138,8 @@ async fn nothing_is_removed_on_a_guessed_origin() {
         }
         std::fs::remove_file(own.join("rules/eager.yaml")).unwrap();
         let before = bench.everything().await;
-        let planned = content::register::dry_run(services, &request, &RegisterOptions::default()).await.unwrap();
+        let planned =
+            content::registration::register::dry_run(services, &request, &RegisterOptions::default()).await.unwrap();
         assert_eq!(bench.everything().await, before);
         assert_eq!(register(services, &request).await.unwrap(), planned);
         assert!(planned.warnings.concat().contains("rule p.copy"), "{planned:?}");

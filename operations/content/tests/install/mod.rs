@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use content::install::{InstallContext, Progress, edit, install, installer::download, sync, uninstall};
+use content::install::installer::download;
+use content::install::nodes::sync;
+use content::install::{InstallContext, Progress, edit, install, uninstall};
 use content::{InstallError, InstallRequest, Kind, RegisterRequest, register};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{
@@ -46,7 +48,7 @@ impl Bench {
             InstallContext { services, python, environment: Vec::new(), user: None, progress: Progress::default() };
         let bench = Self { context, dir };
         let request = RegisterRequest { packs: Some(vec!["core".to_owned()]), kinds: None, fail_on_failure: false };
-        content::register::register_trigger_types(&bench.context.services).await.unwrap();
+        content::registration::register::register_trigger_types(&bench.context.services).await.unwrap();
         register(&bench.context.services, &request).await.unwrap();
         bench
     }
@@ -314,7 +316,7 @@ async fn a_registration_whose_node_was_lost_is_finished_by_whoever_follows() {
     let (context, cancel) = (bench.context.clone(), CancellationToken::new());
     let following = tokio::spawn({
         let cancel = cancel.clone();
-        async move { content::install::sync::run_sync(&context, cancel).await }
+        async move { content::install::nodes::sync::run_sync(&context, cancel).await }
     });
     let limit = Instant::now() + Duration::from_secs(30);
     loop {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use content::install::revision::checkout;
+use content::install::source::revision::checkout;
 
 use super::foreign_repositories::{git, witness};
 use super::{Bench, write};

@@ -4,8 +4,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use content::install::virtualenv::{self, BuildRequest};
-use content::install::{BasePackages, InstallContext, InstallRequest, install, node_status, sync, uninstall};
+use content::install::nodes::{node_status, sync};
+use content::install::python::virtualenv::{self, BuildRequest};
+use content::install::{BasePackages, InstallContext, InstallRequest, install, uninstall};
 use domain::{ClusterNodes, Feature, Parts, Rbac, Services, Settings};
 use model::PythonSettings;
 use tokio_util::sync::CancellationToken;

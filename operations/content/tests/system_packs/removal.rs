@@ -11,7 +11,7 @@ impl Bench {
 
     async fn with_old_version() -> Self {
         let bench = Self::new().await;
-        content::register::register_trigger_types(&bench.services).await.unwrap();
+        content::registration::register::register_trigger_types(&bench.services).await.unwrap();
         bench.version("old");
         bench.register(&["acme"]).await.unwrap();
         bench
@@ -84,7 +84,7 @@ async fn secrets_stay_masked_when_the_action_is_gone() {
         }
     };
     assert_masked().await;
-    content::unregister::unload(&bench.services, &["acme".to_owned()]).await.unwrap();
+    content::registration::unregister::unload(&bench.services, &["acme".to_owned()]).await.unwrap();
     assert_masked().await;
 }
 

@@ -13,7 +13,7 @@ use super::inventory::Inventory;
 use super::ledger::{Ledger, State, digest};
 use super::{all_by, keys};
 use crate::checks::config_values;
-use crate::install::error::blocking;
+use crate::error::blocking;
 use crate::pack_dir::read_object;
 
 pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, ledger: &mut Ledger) -> Result<()> {

@@ -10,12 +10,13 @@ use store::{Query, StoreExt};
 
 use super::all_by;
 use super::ledger::{Ledger, State};
-use crate::apply::switches::{Declared, stored_states};
-use crate::former_actions::running_workflows_of;
+use crate::install::edit;
+use crate::install::planning::drift;
+use crate::install::planning::staging::StagedPack;
 use crate::install::source::Source;
-use crate::install::staging::StagedPack;
-use crate::install::{drift, edit};
 use crate::pack_dir::PackDir;
+use crate::registration::former_actions::running_workflows_of;
+use crate::registration::switches::{Declared, stored_states};
 
 pub struct Inventory {
     /// The packs of the manifest, and their missing dependencies.

@@ -21,7 +21,7 @@ use store::{Query, StoreExt};
 use self::inventory::Inventory;
 use self::ledger::{Ledger, digest};
 use super::settings::is_access_control;
-use crate::install::staging::StagedPack;
+use crate::install::planning::staging::StagedPack;
 use crate::install::{InstallContext, InstallRequest};
 
 /// Maximum number of a change's details, of lines of drift, and of warnings.

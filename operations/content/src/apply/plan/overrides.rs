@@ -11,7 +11,7 @@ use model::{Id, PackOverrides};
 use super::all_by;
 use super::inventory::Inventory;
 use super::ledger::Ledger;
-use crate::overrides::Overrides;
+use crate::registration::overrides::Overrides;
 
 type ByPack = BTreeMap<String, PackOverrides>;
 

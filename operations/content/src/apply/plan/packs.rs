@@ -13,11 +13,12 @@ use super::inventory::{Inventory, declared_now};
 use super::ledger::{Ledger, digest};
 use super::overrides::OverrideChanges;
 use crate::apply::registered_kinds;
-use crate::apply::switches::{Comparison, Declared, compare, describe, stored_states};
-use crate::install::error::blocking;
-use crate::install::staging::StagedPack;
-use crate::install::{InstallContext, InstallRequest, drift, installer, plan};
-use crate::overrides::Overrides;
+use crate::error::blocking;
+use crate::install::planning::staging::StagedPack;
+use crate::install::planning::{drift, plan};
+use crate::install::{InstallContext, InstallRequest, installer};
+use crate::registration::overrides::Overrides;
+use crate::registration::switches::{Comparison, Declared, compare, describe, stored_states};
 
 pub fn request(manifest: &Manifest, user: &str) -> InstallRequest {
     let source = |pack: &ManifestPack| match &pack.version {

@@ -26,8 +26,8 @@ use super::report::{Code, Severity};
 use super::source::{Metadata, PackSource};
 use super::{layout, shell, suggest, templates};
 use crate::PackDir;
+use crate::error::blocking;
 use crate::install::edit;
-use crate::install::error::blocking;
 
 #[derive(Debug)]
 pub struct Workflow {

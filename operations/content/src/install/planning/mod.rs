@@ -1,0 +1,5 @@
+//! The first phase of an installation: packs are fetched, checked and compared with what is installed.
+
+pub mod drift;
+pub mod plan;
+pub mod staging;

@@ -1,0 +1,163 @@
+//! Actions as running workflows see them.
+//!
+//! A workflow runs the actions of its own pack as the revision that it started with defines them. Actions of other packs
+//! are the registered ones, and those that were dropped since it started.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use domain::executions::unfinished;
+use domain::{DomainError, Result, Services};
+use model::{Action, Backoff, DroppedAction, Execution, Id, PinnedRevisions, Resource, Rule, Timestamp};
+use quick_cache::sync::Cache;
+use store::{Condition, Query, StoreExt};
+
+use super::pack_registration::PackRegistration;
+use super::pack_resource::PackResource;
+use super::upsert::upsert;
+use crate::kind::Kind;
+use crate::pack_dir::PackDir;
+use crate::revisions::activation;
+
+const MAX_CACHED_REVISIONS: usize = 32;
+const PAGE_SIZE: u64 = 500;
+
+/// Minimum time for which a dropped action is kept, for executions of it that haven't started yet.
+const MIN_RETENTION: Duration = Duration::from_secs(24 * 3600);
+
+/// Maximum time for which an execution whose files are gone waits for the registration of its pack.
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
+
+type ActionsByRef = Arc<HashMap<String, Action>>;
+
+/// Actions of former revisions. A revision's id is the hash of its files, so entries never become stale.
+static DEFINED: LazyLock<Cache<Id, ActionsByRef>> = LazyLock::new(|| Cache::new(MAX_CACHED_REVISIONS));
+
+/// The action of a task, and the revisions with which its execution runs.
+#[derive(Debug)]
+pub struct TaskAction {
+    /// `None` stands for the registered action, if there is one.
+    pub former: Option<Arc<Action>>,
+    pub pinned: Box<PinnedRevisions>,
+}
+
+/// Resolves the ref of an action for a task of `workflow`. An action that a user has deleted or disabled is so for
+/// running workflows too.
+pub async fn resolve(services: &Services, workflow: &Execution, reference: &str) -> Result<TaskAction> {
+    let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
+    let mut task = TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned) };
+    let (latest, latest_revision) = match services.catalog.action(reference).await? {
+        Some(action) => (action, None),
+        None => {
+            let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", reference)).await?;
+            let Some(dropped) = dropped.filter(|dropped| task.pinned.since <= dropped.dropped_at) else {
+                return Ok(task);
+            };
+            (task.former.insert(Arc::new(dropped.doc.action)).clone(), dropped.doc.revision)
+        }
+    };
+    let pack = &latest.pack;
+    if let Some(&revision) = task.pinned.packs.get(pack)
+        && services.catalog.revision(pack).await? != Some(revision)
+    {
+        if let Some(action) = Box::pin(defined(services, pack, revision)).await?.get(reference) {
+            task.former = Some(Arc::new(Action { id: latest.id, enabled: latest.enabled, ..action.clone() }));
+            return Ok(task);
+        }
+        // It was created through the API, or by a later revision.
+        task.pinned.packs.remove(pack);
+    }
+    task.pinned.packs.extend(latest_revision.map(|revision| (pack.clone(), revision)));
+    Ok(task)
+}
+
+/// Returns the last revision with the files of an action that was dropped after an execution of it was requested. New
+/// files are active before they are registered, so this waits for a registration that is under way.
+pub async fn last_revision(services: &Services, action: &Action) -> Result<Option<Id>> {
+    let mut backoff = Backoff::new(Duration::from_millis(20), Duration::from_secs(1));
+    let deadline = tokio::time::Instant::now() + REGISTRATION_TIMEOUT;
+    while tokio::time::Instant::now() < deadline
+        && activation::desired_deployment(services, &action.pack).await?.is_some_and(|now| now.registering.is_some())
+    {
+        tokio::time::sleep(backoff.next_delay()).await;
+    }
+    let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", action.reference.as_str())).await?;
+    Ok(dropped.filter(|dropped| dropped.action.id == action.id).and_then(|dropped| dropped.revision))
+}
+
+/// Returns the actions that the files of a revision define; none if it is no longer stored.
+async fn defined(services: &Services, pack: &str, revision: Id) -> Result<ActionsByRef> {
+    let Some(path) = activation::unpacked(services, pack, revision).await? else {
+        tracing::warn!(pack, %revision, "a workflow continues with the current revision, because its own is gone");
+        return Ok(Arc::default());
+    };
+    let read = async {
+        let run = PackRegistration::read(services, PackDir { name: pack.to_owned(), path }, None).await?;
+        let mut actions = HashMap::new();
+        for file in run.files.resources.get(&Kind::Action).into_iter().flatten() {
+            tokio::task::consume_budget().await;
+            if let Some(PackResource::Action(action)) = run.define(Kind::Action, file).unwrap_or_default().pop() {
+                actions.insert(action.reference.clone(), *action);
+            }
+        }
+        Ok::<_, DomainError>(Arc::new(actions))
+    };
+    DEFINED.get_or_insert_async(&revision, read).await
+}
+
+/// Keeps an action that is about to be removed for the workflows that are running.
+pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<Id>) -> Result<()> {
+    let dropped_at = services.now();
+    let dropped = DroppedAction { id: Id::fresh(dropped_at), action: action.clone(), revision, dropped_at };
+    upsert(services, &Query::eq("ref", action.reference.as_str()), dropped).await
+}
+
+/// Keeps the definition of an action that a user deletes, if rules or aliases use it: it tells which of their parameters
+/// are secret. No workflow can call it.
+pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()> {
+    let query = Query::eq("ref", action.reference.as_str());
+    if !is_referenced(services, action).await? {
+        return super::unregister::all::<DroppedAction>(services, &query).await;
+    }
+    let (id, dropped_at) = (Id::fresh(services.now()), Timestamp::from_micros(0));
+    upsert(services, &query, DroppedAction { id, action: action.clone(), revision: None, dropped_at }).await
+}
+
+async fn is_referenced(services: &Services, action: &Action) -> Result<bool> {
+    let rules = Query::eq("action", action.reference.as_str());
+    Ok(services.store.count_up_to(Rule::COLLECTION, &rules, 1).await? > 0
+        || services.catalog.aliases().await?.iter().any(|alias| alias.action_ref == action.reference))
+}
+
+pub(crate) fn running_workflows_of(pack: &str) -> Query {
+    unfinished::workflows().and(Condition::Prefix("action", format!("{pack}.")))
+}
+
+/// Deletes the dropped actions of a pack that no running workflow, rule or alias needs. Returns the revisions of those
+/// that workflows can call.
+pub(crate) async fn prune(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
+    let mut revisions = BTreeSet::new();
+    for dropped in services.store.find_all::<DroppedAction>(&Query::eq("pack", pack)).await? {
+        let older = unfinished::workflows().and(Condition::Le("start_timestamp", dropped.dropped_at.into()));
+        if services.store.count_up_to(Execution::COLLECTION, &older, 1).await? > 0 {
+            revisions.extend(dropped.revision);
+        } else if dropped.dropped_at.saturating_add(MIN_RETENTION) < services.now()
+            && !is_referenced(services, &dropped.action).await?
+        {
+            services.store.remove::<DroppedAction>(dropped.id).await?;
+        }
+    }
+    Ok(revisions)
+}
+
+/// Returns the revisions of a pack that running workflows may need.
+pub(crate) async fn revisions_in_use(services: &Services, pack: &str) -> Result<BTreeSet<Id>> {
+    let mut revisions = prune(services, pack).await?;
+    let query = running_workflows_of(pack).limit(PAGE_SIZE);
+    let mut after = None;
+    while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+        revisions.extend(page.iter().filter_map(|workflow| workflow.pinned.as_ref()?.packs.get(pack)));
+    }
+    Ok(revisions)
+}

@@ -1,0 +1,16 @@
+//! Registration: the resources in the store follow the files of packs.
+
+pub mod bootstrap;
+pub(crate) mod config_sync;
+pub mod former_actions;
+pub mod overrides;
+pub(crate) mod pack_registration;
+pub(crate) mod pack_resource;
+pub mod register;
+pub(crate) mod registration_plan;
+pub(crate) mod removal;
+pub mod resource_origins;
+pub(crate) mod switches;
+pub(crate) mod synced_file;
+pub mod unregister;
+pub(crate) mod upsert;

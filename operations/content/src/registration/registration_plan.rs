@@ -1,0 +1,363 @@
+//! Comparison of a pack's files with the store: what a registration adds, changes and removes.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use api::packs::{ChangedResource, ResourceChanges};
+use domain::rules::RuleInput;
+use domain::rules::flow_control::impact::{self, RuleChange};
+use domain::{DomainError, Feature, Result, Services, rules};
+use model::{Config, ConfigSchema, Id, Key, PackResourceKind, ResourceOrigin, Rule, RuleKey, Trigger};
+use store::{Query, StoreExt};
+
+use super::pack_registration::{PackRegistration, resource_name};
+use super::pack_resource::{PackResource, ResourceKey};
+use super::register::RegisterOptions;
+use super::resource_origins;
+use super::switches;
+use crate::install::SYSTEM_PACKS;
+use crate::kind::Kind;
+
+#[derive(Debug, Default)]
+pub struct RegistrationPlan {
+    pub pack: String,
+    pub changes: ResourceChanges,
+    /// Reasons why files can't be registered, by path.
+    pub problems: BTreeMap<String, String>,
+    pub warnings: Vec<String>,
+    /// Resources that differ from their unchanged files. Only the plan of an installation has them.
+    pub reverted: Vec<ChangedResource>,
+    /// Valid definitions of resources that don't exist yet.
+    added: Vec<PackResource>,
+    /// Stored resources to remove.
+    pub dropped: Vec<PackResource>,
+    pub dropped_schema: Option<Id>,
+    /// Resources that stay enabled or disabled, whatever their files say.
+    pub kept_states: BTreeMap<ResourceKey, bool>,
+    /// A resource is defined by another file than before, or by none.
+    pub has_moves: bool,
+    /// The last valid definition of each resource.
+    defined: BTreeMap<ResourceKey, PackResource>,
+    /// Kinds and names of the resources that invalid files are meant to define.
+    invalid: HashSet<(Kind, String)>,
+    /// Messages about duplicate keys, by path.
+    duplicates: HashMap<String, String>,
+    stored: BTreeMap<ResourceKey, PackResource>,
+    origins: HashMap<Id, ResourceOrigin>,
+}
+
+/// Plans the registration of packs that may use each other's triggers. Changes nothing.
+pub async fn plan_all(runs: &[PackRegistration<'_>], options: &RegisterOptions) -> Result<Vec<RegistrationPlan>> {
+    let mut plans = Vec::new();
+    for run in runs {
+        plans.push(RegistrationPlan::read(run).await?);
+    }
+    let defined = plans.iter().flat_map(|plan| plan.defined.values());
+    let triggers = defined.filter(|resource| resource.kind() == PackResourceKind::Trigger);
+    let triggers: HashSet<String> = triggers.map(|trigger| trigger.reference().to_owned()).collect();
+    for (plan, run) in plans.iter_mut().zip(runs) {
+        plan.compare(run, options, &triggers).await?;
+        plan.find_dropped(run, options).await?;
+        plan.warn_of_lost_state(run).await?;
+    }
+    Ok(plans)
+}
+
+impl RegistrationPlan {
+    async fn read(run: &PackRegistration<'_>) -> Result<Self> {
+        let mut plan = Self { pack: run.name().to_owned(), ..Self::default() };
+        for kind in Kind::IN_PACKS {
+            for file in run.files.resources.get(&kind).into_iter().flatten() {
+                tokio::task::consume_budget().await;
+                plan.duplicates.extend(file.duplicate.clone().map(|text| (file.path.clone(), text)));
+                match run.define(kind, file) {
+                    Ok(resources) => plan.defined.extend(resources.into_iter().map(|one| (one.key(), one))),
+                    Err(error) => {
+                        plan.invalid.extend(resource_name(kind, file).map(|name| (kind, name.to_owned())));
+                        if run.includes_kind(kind) {
+                            plan.reject(kind, &file.path, &file.explain(error));
+                        }
+                    }
+                }
+            }
+        }
+        plan.origins = resource_origins::read(run.services, run.name(), run.only).await?;
+        let stored = PackResource::stored(run.services, run.name(), run.only.map(|_| plan.names())).await?;
+        plan.stored = stored.into_iter().map(|resource| (resource.key(), resource)).collect();
+        Ok(plan)
+    }
+
+    fn names(&self) -> Vec<Key> {
+        let names = self.defined.keys().map(|(_, name)| name).chain(self.origins.values().map(|origin| &origin.name));
+        names.map(|name| name.as_str().into()).collect()
+    }
+
+    fn reject(&mut self, kind: Kind, path: &str, error: &DomainError) {
+        let text = format!("Failed to register {} \"{path}\" from pack \"{}\": {error}", kind.name(), self.pack);
+        self.problems.insert(path.to_owned(), text);
+    }
+
+    async fn compare(
+        &mut self,
+        run: &PackRegistration<'_>,
+        options: &RegisterOptions,
+        triggers: &HashSet<String>,
+    ) -> Result<()> {
+        let mut rejected = Vec::new();
+        for (key, new) in &self.defined {
+            let Some(kind) = Kind::of_file(new.file()).filter(|_| run.includes(new.file())) else { continue };
+            tokio::task::consume_budget().await;
+            let old = self.stored.get(key);
+            let differs = old.is_none_or(|old| old.definition() != new.definition());
+            let checked = match self.duplicates.get(new.file()) {
+                Some(duplicate) if old.is_none() => Err(DomainError::Invalid(duplicate.clone())),
+                _ if differs => check_rule(run.services, new, old, triggers).await,
+                _ => Ok(()),
+            };
+            let is_switched_off = old.is_some_and(|old| self.is_switched_off(old, new));
+            let pinned = run.overrides.as_ref().ok().and_then(|overrides| overrides.pinned(kind, new.name()));
+            let kept = pinned.or((is_switched_off && options.keep_disabled).then_some(false));
+            self.kept_states.extend(kept.map(|enabled| (key.clone(), enabled)));
+            match (checked, old) {
+                (Err(error @ DomainError::Store(_)), _) => return Err(error),
+                (Err(error), _) => rejected.push((kind, new.file().to_owned(), error)),
+                (Ok(()), None) => {
+                    self.changes.added.push(new.to_changed());
+                    self.added.push(new.clone());
+                }
+                (Ok(()), Some(old)) => {
+                    self.has_moves |= old.file() != new.file();
+                    // Only the plan of an installation knows which files change.
+                    if differs && run.dry && !run.changed_files.contains(new.file()) {
+                        self.reverted.push(new.to_changed());
+                        let (kind, reference, file) = (new.kind().as_str(), new.reference(), new.file());
+                        self.warnings.push(format!(
+                            "The {kind} {reference} loses changes that were made in the web UI or through the API. To \
+                             keep such changes, make them in {file}."
+                        ));
+                    }
+                    if kept == Some(false) {
+                        self.changes.kept_disabled.push(new.to_changed());
+                    } else if is_switched_off {
+                        self.changes.enabled_again.push(new.to_changed());
+                    }
+                    let has_new_code = new.code_file().is_some_and(|file| run.changed_files.contains(&file));
+                    if differs
+                        || has_new_code
+                        || (!is_switched_off && old.is_enabled() != kept.unwrap_or(new.is_enabled()))
+                    {
+                        self.changes.changed.push(new.to_changed());
+                    }
+                }
+            }
+        }
+        for (kind, path, error) in rejected {
+            self.reject(kind, &path, &error);
+        }
+        Ok(())
+    }
+
+    fn is_switched_off(&self, old: &PackResource, new: &PackResource) -> bool {
+        let was_enabled = self.origins.get(&old.id()).is_none_or(|origin| origin.enabled);
+        switches::is_switched_off(old.is_enabled(), was_enabled, new.is_enabled())
+    }
+
+    /// Returns a warning if a rule that an operator has disabled seems to come back under another name.
+    fn warn_of_successor(&self, dropped: &PackResource) -> Option<String> {
+        let PackResource::Rule(old) = dropped else { return None };
+        let has_same_trigger = |new: &PackResource| {
+            matches!(new, PackResource::Rule(new)
+                if new.trigger_type == old.trigger_type && new.trigger_parameters == old.trigger_parameters)
+        };
+        let new = self.added.iter().find(|new| self.is_switched_off(dropped, new) && has_same_trigger(new))?;
+        let (old, new) = (dropped.reference(), new.reference());
+        Some(format!(
+            "The removed rule {old} was disabled, but the new rule {new} has the same trigger and is enabled."
+        ))
+    }
+
+    /// Warns of what removed, disabled and changed rules lose of their flow control.
+    async fn warn_of_lost_state(&mut self, run: &PackRegistration<'_>) -> Result<()> {
+        let dropped: HashSet<Id> = self.dropped.iter().map(PackResource::id).collect();
+        for (key, stored) in &self.stored {
+            let PackResource::Rule(old) = stored else { continue };
+            let new =
+                self.defined.get(key).filter(|new| run.includes(new.file()) && !self.problems.contains_key(new.file()));
+            let change = match new {
+                Some(PackResource::Rule(new)) => change_of(old, new, self.kept_states.get(key).copied()),
+                _ => dropped.contains(&old.rule.id).then_some(RuleChange::Removed),
+            };
+            if let Some(change) = change {
+                self.warnings.extend(impact::warnings(run.services, &old.rule, change).await?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if a stored resource came from a file, and no file defines it any more. A mistake in a file
+    /// removes nothing.
+    fn is_dropped(&self, run: &PackRegistration<'_>, stored: &PackResource) -> bool {
+        let origin = self.origins.get(&stored.id()).filter(|origin| origin.name == stored.name());
+        let Some((origin, kind)) = origin.and_then(|origin| Some((origin, Kind::of_file(&origin.file)?))) else {
+            return false;
+        };
+        run.includes(&origin.file)
+            && !self.defined.contains_key(&stored.key())
+            && !self.problems.contains_key(&origin.file)
+            && !self.problems.contains_key(kind.plural())
+            && !self.invalid.contains(&(kind, origin.name.clone()))
+    }
+
+    /// Names the resources that may be leftovers, the first time that this release registers the pack.
+    async fn warn_of_unknown_origins(&mut self, run: &PackRegistration<'_>) -> Result<()> {
+        let is_unknown = |one: &&PackResource| {
+            run.includes(one.file())
+                && Kind::of_file(one.file()).is_some()
+                && !self.origins.contains_key(&one.id())
+                && !self.defined.contains_key(&one.key())
+                && !self.problems.contains_key(one.file())
+        };
+        let unknown = self.stored.values().filter(is_unknown);
+        let names =
+            Vec::from_iter(unknown.map(|one| format!("{} {}", one.kind().as_str(), one.reference()))).join(", ");
+        if !names.is_empty() && resource_origins::guesses(run.services, run.name()).await?.is_some() {
+            self.warnings.push(format!(
+                "These resources have no file, but stay because they may have been created through the API: {names}. \
+                 Delete those that you no longer need."
+            ));
+        }
+        Ok(())
+    }
+
+    async fn find_dropped(&mut self, run: &PackRegistration<'_>, options: &RegisterOptions) -> Result<()> {
+        // A local directory may add files to a system pack without having the pack's own.
+        if SYSTEM_PACKS.contains(&run.name()) {
+            return Ok(());
+        }
+        self.warn_of_unknown_origins(run).await?;
+        let dropped: Vec<PackResource> =
+            self.stored.values().filter(|one| self.is_dropped(run, one)).cloned().collect();
+        self.has_moves |= !dropped.is_empty();
+        // The workflows on nodes of earlier releases can't run dropped actions.
+        let is_upgrading = !run.services.supports(Feature::RESOURCE_REMOVAL);
+        if is_upgrading && !options.keep_removed && !dropped.is_empty() {
+            let pack = &self.pack;
+            self.warnings.push(format!(
+                "Pack \"{pack}\" keeps the resources whose files are gone, and its old rules keep firing, because not \
+                 all nodes are upgraded. After the upgrade, run: st2 pack register {pack}"
+            ));
+        }
+        if options.keep_removed || is_upgrading {
+            self.changes.kept = dropped.iter().map(PackResource::to_changed).collect();
+            return Ok(());
+        }
+        for resource in dropped {
+            let (rules, reference) = (self.remaining_rules(run, &resource).await?.join(", "), resource.reference());
+            if !rules.is_empty() && resource.kind() == PackResourceKind::Trigger {
+                self.warnings.push(format!("Trigger {reference} has no file, but stays because rules use it: {rules}"));
+                self.changes.kept.push(resource.to_changed());
+                continue;
+            }
+            if !rules.is_empty() {
+                self.warnings.push(format!("Action {reference} is removed, but rules still use it: {rules}"));
+            }
+            self.warnings.extend(self.warn_of_successor(&resource));
+            self.changes.removed.push(resource.to_changed());
+            self.dropped.push(resource);
+        }
+        let (store, of_pack) = (&run.services.store, Query::eq("pack", run.name()));
+        // The schema of a stored configuration stays, because it tells which values are secret.
+        if run.files.config_schema.is_none()
+            && run.files.config.is_none()
+            && let Some(schema) = store.find_first::<ConfigSchema>(&of_pack).await?
+            && store.find_first::<Config>(&of_pack).await?.is_none()
+        {
+            self.dropped_schema = Some(schema.id);
+            let (kind, reference) = (PackResourceKind::ConfigSchema, self.pack.clone());
+            self.changes.removed.push(ChangedResource { kind, reference });
+        }
+        Ok(())
+    }
+
+    /// Returns the refs of the rules that use an action or a trigger type after the registration.
+    async fn remaining_rules(&self, run: &PackRegistration<'_>, used: &PackResource) -> Result<Vec<String>> {
+        let (store, reference) = (&run.services.store, used.reference());
+        let mut rules = Vec::new();
+        match used {
+            PackResource::Action(_) => rules = store.find_all::<Rule>(&Query::eq("action", reference)).await?,
+            PackResource::Trigger(_) => {
+                for trigger in store.find_all::<Trigger>(&Query::eq("type", reference)).await? {
+                    rules.extend(store.find_all::<Rule>(&Query::eq("trigger", trigger.reference.as_str())).await?);
+                }
+            }
+            _ => return Ok(Vec::new()),
+        }
+        let is_registered = |new: &PackResource| run.includes(new.file()) && !self.problems.contains_key(new.file());
+        rules.retain(|rule| {
+            let key = (PackResourceKind::Rule, rule.name.clone());
+            let is_replaced = self.defined.get(&key).is_some_and(is_registered);
+            rule.pack != self.pack
+                || !(is_replaced || self.stored.get(&key).is_some_and(|old| self.is_dropped(run, old)))
+        });
+        let uses = |new: &&PackResource| match (new, used) {
+            (PackResource::Rule(input), PackResource::Action(_)) => input.rule.action.reference == reference,
+            (PackResource::Rule(input), _) => input.trigger_type == reference,
+            _ => false,
+        };
+        let own = self.defined.values().filter(uses).filter(|new| is_registered(new));
+        Ok(rules.into_iter().map(|rule| rule.doc.reference).chain(own.map(|new| new.reference().to_owned())).collect())
+    }
+
+    /// Removes nothing after all.
+    pub fn keep_dropped(&mut self) {
+        self.dropped.clear();
+        self.dropped_schema = None;
+        self.changes.kept.append(&mut self.changes.removed);
+    }
+
+    /// Records the origins of the resources that are registered now, and forgets those of resources that are gone.
+    /// Takes resources that were skipped after all out of [`changes`](Self::changes).
+    pub async fn record(&mut self, run: &PackRegistration<'_>) -> Result<()> {
+        let stored = PackResource::stored(run.services, &self.pack, run.only.map(|_| self.names())).await?;
+        let origin = |stored: &PackResource| {
+            let defined = self.defined.get(&stored.key())?;
+            let is_registered = run.includes(defined.file()) && defined.file() == stored.file();
+            is_registered.then(|| resource_origins::new(&self.pack, stored.id(), defined))
+        };
+        let new: Vec<_> =
+            stored.iter().filter_map(origin).filter(|new| self.origins.get(&new.id) != Some(new)).collect();
+        let ids: HashSet<Id> = stored.iter().map(PackResource::id).collect();
+        let gone: Vec<Id> = self.origins.keys().copied().filter(|id| !ids.contains(id)).collect();
+        let refs: HashSet<_> = stored.iter().map(|one| (one.kind(), one.reference().to_owned())).collect();
+        self.changes.added.retain(|added| refs.contains(&(added.kind, added.reference.clone())));
+        resource_origins::write(run.services, &new, &gone).await
+    }
+}
+
+/// Returns the change by which a rule loses state, if any. `kept_state` replaces `enabled` of the new definition.
+fn change_of(old: &RuleInput, new: &RuleInput, kept_state: Option<bool>) -> Option<RuleChange> {
+    if old.rule.enabled && !kept_state.unwrap_or(new.rule.enabled) {
+        return Some(RuleChange::Disabled);
+    }
+    // A definition has no stored trigger yet.
+    let regrouped = Rule { flow: new.rule.flow.clone(), ..old.rule.clone() };
+    let has_same_trigger = new.trigger_type == old.trigger_type && new.trigger_parameters == old.trigger_parameters;
+    (!has_same_trigger || RuleKey::source_of(&regrouped) != RuleKey::source_of(&old.rule))
+        .then_some(RuleChange::Regrouped)
+}
+
+/// Checks the criteria and the trigger of a rule. `triggers` are the trigger types that are registered before it.
+async fn check_rule(
+    services: &Services,
+    new: &PackResource,
+    old: Option<&PackResource>,
+    triggers: &HashSet<String>,
+) -> Result<()> {
+    match (new, old) {
+        (PackResource::Rule(new), _) if triggers.contains(&new.trigger_type) => rules::check_criteria(&new.rule),
+        (PackResource::Rule(new), Some(PackResource::Rule(old))) => {
+            rules::draft(services, new, Some(&old.rule)).await.map(drop)
+        }
+        (PackResource::Rule(new), _) => rules::draft(services, new, None).await.map(drop),
+        _ => Ok(()),
+    }
+}
