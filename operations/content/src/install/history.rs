@@ -47,7 +47,7 @@ pub fn to_revision(current: PackDeployment, former: &[PackRevision], replaced_at
 
 /// Adds the revision that another one has replaced, and deletes the oldest ones beyond the limits, unless running
 /// workflows need them.
-pub(super) async fn add(services: &Services, old: PackDeployment) -> Result<(), DomainError> {
+pub(crate) async fn add(services: &Services, old: PackDeployment) -> Result<(), DomainError> {
     let pack = old.pack.clone();
     let revision = to_revision(old, &of_pack(services, &pack).await?, services.now());
     services.store.insert(&revision).await?;
@@ -63,7 +63,7 @@ pub(super) async fn add(services: &Services, old: PackDeployment) -> Result<(), 
     Ok(())
 }
 
-pub(super) async fn clear(services: &Services, pack: &str) -> Result<(), StoreError> {
+pub(crate) async fn clear(services: &Services, pack: &str) -> Result<(), StoreError> {
     for revision in of_pack(services, pack).await? {
         remove(services, &revision).await?;
     }

@@ -75,7 +75,7 @@ pub fn packs_root(settings: &Settings) -> PathBuf {
 }
 
 /// Deletes unused directories in the background, because large ones take a while.
-fn delete_in_background(directories: Vec<PathBuf>) {
+pub(crate) fn delete_in_background(directories: Vec<PathBuf>) {
     let work = move || directories.iter().for_each(|directory| drop(std::fs::remove_dir_all(directory)));
     if let Err(error) = std::thread::Builder::new().name("discard".to_owned()).spawn(work) {
         tracing::warn!(%error, "can't start a thread to remove old pack files; leaving them for the next sweep");
