@@ -17,6 +17,10 @@ commonLabels: {}
 clusterDomain: cluster.local
 # Set this if the primary addresses of pods are IPv6.
 ipv6: false
+# Set this if the platform assigns user IDs and SELinux levels, as OpenShift does. Pods then name neither.
+platformAssignsIds: false
+# Reject an upgrade or rollback of a cluster if restarting its voters would leave it without a majority.
+checkVoters: true
 
 # Give each server `url` or `urlSecret`. `username` and `passwordSecret` replace the credentials in the URL.
 mongodb:
@@ -148,7 +152,7 @@ antiAffinity: preferred
 antiAffinityTopologyKey: kubernetes.io/hostname
 # Applies to clusters.
 podDisruptionBudget: {enabled: true, maxUnavailable: 1}
-# Time that running actions get when their pod stops.
+# Time that running actions get when their pod stops, also when a pool scales in. Python actions may take 600 by default.
 drainSeconds: 300
 # A starting node waits for its servers, which a restart doesn't speed up.
 startupProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900}

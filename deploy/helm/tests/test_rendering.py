@@ -3,6 +3,7 @@
 import base64
 import os
 import re
+import runpy
 import tempfile
 import tomllib
 import unittest
@@ -125,6 +126,49 @@ class Rendering(unittest.TestCase):
         ]:
             with self.subTest(values), self.assertRaisesRegex(CommandError, message):
                 template("--set", *values)
+
+    def test_pods_that_share_a_volume_share_an_selinux_level(self):
+        def contexts(*values):
+            found = render(CONTENT, "--set=restore.archive=a.tar.gz", *values)
+            workloads = found["StatefulSet/squall"], found["Job/squall-restore"], found["CronJob/squall-backup"]["spec"]["jobTemplate"]
+            return [pod_of(workload)["securityContext"] for workload in workloads]
+
+        def level(*values):
+            (shared,) = {context.get("seLinuxOptions", {}).get("level") for context in contexts(*values)}
+            return shared
+
+        self.assertRegex(level(ISOLATED), r"^s0:c\d+,c\d+$")
+        self.assertNotEqual(level(), level("--namespace=other"))
+        self.assertEqual(level("--set=server.podSecurityContext.seLinuxOptions.level=s0:c1"), "s0:c1")
+        self.assertIsNone(level("--set=podSecurityContext.runAsUser=null"))
+        self.assertIsNone(level("--api-versions=security.openshift.io/v1"))
+        for context in contexts("--set=platformAssignsIds=true"):
+            self.assertCountEqual(context, ["runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"])
+
+    def test_restore_stops_runners_with_and_without_pruning(self):
+        def specs(kind, *values):
+            objects = render(*EVERYTHING, "--set=restore.archive=a.tar.gz", *values)
+            return [found["spec"] for found in objects.values() if found["kind"] == kind]
+
+        self.assertEqual([spec["replicas"] for spec in specs("Deployment")], [0, 0])
+        (scaler,) = specs("ScaledObject")
+        self.assertEqual((scaler["minReplicaCount"], scaler["triggers"][0]["metadata"]["query"]), (0, "vector(0)"))
+        self.assertEqual(specs("Deployment", "--is-upgrade"), [])
+
+    def test_rollout_that_would_take_the_majority_is_rejected(self):
+        objection = runpy.run_path(str(CHART / "files/check_voters.py"))["objection"]
+        for wanted, up in (3, []), (3, [0, 1, 2]), (3, [0, 1]), (5, [0, 1, 2]), (5, [1, 2, 3, 4]), (5, [0, 2, 3]):
+            self.assertIsNone(objection(wanted, up), up)
+        for wanted, up in (3, [1, 2]), (3, [0, 2]), (5, [1, 2]), (5, [0, 3, 4]):
+            self.assertIn("majority", objection(wanted, up), up)
+        self.assertIn("remove voters first", objection(3, [0, 1, 2, 3, 4]))
+        arguments = pod_of(render(CLUSTER)["Job/squall-check-voters"])["containers"][0]["args"]
+        self.assertEqual(arguments[:2], ["3", "squall-0.squall-nodes.ops.svc.cluster.local.:8080"])
+        self.assertNotIn("Job/squall-check-voters", render(CLUSTER, "--set=checkVoters=false"))
+
+    def test_numbers_that_helm_rounds_are_rejected(self):
+        with self.assertRaisesRegex(CommandError, r"packs.configs.a.yaml.ids.1: .*quotes"):
+            template('--set-json=packs.configs={"a.yaml": {"ids": [9007199254740991, 123456789012345678]}}')
 
     def test_alerts_are_current_valid_and_limited_to_the_release(self):
         original = (ROOT / "deploy/monitoring/alerts.yml").read_text()

@@ -17,6 +17,21 @@ Templates can return only text, so these return JSON.
 {{- end -}}
 {{- end -}}
 
+{{/* The level of the pods that share a server's volume. Without one, each would relabel the volume for itself. */}}
+{{- define "squall.seLinuxLevel" -}}
+{{- $hash := printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | adler32sum | int64 -}}
+s0:c{{ mod $hash 512 }},c{{ add 512 (mod (div $hash 65536) 512) }}
+{{- end -}}
+
+{{/*
+Whether the pools' objects are left out, to stop their runners for a restore. Helm deletes them, while setting `replicas`
+would conflict with an autoscaler in Helm 4. Argo CD, which renders every sync as an installation, deletes nothing by
+default, so it gets objects that are scaled to zero.
+*/}}
+{{- define "squall.omitsPools" -}}
+{{- if and .Values.restore.archive .Release.IsUpgrade }}true{{ end -}}
+{{- end -}}
+
 {{/* Takes (root, component, overrides...). */}}
 {{- define "squall.workload" -}}
 {{- $root := first . -}}
@@ -30,6 +45,15 @@ Templates can return only text, so these return JSON.
   {{- /* A digest belongs to one image. */ -}}
   {{- if or ($own.image).repository ($own.image).tag }}{{ $_ := unset $workload.image "digest" }}{{ end -}}
   {{- include "squall.override" (list $workload $own) -}}
+{{- end -}}
+{{- $security := default dict $workload.podSecurityContext -}}
+{{- if $root.Values.platformAssignsIds -}}
+  {{- $_ := set $workload "podSecurityContext" (omit $security "runAsUser" "runAsGroup" "fsGroup") -}}
+{{- else if has $component (list "server" "backup" "restore") -}}
+  {{- /* OpenShift gives a namespace one level, and rejects others. Values without a user suggest such a platform. */ -}}
+  {{- if not (or (kindIs "invalid" $security.runAsUser) ($root.Capabilities.APIVersions.Has "security.openshift.io/v1")) -}}
+    {{- $_ := set $security "seLinuxOptions" (merge (default dict $security.seLinuxOptions) (dict "level" (include "squall.seLinuxLevel" $root))) -}}
+  {{- end -}}
 {{- end -}}
 {{- $_ := set $workload "component" $component -}}
 {{- $_ = set $workload "name" (printf "%s-%s" (include "squall.fullname" $root) $component) -}}

@@ -17,6 +17,17 @@
   {{- end -}}
 {{- end -}}
 
+{{- /* Takes (name, value). Helm reads the numbers of files as floats, which have 53 bits. */ -}}
+{{- define "squall.checkNumbers" -}}
+  {{- $value := last . -}}
+  {{- if or (kindIs "map" $value) (kindIs "slice" $value) -}}
+    {{- range $key, $inner := $value }}{{ include "squall.checkNumbers" (list (printf "%s.%v" (first $) $key) $inner) }}{{ end -}}
+  {{- else if and (kindIs "float64" $value) (or (ge $value 9007199254740992.0) (le $value -9007199254740992.0)) -}}
+    {{- fail (printf "%s: Helm rounds a number of this size. Put it in quotes, or give the whole file as text" (first .)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $name, $value := omit .Values "global" }}{{ include "squall.checkNumbers" (list $name $value) }}{{ end -}}
+
 {{- $missing := list -}}
 {{- $isAnySet := false -}}
 {{- range $name, $server := pick .Values "mongodb" "rabbitmq" "postgresql" -}}

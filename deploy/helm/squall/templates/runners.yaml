@@ -1,11 +1,13 @@
 {{- range include "squall.pools" . | fromJson }}
-{{- if not $.Values.restore.archive }}
+{{- if not (include "squall.omitsPools" $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "squall.metadata" (list $ .name .selector) | nindent 2 }}
 spec:
-  {{- if not .autoscaling.enabled }}
+  {{- if $.Values.restore.archive }}
+  replicas: 0
+  {{- else if not .autoscaling.enabled }}
   replicas: {{ int .replicas }}
   {{- end }}
   strategy:
