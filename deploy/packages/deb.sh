@@ -52,5 +52,8 @@ package() { # name, program, dependencies, further fields
     rm -r "$control"
 }
 
+# The RPM packages are made from the same trees, without this file.
+install -D -m 644 "$here/deb/needrestart.conf" "$layout/squall/etc/needrestart/conf.d/squall.conf"
 package squall squall "squall-cli (>= $version), python3, systemd | systemd-standalone-sysusers"
+rm -r "$layout/squall/etc/needrestart"
 package squall-cli st2 ""
