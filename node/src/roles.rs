@@ -164,7 +164,11 @@ impl Roles {
             .run("catalog", |cancel| async move { followed.catalog.follow(followed.bus.as_ref(), cancel).await });
         if services.secret_resolver.has_sources() {
             let services = (*services).clone();
-            roles.after.run_until_stopped("secret sources", async move { services.secret_resolver.keep_alive().await });
+            let report = |source: secret_source::SourceKind, is_up: bool| {
+                metrics::gauge!("squall_secret_source_up", "source" => source.to_string()).set(u8::from(is_up));
+            };
+            let watch = async move { services.secret_resolver.keep_alive(report).await };
+            roles.after.run_until_stopped("secret sources", watch);
         }
         roles.after.run("dead letters", |cancel| run_dead_letter_handler((*services).clone(), cancel));
 
@@ -175,20 +179,20 @@ impl Roles {
 
         let base_packages = BasePackages::new(&services.settings.base_path, config.content.base_requirements.clone());
         if config.node.has(Role::Runner) || config.node.has(Role::Sensors) {
-            let workshop = content::InstallContext {
+            let install_context = content::InstallContext {
                 services: (*services).clone(),
                 python: config.runners.python.clone(),
                 environment: Vec::new(),
                 user: wiring.users.python_user.clone(),
                 progress: content::install::Progress::default(),
             };
-            let (builder, base) = (workshop.clone(), base_packages.clone());
+            let (builder, base) = (install_context.clone(), base_packages.clone());
             roles.after.run("base packages", |cancel| async move { base.run_builder(builder, cancel).await });
             let _ = readiness.base_packages.set(base_packages.clone());
-            let applier = workshop.clone();
+            let applier = install_context.clone();
             roles.runners.run("apply", |cancel| async move { content::apply::run_worker(&applier, cancel).await });
             roles.after.run("content", |cancel| async move {
-                content::install::nodes::sync::run_sync(&workshop, cancel).await;
+                content::install::nodes::sync::run_sync(&install_context, cancel).await;
             });
         }
         let python = PythonOptions {

@@ -21,6 +21,7 @@ pub struct ExternalSecrets {
     cache_ttl: ConfigDuration,
     timeout: ConfigDuration,
     max_wait: ConfigDuration,
+    max_stale: ConfigDuration,
     /// Paths by pack, or by `*` for every pack.
     allow: BTreeMap<String, Vec<String>>,
     files: Option<Files>,
@@ -63,9 +64,9 @@ struct Kubernetes {
 
 impl Default for ExternalSecrets {
     fn default() -> Self {
-        let ResolverOptions { cache_ttl, timeout, max_wait } = ResolverOptions::default();
-        let [cache_ttl, timeout, max_wait] = [cache_ttl, timeout, max_wait].map(ConfigDuration);
-        Self { cache_ttl, timeout, max_wait, allow: BTreeMap::new(), files: None, vault: None }
+        let ResolverOptions { cache_ttl, timeout, max_wait, max_stale } = ResolverOptions::default();
+        let [cache_ttl, timeout, max_wait, max_stale] = [cache_ttl, timeout, max_wait, max_stale].map(ConfigDuration);
+        Self { cache_ttl, timeout, max_wait, max_stale, allow: BTreeMap::new(), files: None, vault: None }
     }
 }
 
@@ -75,6 +76,7 @@ impl ExternalSecrets {
         let is_in_range = !self.timeout.0.is_zero() && self.timeout <= ConfigDuration::secs(60);
         require(is_in_range, "secrets.timeout", "must be more than 0 and at most 1m")?;
         require(self.cache_ttl <= ConfigDuration::days(1), "secrets.cache_ttl", "must be at most 1d")?;
+        require(self.max_stale <= ConfigDuration::days(7), "secrets.max_stale", "must be at most 7d")?;
         if let Some(vault) = &self.vault {
             let is_http = matches!(vault.url.scheme(), "http" | "https");
             require(is_http, "secrets.vault.url", "must begin with https:// or http://")?;
@@ -86,7 +88,12 @@ impl ExternalSecrets {
     /// Creates the resolver. It connects to nothing yet, so a node starts while Vault is down.
     pub fn resolver(&self) -> Result<SecretResolver, ConfigError> {
         let timeout = self.timeout.0;
-        let options = ResolverOptions { cache_ttl: self.cache_ttl.0, timeout, max_wait: self.max_wait.0 };
+        let options = ResolverOptions {
+            cache_ttl: self.cache_ttl.0,
+            timeout,
+            max_wait: self.max_wait.0,
+            max_stale: self.max_stale.0,
+        };
         let mut resolver = SecretResolver::new(options, self.allow_list()?);
         if let Some(files) = &self.files {
             resolver = resolver.with_source(SourceKind::File, Arc::new(FileSource::new(&files.directory)));

@@ -185,6 +185,11 @@ const METRICS: &[Metric] = &[
     histogram("squall_rule_seconds", &[], "Time from an event's occurrence until its rules were processed."),
     gauge("squall_rules_suspended", &[], "Rules that exceeded their rate and have to be resumed."),
     gauge("squall_runner_free_slots", &[], "Additional actions that this node can start now; 0 while it is cordoned."),
+    gauge(
+        "squall_secret_source_up",
+        &["source"],
+        "1 while the node can reach the source of secrets and log in, else 0.",
+    ),
     counter("squall_sensor_failures_total", &["sensor"], "Failures of sensors on this node."),
     gauge("squall_sensors", &["state"], "Sensors assigned to this node, by state."),
     counter("squall_spans_dropped_total", &["reason"], "Spans that were dropped, by reason (full, refused, away)."),

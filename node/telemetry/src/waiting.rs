@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::executions::unfinished;
-use model::{Execution, Resource, Status};
+use model::{Execution, Resource};
 use store::{Order, Query, StoreError, StoreExt};
 
 /// Maximum number of executions that are counted for each status.
@@ -26,14 +26,15 @@ pub async fn sample(services: &Services) -> Result<(), StoreError> {
     }
     let (mut for_policies, mut after) = (0_u32, None);
     for _ in 0..DELAYED_PAGES {
-        let delayed = Query::eq("status", Status::Delayed).limit(PAGE_SIZE);
+        let delayed = unfinished::postponed(services).limit(PAGE_SIZE);
         let Some(page) = store.next_page::<Execution>(delayed, &mut after).await? else { break };
         for execution in page {
+            let due_at = execution.secret_wait.as_ref().map_or_else(|| execution.earliest_start(), |wait| wait.since);
             if !execution.waits_for.is_empty() {
                 for_policies += 1;
-            } else if execution.earliest_start() <= now {
+            } else if due_at <= now {
                 waiting += 1;
-                oldest = oldest.max(now.saturating_duration_since(execution.earliest_start()));
+                oldest = oldest.max(now.saturating_duration_since(due_at));
             }
         }
     }

@@ -25,6 +25,8 @@ pub(crate) struct CachedSource {
 struct Entry {
     /// The last outcome, and when it expires.
     last: parking_lot::Mutex<Option<(ReadOutcome, Instant)>>,
+    /// The last content, and when it expires. An outage keeps it, and any other error removes it.
+    last_good: parking_lot::Mutex<Option<(Arc<SecretDocument>, Instant)>>,
     /// Held during a request.
     request: tokio::sync::Mutex<()>,
 }
@@ -59,16 +61,32 @@ impl CachedSource {
             _ => {}
         }
         let ttl = if outcome.is_ok() { self.options.cache_ttl } else { self.options.cache_ttl.min(ERROR_TTL) };
-        *entry.last.lock() = Some((outcome.clone(), Instant::now() + ttl));
+        let expires_at = Instant::now() + ttl;
+        if !outcome.as_ref().is_err_and(SourceError::is_transient) {
+            *entry.last_good.lock() = outcome.clone().ok().map(|document| (document, expires_at));
+        }
+        *entry.last.lock() = Some((outcome.clone(), expires_at));
         outcome
+    }
+
+    /// Returns the last content of a path, unless it expired at least `max_stale` ago.
+    pub fn last_good(&self, path: &SecretPath, max_stale: Duration) -> Option<Arc<SecretDocument>> {
+        let (document, expires_at) = self.entries.get(path)?.last_good.lock().clone()?;
+        (expires_at.elapsed() < max_stale).then_some(document)
     }
 
     /// Reads a path without using or changing the cache.
     pub async fn read_source(&self, path: &SecretPath) -> ReadOutcome {
+        self.with_deadline(self.source.read(path)).await.map(Arc::new)
+    }
+
+    pub async fn probe(&self) -> Result<(), SourceError> {
+        self.with_deadline(self.source.probe()).await
+    }
+
+    async fn with_deadline<T>(&self, request: impl Future<Output = Result<T, SourceError>>) -> Result<T, SourceError> {
         let limit = self.options.timeout;
-        match timeout(limit, self.source.read(path)).await {
-            Ok(read) => read.map(Arc::new),
-            Err(_) => Err(SourceError::Unavailable(format!("no response within {limit:?}"))),
-        }
+        let outcome = timeout(limit, request).await;
+        outcome.unwrap_or_else(|_| Err(SourceError::Unavailable(format!("no response within {limit:?}"))))
     }
 }

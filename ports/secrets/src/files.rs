@@ -20,10 +20,14 @@ impl FileSource {
         Self { directory: directory.into() }
     }
 
-    async fn read_once(&self, path: &SecretPath) -> Result<SecretDocument, SourceError> {
-        let directory = fs::canonicalize(&self.directory).await.map_err(|error| {
+    async fn real_directory(&self) -> Result<PathBuf, SourceError> {
+        fs::canonicalize(&self.directory).await.map_err(|error| {
             SourceError::Unavailable(format!("the directory {} can't be opened: {error}", self.directory.display()))
-        })?;
+        })
+    }
+
+    async fn read_once(&self, path: &SecretPath) -> Result<SecretDocument, SourceError> {
+        let directory = self.real_directory().await?;
         let file = fs::canonicalize(directory.join(path.as_str())).await.map_err(classify)?;
         if !file.starts_with(&directory) {
             return Err(SourceError::Forbidden("it links to a file outside secrets.files.directory".to_owned()));
@@ -55,6 +59,10 @@ impl SecretSource for FileSource {
             Err(SourceError::Missing(_)) => self.read_once(path).await,
             read => read,
         }
+    }
+
+    async fn probe(&self) -> Result<(), SourceError> {
+        self.real_directory().await.map(drop)
     }
 }
 

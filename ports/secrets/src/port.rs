@@ -19,6 +19,11 @@ pub trait SecretSource: fmt::Debug + Send + Sync {
 
     /// Renews the source's credentials if that is due. Called every second.
     async fn keep_alive(&self) {}
+
+    /// Checks that the source is available, without reading a secret. Logs in if necessary. Must be cancel safe.
+    async fn probe(&self) -> Result<(), SourceError> {
+        Ok(())
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -142,3 +142,35 @@ async fn silent_source_holds_up_one_reader() {
     assert_eq!(probe.as_mut().now_or_never(), None);
     assert_eq!(resolver.resolve("a", &reference).now_or_never(), Some(Err(error)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn last_value_outlasts_an_outage_for_a_time_but_not_a_deletion() {
+    let root = tempfile::tempdir().unwrap();
+    let (directory, reference) = (root.path().join("secrets"), "file:x".parse().unwrap());
+    let (mut allowed, options) = (AllowList::default(), ResolverOptions::default());
+    allowed.add("a", "file:*").unwrap();
+    let resolver =
+        SecretResolver::new(options, allowed).with_source(SourceKind::File, Arc::new(FileSource::new(&directory)));
+    let write = |value: &str| {
+        fs::create_dir(&directory).unwrap();
+        fs::write(directory.join("x"), value).unwrap();
+    };
+    let value_after = async |time: Duration| {
+        tokio::time::advance(time).await;
+        resolver.resolve_or_stale("a", &reference).await.ok()
+    };
+    write("first");
+    resolver.prefetch("a", &reference).await;
+    fs::remove_dir_all(&directory).unwrap();
+    assert_eq!(value_after(options.max_stale).await.unwrap(), "first");
+    assert!(resolver.resolve("a", &reference).await.is_err());
+    assert!(resolver.resolve_or_stale("b", &reference).await.is_err());
+    assert_eq!(value_after(options.cache_ttl).await, None);
+
+    write("second");
+    assert_eq!(value_after(options.cache_ttl).await.unwrap(), "second");
+    fs::remove_file(directory.join("x")).unwrap();
+    assert_eq!(value_after(options.cache_ttl).await, None);
+    fs::remove_dir(&directory).unwrap();
+    assert_eq!(value_after(options.cache_ttl).await, None);
+}

@@ -159,15 +159,23 @@ async fn check_sealing(node: &mut Node, vault: &Vault) -> Result<Api> {
     for id in [&waiting, &canceled] {
         until_contains(&api, &format!("/v1/executions/{id}/wait"), "Vault is sealed").await;
     }
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    eventually("the outage in the metrics", TIMEOUT, || async {
+        let text = client.get(format!("{}/metrics", node.base)).send().await.ok()?.text().await.ok()?;
+        let samples = ["squall_secret_source_up{source=\"vault\"} 0", "squall_executions_waiting 2"];
+        samples.iter().all(|sample| text.contains(sample)).then_some(())
+    })
+    .await;
     let behind = api.run("shop.shell", json!({})).await?;
     api.call(Method::DELETE, &format!("/v1/executions/{canceled}"), None).await?;
     assert_eq!(api.finished(&canceled, TIMEOUT).await["status"], "canceled");
-    assert_eq!(deliver(&api, SECOND).await?, 503);
+    assert_eq!((deliver(&api, FIRST).await?, deliver(&api, SECOND).await?), (401, 202));
 
     node.kill();
     node.restart().await?;
     let api = api.at(&node.base);
     until_contains(&api, "/v1/sensortypes/shop.Watch/state", "Vault is sealed").await;
+    assert_eq!(deliver(&api, SECOND).await?, 503);
     assert_eq!(api.get(&format!("/v1/executions/{waiting}")).await?["status"], "delayed");
     vault.set_sealed(false)?;
     for id in [waiting, behind] {

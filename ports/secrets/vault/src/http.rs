@@ -16,6 +16,9 @@ use crate::{OptionError, VaultOptions};
 /// Leaves room for metadata and for the escapes of JSON.
 const MAX_RESPONSE_BYTES: usize = 8 * MAX_SECRET_BYTES;
 
+const AUTHORITY_AS_SERVER: &str = "its certificate is marked as a certificate authority. Give Vault one that isn't, for \
+                                   example from `openssl req -x509 -addext basicConstraints=critical,CA:FALSE`";
+
 #[derive(Debug)]
 pub struct Http {
     client: Client,
@@ -90,8 +93,8 @@ impl Http {
         Ok(Self { client, url: url.as_str().trim_end_matches('/').trim_end_matches("/v1").to_owned() })
     }
 
-    pub async fn get(&self, path: &str, token: &Secret) -> Result<Reply, SourceError> {
-        self.send(self.client.get(format!("{}/v1/{path}", self.url)), Some(token)).await
+    pub async fn get(&self, path: &str, token: Option<&Secret>) -> Result<Reply, SourceError> {
+        self.send(self.client.get(format!("{}/v1/{path}", self.url)), token).await
     }
 
     pub async fn post(&self, path: &str, token: Option<&Secret>, body: &Value) -> Result<Reply, SourceError> {
@@ -106,7 +109,9 @@ impl Http {
             request = request.header("x-vault-token", header);
         }
         let unreachable = |error: reqwest::Error| {
-            SourceError::Unavailable(format!("Vault at {} is unreachable: {}", self.url, root_cause(&error)))
+            let cause = root_cause(&error);
+            let cause = if cause.contains("CaUsedAsEndEntity") { AUTHORITY_AS_SERVER } else { &cause };
+            SourceError::Unavailable(format!("Vault at {} is unreachable: {cause}", self.url))
         };
         let mut response = request.send().await.map_err(unreachable)?;
         let mut reply = Reply { status: response.status(), body: Vec::new() };

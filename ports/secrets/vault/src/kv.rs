@@ -1,12 +1,13 @@
 //! Reads from the KV version 2 engine.
 
-use model::{Object, Secret};
+use model::Object;
 use reqwest::StatusCode;
 use secret_source::{MAX_SECRET_BYTES, SecretDocument, SecretPath, SourceError};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::http::{Http, Reply};
+use crate::session::Session;
 
 #[derive(Deserialize)]
 struct Envelope<T> {
@@ -32,10 +33,10 @@ struct Version {
 }
 
 /// Reads the latest version of a secret.
-pub async fn read(http: &Http, token: &Secret, path: &SecretPath) -> Result<SecretDocument, SourceError> {
+pub async fn read(http: &Http, session: &Session, path: &SecretPath) -> Result<SecretDocument, SourceError> {
     let path = path.as_str();
     // A mount's name may contain slashes. Like `vault kv get`, this asks where it ends, which needs no policy.
-    let reply = http.get(&format!("sys/internal/ui/mounts/{path}"), token).await?;
+    let reply = session.get(http, &format!("sys/internal/ui/mounts/{path}")).await?;
     let mount: Option<Mount> = data(&reply, "the mount doesn't exist, or the node's Vault policy has no access to it")?;
     let is_versioned =
         |mount: &Mount| mount.options.as_ref().and_then(|options| options.version.as_deref()) == Some("2");
@@ -46,7 +47,7 @@ pub async fn read(http: &Http, token: &Secret, path: &SecretPath) -> Result<Secr
     let hint = if name.starts_with("data/") { "; leave \"data/\" out of the reference" } else { "" };
     let location = format!("{mount}data/{name}");
     let denial = format!("the node's Vault policy doesn't allow reading {location}{hint}");
-    let version: Option<Version> = data(&http.get(&location, token).await?, &denial)?;
+    let version: Option<Version> = data(&session.get(http, &location).await?, &denial)?;
     let version = version.ok_or_else(|| SourceError::Missing(format!("it doesn't exist{hint}")))?;
     let fields = version.data.ok_or_else(|| SourceError::Missing("its latest version is deleted".to_owned()))?;
     if fields.iter().map(|(key, value)| key.len() + value.to_string().len()).sum::<usize>() > MAX_SECRET_BYTES {

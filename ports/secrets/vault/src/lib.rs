@@ -50,16 +50,13 @@ impl VaultSource {
 #[async_trait]
 impl SecretSource for VaultSource {
     async fn read(&self, path: &SecretPath) -> Result<SecretDocument, SourceError> {
-        let token = self.session.token(&self.http).await?;
-        match kv::read(&self.http, &token, path).await {
-            // Vault responds to an expired token as it does to a forbidden path.
-            Err(denied @ SourceError::Forbidden(_)) => match self.session.replace_if_invalid(&self.http, &token).await?
-            {
-                Some(token) => kv::read(&self.http, &token, path).await,
-                None => Err(denied),
-            },
-            read => read,
-        }
+        kv::read(&self.http, &self.session, path).await
+    }
+
+    async fn probe(&self) -> Result<(), SourceError> {
+        // Unlike `sys/health`, this exists in every namespace. It needs no token, whose uses may be limited.
+        self.http.get("sys/internal/ui/mounts", None).await?;
+        self.session.check(&self.http).await
     }
 
     async fn keep_alive(&self) {

@@ -1,6 +1,7 @@
 //! Ways to get a token. Files are read each time, because other programs replace them.
 
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use model::Secret;
 use secret_source::{MAX_SECRET_BYTES, SourceError};
@@ -23,12 +24,20 @@ pub enum Credential {
 /// The current content of a login's files.
 pub(crate) enum Proof {
     Token(Secret),
-    Request { path: String, body: Value },
+    Request(LoginRequest),
+}
+
+#[derive(PartialEq, Eq)]
+pub(crate) struct LoginRequest {
+    pub path: String,
+    pub body: Value,
+    /// Modification time of an AppRole's secret ID file. Touching the file makes this another request.
+    written_at: Option<SystemTime>,
 }
 
 impl Login {
     pub(crate) async fn proof(&self) -> Result<Proof, SourceError> {
-        let (mount, body) = match self {
+        let (mount, body, written_at) = match self {
             Self::TokenFile(file) => return Ok(Proof::Token(Secret::new(read(file).await?))),
             Self::AppRole { mount, role_id, secret_id_file } => {
                 let role_id = match role_id {
@@ -36,14 +45,16 @@ impl Login {
                     Credential::File(file) => read(file).await?,
                 };
                 let secret_id = read(secret_id_file).await?;
-                (mount, json!({"role_id": role_id, "secret_id": secret_id}))
+                let written_at = tokio::fs::metadata(secret_id_file).await.and_then(|file| file.modified()).ok();
+                (mount, json!({"role_id": role_id, "secret_id": secret_id}), written_at)
             }
             Self::Kubernetes { mount, role, token_file } => {
                 let jwt = read(token_file).await?;
-                (mount, json!({"role": role, "jwt": jwt}))
+                (mount, json!({"role": role, "jwt": jwt}), None)
             }
         };
-        Ok(Proof::Request { path: format!("auth/{}/login", mount.trim_matches('/').trim_start_matches("auth/")), body })
+        let path = format!("auth/{}/login", mount.trim_matches('/').trim_start_matches("auth/"));
+        Ok(Proof::Request(LoginRequest { path, body, written_at }))
     }
 }
 

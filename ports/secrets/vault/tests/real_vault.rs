@@ -91,6 +91,7 @@ async fn check_token_file(server: &Server) {
     let short = server.0.issue_token("1s").unwrap();
     wait_for("the token to expire", TIMEOUT, || Ok(look_up(&short).is_err())).unwrap();
     assert_fails(&source, "secret/a", true, "has expired").await;
+    assert!(source.probe().await.is_err());
 
     let token = server.0.issue_token("15s").unwrap();
     assert_eq!(read(&source, "secret/a").await.unwrap(), "v");
@@ -125,4 +126,51 @@ async fn check_approle(server: &Server) {
         server.post("sys/leases/revoke-prefix/auth/robots", json!({"sync": true}));
     }
     assert_fails(&source, "secret/a", true, "rejected the login").await;
+}
+
+#[tokio::test]
+async fn vault_roles_with_limits_stay_usable() {
+    let Some(server) = Vault::private().unwrap().map(Server) else { return };
+    server.put("secret/a", &json!({"k": "v"}));
+    server.post("sys/auth/approle", json!({"type": "approle"}));
+    let node = |role: &str, uses: u32| {
+        let path = format!("auth/approle/role/{role}");
+        server.post(&path, json!({"token_policies": ["node"], "token_num_uses": uses, "role_id": role}));
+        let secret_id_file = server.0.process.dir().join(role);
+        fs::write(&secret_id_file, "issued").unwrap();
+        let login =
+            Login::AppRole { mount: "approle".to_owned(), role_id: Credential::Text(role.to_owned()), secret_id_file };
+        VaultSource::new(server.options(login)).unwrap()
+    };
+    let secret_id = |role: &str, operation: &str| {
+        server.post(&format!("auth/approle/role/{role}/{operation}"), json!({"secret_id": "issued"}))
+    };
+
+    let limited = node("limited", 10);
+    secret_id("limited", "custom-secret-id");
+    for value in futures::future::join_all((0..24).map(|_| read(&limited, "secret/a"))).await {
+        assert_eq!(value.unwrap(), "v");
+    }
+    for _ in 0..5 {
+        assert_fails(&limited, "secret/forbidden", false, "policy doesn't allow").await;
+    }
+
+    let source = node("late", 0);
+    for _ in 0..8 {
+        assert!(source.probe().await.unwrap_err().to_string().contains("touch secret_id_file"));
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(3600)).await;
+        tokio::time::resume();
+    }
+    secret_id("late", "custom-secret-id");
+    fs::File::open(server.0.process.dir().join("late")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    // The role isn't locked, and the login of the probe outlasts the secret ID.
+    source.probe().await.unwrap();
+    secret_id("late", "secret-id/destroy");
+    assert_eq!(read(&source, "secret/a").await.unwrap(), "v");
+
+    server.set_available(false);
+    assert_eq!(source.probe().await.unwrap_err().to_string(), "Vault is sealed");
+    server.set_available(true);
+    source.probe().await.unwrap();
 }
