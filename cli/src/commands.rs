@@ -2,10 +2,10 @@
 
 use crate::args::{self, flag, option};
 use crate::command::Command;
-use crate::resources::{Resource, WEBHOOK_SETTINGS, find};
+use crate::resources::{Resource, find};
 use crate::{
     actions, aliases, api_keys, apply, executions, inquiries, keys, packs, pools, resource_commands, rules, run_action,
-    sensors, service_registry, session, trace, triggers, workflows,
+    sensors, service_registry, session, trace, triggers, webhooks, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.
@@ -45,9 +45,7 @@ fn resource_group(resource: &'static Resource) -> Command {
         "trace" => trace::commands(),
         "trigger" => triggers::commands(),
         "trigger-instance" => triggers::instance_commands(),
-        "webhook" => {
-            vec![Command::group("settings", WEBHOOK_SETTINGS.about, resource_commands::commands(&WEBHOOK_SETTINGS))]
-        }
+        "webhook" => webhooks::commands(),
         _ => Vec::new(),
     });
     Command::group(resource.name, resource.about, commands)

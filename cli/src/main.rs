@@ -21,7 +21,6 @@ mod commands;
 mod completion;
 mod config;
 mod context;
-mod definition_advice;
 mod error;
 mod executions;
 mod export_test;
@@ -49,6 +48,7 @@ mod trace;
 mod triggers;
 mod wait_reason;
 mod waiting;
+mod webhooks;
 mod workflows;
 
 use std::process::ExitCode;

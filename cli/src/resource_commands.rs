@@ -13,7 +13,7 @@ use crate::error::{Error, Result, if_found};
 use crate::output::{Format, execution, table, trace, value};
 use crate::resources::{ListArguments, Resource, Verb};
 use crate::rules;
-use crate::terminal::{print_advice, print_line, print_line_to_stderr};
+use crate::terminal::{print_advice, print_line, print_line_to_stderr, print_warning};
 
 /// Attributes that are shown first for a resource that was created or changed.
 pub const CHANGED: &[&str] = &["id", "name", "pack", "description"];
@@ -168,6 +168,7 @@ async fn get(context: &Context, resource: &Resource) -> Result<()> {
         }
         let order = [resource.order, rules::explanations(resource, std::slice::from_ref(&document))].concat();
         context.show(&document, &order, resource.exact);
+        crate::webhooks::advise_of_rejections(context, resource, &document).await;
         rules::advise_of_brakes(context, resource, &[document]).await;
     }
     Ok(())
@@ -200,22 +201,30 @@ fn read_only(resource: &Resource) -> Error {
     Error::failed(format!("The API can't create, change or delete {}.", resource.nouns[1]))
 }
 
+fn load_definition(resource: &Resource, file: &str) -> Result<Value> {
+    let problem = match load_file(file)? {
+        definition @ Value::Object(_) => return Ok(definition),
+        Value::Null => "the file is empty",
+        _ => "the file doesn't contain a mapping",
+    };
+    Err(Error::failed(format!("{file}: {problem}. It must define one {}, with fields such as name.", resource.name)))
+}
+
+fn show_stored(context: &Context, answer: &Response) {
+    context.show(&answer.document(), CHANGED, false);
+    answer.warnings().iter().for_each(|warning| print_warning(warning));
+}
+
 async fn create(context: &Context, resource: &Resource) -> Result<()> {
     let file = context.argument("file")?;
-    let body = load_file(file)?;
+    let body = load_definition(resource, file)?;
     let create = resource.endpoints.create.ok_or_else(|| read_only(resource))?;
-    let answer = context.client.document(create().with_document(&body)).await;
+    let answer = context.client.send(create().with_document(&body)).await;
     if let (Err(Error::Http { status: 409, .. }), Some(name)) = (&answer, body.get("name").and_then(Value::as_str)) {
         let pack = body.get("pack").and_then(Value::as_str).unwrap_or("default");
         print_advice(&format!("To replace the existing one: st2 {} update {pack}.{name} {file}", resource.name));
     }
-    let answer = answer?;
-    context.show(&answer, CHANGED, false);
-    if resource.name == "rule" && answer["enabled"] == false && body.get("enabled").is_none() {
-        let reference = value::text(&answer, "ref");
-        print_advice(&format!("The rule is disabled, as its file doesn't enable it: st2 rule enable {reference}"));
-    }
-    crate::definition_advice::warn(context, resource, &answer).await;
+    show_stored(context, &answer?);
     Ok(())
 }
 
@@ -236,7 +245,7 @@ fn key(document: &Value, given: &str) -> String {
 async fn update(context: &Context, resource: &Resource) -> Result<()> {
     let id = context.argument(resource.id)?;
     let document = existing(context, resource, id).await?.document();
-    let mut body = load_file(context.argument("file")?)?;
+    let mut body = load_definition(resource, context.argument("file")?)?;
     let key = key(&document, id);
     if let Value::Object(map) = &mut body {
         let own = map.insert("id".to_owned(), json!(key));
@@ -249,9 +258,7 @@ async fn update(context: &Context, resource: &Resource) -> Result<()> {
         }
     }
     let update = resource.endpoints.update.ok_or_else(|| read_only(resource))?;
-    let answer = context.client.document(update(key).with_document(&body)).await?;
-    context.show(&answer, CHANGED, false);
-    crate::definition_advice::warn(context, resource, &answer).await;
+    show_stored(context, &context.client.send(update(key).with_document(&body)).await?);
     Ok(())
 }
 

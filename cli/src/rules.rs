@@ -80,6 +80,7 @@ async fn mute(context: &Context) -> Result<()> {
 
 async fn unmute(context: &Context) -> Result<()> {
     let ((mut rule, pack), key) = (chosen(context)?, context.matches.text("key"));
+    let key = key.map(|key| expr::criteria::stored_key(key.trim()));
     if let Some(reference) = rule.take_if(|rule| rule.parse::<Id>().is_ok()) {
         rule = Some(context.client.call(GetRule { reference }).await?.reference);
     }

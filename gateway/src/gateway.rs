@@ -17,7 +17,7 @@ use tower::ServiceExt;
 use tracing::Instrument;
 
 use crate::access_log::AnsweredRequest;
-use crate::auth::removed_users;
+use crate::auth::{removed_users, signatures};
 use crate::connections::{ConnectionLimits, KnownPeer};
 use crate::http::context::Caller;
 use crate::http::{ApiError, browser_headers, compression};
@@ -49,12 +49,14 @@ impl Gateway {
     pub fn serve(&self, listeners: Vec<(Socket, Mount)>, cancel: CancellationToken) -> BoxFuture<'_, ()> {
         // Boxed, so that its code is compiled in this crate only.
         Box::pin(async move {
-            let Shared { hub, authenticator, .. } = &*self.shared;
+            let Shared { hub, authenticator, rejections, options, .. } = &*self.shared;
             let serving = async {
                 tokio::join!(
                     hub.run(authenticator, &cancel),
                     Box::pin(removed_users::run(&self.shared, &cancel)),
                     Box::pin(bulk_worker::run(&self.shared, &cancel)),
+                    Box::pin(cancel.run_until_cancelled(rejections.run(&options.services))),
+                    Box::pin(cancel.run_until_cancelled(signatures::secrets::prefetch(&options.services))),
                     self.server().serve(listeners, &cancel)
                 );
             };

@@ -19,6 +19,7 @@ use hyper::body::SizeHint;
 use model::WebhookSettings;
 use tracing::Instrument;
 
+use crate::api::webhooks::handshake;
 use crate::audit::AuditedCall;
 use crate::auth::rate::QuotaGuard;
 use crate::auth::trusted_proxies::network;
@@ -55,13 +56,19 @@ struct AdmittedRequest {
 
 pub async fn handle(shared: Arc<Shared>, route: &'static Route, params: PathParams, request: Request) -> Response {
     let mut handled = HandledBy { route: route.pattern, user: None };
-    let mut outcome = serve(shared, route, params, request, &mut handled.user).await;
+    let hook = params.as_ref().ok().filter(|_| routes::is_webhook(route));
+    let hook = hook.and_then(|params| params.iter().next()).map(|(_, hook)| hook.to_owned());
+    let client = request.extensions().get::<Caller>().and_then(|caller| caller.client);
+    let mut outcome = serve(shared.clone(), route, params, request, &mut handled.user).await;
     // Senders such as Alertmanager repeat a request after 503, but drop it after 429.
     if let Err(error) = &mut outcome
         && error.status == StatusCode::TOO_MANY_REQUESTS
         && routes::is_webhook(route)
     {
         error.status = StatusCode::SERVICE_UNAVAILABLE;
+    }
+    if let (Some(hook), Err(error)) = (hook, &outcome) {
+        shared.rejections.record(&hook, error, client, shared.options.services.now());
     }
     let mut response = outcome.into_response();
     response.extensions_mut().insert(handled);
@@ -81,6 +88,7 @@ async fn serve(
     // Callers without login are counted by address.
     let address = caller.client.map(|client| network(client).to_string()).unwrap_or_default();
     let audited = Arc::new(AuditedCall::new(route, caller, &params));
+    let asks_for_consent = handshake::asks_for_consent(&parts.method, &parts.headers);
     let admitted = admit(&shared, route, params, parts, body.size_hint(), &address, &audited).await;
     *user = audited.user();
     let AdmittedRequest { mut ctx, cookie, upload, unverified, large_upload } = match admitted {
@@ -115,6 +123,9 @@ async fn serve(
         *user = audited.user();
     }
     drop(large_upload);
+    if asks_for_consent {
+        return handshake::consent(&ctx).await;
+    }
     let gateway = shared.clone();
     let work = async move {
         let reply = match (
@@ -176,7 +187,9 @@ async fn admit(
         Authentication::Signature(settings) => (RouteAccess::Public, Identity::default(), None, Some(settings)),
     };
     shared.hosts.check(&parts, shared.options.auth.enabled, &shared.cors)?;
-    origin::check(&route.method, &parts, &shared.cors)?;
+    if !(routes::is_webhook(route) && origin::names_sender(&parts.headers)) {
+        origin::check(&route.method, &parts, &shared.cors)?;
+    }
     let can_use_route =
         identity.webhooks.is_empty() || routes::is_webhook(route) && identity.can_send_to(params.get("hook"));
     if !can_use_route {
@@ -257,10 +270,10 @@ async fn call(mut ctx: RequestContext, uri: &Uri) -> Result<Reply> {
         Some(key) => {
             match idempotency::begin(services, &ctx.identity.user, &key, route.pattern, uri, &ctx.body).await? {
                 ControlFlow::Break(reply) => return Ok(reply),
-                ControlFlow::Continue(mut held) => {
+                ControlFlow::Continue(held) => {
                     ctx.derived_id = Some(held.id);
-                    let outcome = held.work(services, run(ctx)).await;
-                    held.finish(services, outcome).await?
+                    let outcome = held.work(run(ctx)).await;
+                    held.finish(outcome).await?
                 }
             }
         }

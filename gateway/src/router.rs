@@ -14,10 +14,11 @@ use axum::{Extension, Router};
 use http::{Method, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
+use crate::api::webhooks::handshake;
 use crate::http::query::PathParams;
 use crate::http::{ApiError, Reply, Result};
 use crate::request::HandledBy;
-use crate::routes::ROUTES;
+use crate::routes::{ROUTES, is_webhook};
 use crate::shared::Shared;
 use crate::{health, metrics, openapi, request, web};
 
@@ -43,7 +44,7 @@ pub enum Mount {
 /// Returns the router of all ports.
 pub(crate) fn router(shared: &Arc<Shared>) -> MethodRouter {
     any(unknown)
-        .options(|| async { Reply::raw("text/html; charset=UTF-8", Body::empty()) })
+        .options_service(options(shared))
         .get_service(rows(shared, Method::GET).merge(pages(shared)))
         .post_service(rows(shared, Method::POST))
         .put_service(rows(shared, Method::PUT))
@@ -68,6 +69,21 @@ fn rows(shared: &Arc<Shared>, method: Method) -> Router {
         router.route(&path, any(handler))
     });
     router.fallback(unknown).with_state(shared.clone())
+}
+
+/// Returns the router for OPTIONS: the preflight requests of browsers, and the handshake of webhooks.
+fn options(shared: &Arc<Shared>) -> Router {
+    let preflight = || Reply::raw("text/html; charset=UTF-8", Body::empty());
+    let webhook = move |State(shared): State<Arc<Shared>>, params: PathParams, request: Request| async move {
+        let route = ROUTES.iter().find(|route| is_webhook(route));
+        let route = route.filter(|_| handshake::asks_for_consent(request.method(), request.headers()));
+        match route {
+            Some(route) => request::handle(shared, route, params, request).await,
+            None => preflight().into_response(),
+        }
+    };
+    let router = Router::new().route("/api/webhooks/{*hook}", any(webhook));
+    router.fallback(move || async move { preflight() }).with_state(shared.clone())
 }
 
 /// Returns the pages that need no login and are answered while others are rejected.

@@ -8,6 +8,7 @@ use tokio::sync::Notify;
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
+use crate::api::webhooks::rejections::RejectionLog;
 use crate::audit::AuditLog;
 use crate::auth::authenticator::Authenticator;
 use crate::auth::host::KnownHosts;
@@ -24,6 +25,7 @@ pub struct Shared {
     pub options: Arc<GatewayOptions>,
     pub(crate) authenticator: Authenticator,
     pub(crate) audit: AuditLog,
+    pub(crate) rejections: RejectionLog,
     pub(crate) throttle: LoginThrottle,
     pub(crate) admission: Admission,
     pub(crate) hub: StreamHub,
@@ -43,6 +45,7 @@ impl Shared {
         Self {
             authenticator: Authenticator::new(options.clone()),
             audit: AuditLog::new(options.services.clone()),
+            rejections: RejectionLog::default(),
             throttle: LoginThrottle::default(),
             admission: Admission::new(options.limits.clone()),
             hub: StreamHub::new(options.clone()),

@@ -330,13 +330,23 @@ async fn bad_elements_fail_alone_and_use_up_no_window() {
     let alerts = Alerts::new(json!({"throttle": {"once_within": "1m"}}), "{{ item.n }}").await;
     assert_eq!(alerts.send(json!("text")).await, "for_each: trigger.alerts is not a list");
     assert!(alerts.send(vec![0; 10_001].into()).await.contains("the limit is 10000"));
-    let reasons = alerts
-        .send(json!([{}, {"host": null}, {"host": "x".repeat(300)}, {"host": "a"}, {"host": "a", "n": "ok"}]))
-        .await;
-    for text in ["item 0: key:", "item 1: key: the value is empty", "item 2: key: the value is longer"] {
+    let reasons =
+        alerts.send(json!([{}, {"host": null}, {"host": " "}, {"host": "a"}, {"host": "a", "n": "ok"}])).await;
+    for text in ["item 0: key:", "item 1: key: the value is empty", "item 2: key: the value is empty"] {
         assert!(reasons.contains(text), "{reasons}");
     }
     alerts.active(&["ok"]).await;
+}
+
+#[tokio::test]
+async fn long_keys_are_shortened_and_stay_distinct() {
+    let alerts = Alerts::new(json!({"while_running": "skip"}), "{{ item.n }}").await;
+    let long = "€".repeat(100);
+    let hosts = [format!("{long}1"), format!("{long}2"), "a\nb".to_owned(), "a b".to_owned(), format!("{long}1")];
+    let items = hosts.iter().zip(["a", "b", "c", "d", "e"]).map(|(host, name)| json!({"host": host, "n": name}));
+    let reason = alerts.send(items.collect()).await;
+    assert!(reason.contains(&format!("is running for {}~", "€".repeat(34))), "{reason}");
+    alerts.active(&["a", "b", "c", "d"]).await;
 }
 
 #[tokio::test]

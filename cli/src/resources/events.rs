@@ -84,7 +84,7 @@ pub static WEBHOOK_SETTINGS: Resource = Resource {
     name: "webhook settings",
     title: "Webhook",
     nouns: ["webhook's settings", "the settings of webhooks"],
-    about: "Manage the settings with which webhooks verify signatures",
+    about: "Manage the signatures and responses of webhooks",
     id: "ref-or-id",
     verbs: &[Verb::List, Verb::Get, Verb::Create, Verb::Update, Verb::Delete, Verb::Enable, Verb::Disable],
     columns: &["ref", "url", "sender", "enabled"],

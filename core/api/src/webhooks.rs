@@ -1,6 +1,7 @@
 //! Webhooks: triggers of a type that has the URL as a parameter.
 
 pub use model::WebhookSettings;
+pub use model::trigger::webhook::RejectedDelivery;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -14,8 +15,10 @@ use crate::triggers::Trigger;
 endpoints! {
     ListWebhooks: Api GET "/webhooks" => Vec<Trigger>;
     GetWebhook { url }: Api GET "/webhooks/{url}" => Trigger;
-    /// The body is an object or an array, and the response repeats it. The webhook `st2` takes `{trigger, payload}`.
+    /// The body is JSON, a form or text, and the response repeats it. The webhook `st2` takes `{trigger, payload}`.
     SendWebhook { hook }: Api POST "/webhooks/{hook...}", body: Value => Value, status: ACCEPTED;
+    /// Newest first. Deliveries that were rejected for the same reason are one entry.
+    ListWebhookRejections { url }: Api GET "/webhookrejections/{url...}" => Vec<RejectedDelivery>;
     ListWebhookSettings: Api GET "/webhooksettings", query: WebhookSettingsListQuery => Vec<WebhookSettings>;
     CreateWebhookSettings: Api POST "/webhooksettings", body: WebhookSettingsDefinition => WebhookSettings,
         status: CREATED;

@@ -12,6 +12,7 @@ pub mod access;
 pub mod chat;
 pub mod cluster;
 pub mod execution;
+pub mod input;
 pub mod keyvalue;
 pub mod pack;
 pub mod resource;
@@ -55,7 +56,7 @@ pub use pack::overrides::PackOverrides;
 pub use pack::python_settings::PythonSettings;
 pub use pack::workflow_language::WorkflowLanguage;
 pub use pack::{
-    Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRevision, Policy, RegistrationLease, SensorType,
+    Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRevision, PendingRegistration, Policy, SensorType,
 };
 pub use resource::id::{Id, InvalidId};
 pub use resource::unparsed_json::UnparsedJson;
@@ -71,7 +72,7 @@ pub use time::config_duration::ConfigDuration;
 pub use time::{Clock, SystemClock, Timestamp};
 pub use trigger::sensor_output::{SensorLine, SensorLogLevel, SensorOutput};
 pub use trigger::sensor_report::{SensorReport, SensorState};
-pub use trigger::webhook::{WebhookDelivery, WebhookSettings};
+pub use trigger::webhook::{WebhookDelivery, WebhookRejections, WebhookSettings};
 pub use trigger::{InstanceStatus, Trigger, TriggerInstance, TriggerType};
 
 /// Code that needs the type of each collection; see [`visit_resources`].
@@ -97,7 +98,9 @@ collections! {
     PackUpload, ResourceOrigin, DroppedAction, FormerSecrets,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
     User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue, WebhookSettings, WebhookDelivery,
+    WebhookRejections,
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
+    execution::wait::KeptSignal,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool,
 }

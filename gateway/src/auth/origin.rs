@@ -19,6 +19,12 @@ pub fn check(method: &Method, parts: &Parts, cors: &Cors) -> Result<()> {
     Err(ApiError::forbidden("Pages of this origin may not change anything here: it is not in api.allow_origin."))
 }
 
+/// Returns `true` if `Origin` is a bare host name, as from senders of CloudEvents. Browsers send a URL or `null`.
+pub fn names_sender(headers: &HeaderMap) -> bool {
+    let is_host = |origin: &[u8]| origin.contains(&b'.') && !origin.contains(&b':');
+    fetch_site(headers).is_none() && headers.get(ORIGIN).is_some_and(|origin| is_host(origin.as_bytes()))
+}
+
 /// Returns the relation between the page that made the request and this node, as the browser sees it. Scripts can't set
 /// this header, and browsers send it only if they reached the node over TLS or a loopback address.
 pub(super) fn fetch_site(headers: &HeaderMap) -> Option<&str> {

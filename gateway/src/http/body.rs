@@ -4,10 +4,9 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Body;
-use budget::json::{Shape, VALUE_BYTES, WORKING_COPIES, measure_up_to};
+use budget::json::{Shape, WORKING_COPIES, measure_up_to};
 use budget::{Budget, LimitExceeded};
 use bytes::{Bytes, BytesMut};
-use encoding_rs::Encoding;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
 use http_body_util::BodyExt;
@@ -18,7 +17,7 @@ use pycompat::to_repr;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{ApiError, Result};
+use super::{ApiError, Result, form, media_type};
 
 /// Multiple of the limit up to which an oversized body is read and discarded, so that the client can read the response.
 const DRAIN_FACTOR: usize = 16;
@@ -90,11 +89,11 @@ fn measure(body: &[u8]) -> Shape {
     measure_up_to(body, budget::limits().document_memory())
 }
 
-fn check_parsed_size(bytes: usize) -> Result<()> {
+pub(super) fn check_parsed_size(bytes: usize) -> Result<()> {
     if bytes > budget::limits().document_memory() { Err(over(LimitExceeded::Document)) } else { Ok(()) }
 }
 
-fn refused(reason: impl std::fmt::Display) -> ApiError {
+pub(super) fn refused(reason: impl std::fmt::Display) -> ApiError {
     ApiError::bad_request(format!("Failed to parse request body: {reason}"))
 }
 
@@ -110,7 +109,8 @@ pub fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value> {
             Ok(text) => Ok(Value::from(text)),
             Err(error) => Err(refused(error)),
         },
-        "application/x-www-form-urlencoded" | "multipart/form-data" => form(body),
+        "application/x-www-form-urlencoded" => form::url_encoded(content_type, body),
+        "multipart/form-data" => form::multipart(content_type, body),
         _ => Err(refused(format!("Unsupported Content-Type: \"{content_type}\""))),
     }
 }
@@ -120,34 +120,13 @@ pub fn essence(content_type: &str) -> String {
     content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
-/// Returns the body in UTF-8, without a byte order mark. The declared `charset` is ignored if the body is valid UTF-8:
-/// some senders declare one that they don't use. Bytes that fit neither stay as they are, and the parser rejects them.
-fn decoded<'a>(content_type: &str, body: &'a [u8]) -> Cow<'a, [u8]> {
-    let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
-    let charset = content_type.split(';').skip(1).find_map(|parameter| {
-        let (name, value) = parameter.split_once('=')?;
-        name.trim().eq_ignore_ascii_case("charset").then(|| value.trim().trim_matches('"'))
-    });
-    let encoding = charset.and_then(|charset| Encoding::for_label(charset.as_bytes()));
-    let encoding = encoding.filter(|_| std::str::from_utf8(body).is_err());
-    match encoding.map(|encoding| encoding.decode(body)) {
-        Some((text, _, false)) => Cow::Owned(text.into_owned().into_bytes()),
-        _ => Cow::Borrowed(body),
+/// Returns the body in UTF-8. Bytes that don't fit their charset stay as they are, and the parser rejects them.
+pub fn decoded<'a>(content_type: &str, body: &'a [u8]) -> Cow<'a, [u8]> {
+    match media_type::decode(media_type::charset(content_type), body) {
+        Some(Cow::Borrowed(text)) => text.as_bytes().into(),
+        Some(Cow::Owned(text)) => text.into_bytes().into(),
+        None => body.into(),
     }
-}
-
-fn form(body: &[u8]) -> Result<Value> {
-    // A field has a name, a list with room for four values, and a value.
-    check_parsed_size(body.split(|&byte| byte == b'&').count() * 6 * VALUE_BYTES)?;
-    let mut object = Object::new();
-    // Python's parser drops empty values.
-    for (name, value) in url::form_urlencoded::parse(body).filter(|(_, value)| !value.is_empty()) {
-        let values = object.entry(name.into_owned()).or_insert_with(|| Value::Array(Vec::new()));
-        if let Value::Array(values) = values {
-            values.push(value.into_owned().into());
-        }
-    }
-    Ok(Value::Object(object))
 }
 
 /// Parses JSON within the limits on depth and memory. An empty body is `{}`.
@@ -214,7 +193,7 @@ fn check(schema: &Value, mut body: Value) -> Result<Object> {
 pub fn read_as<T: DeserializeOwned>(schema: &Value, body: Value) -> Result<T> {
     serde_path_to_error::deserialize(Value::Object(check(schema, body)?)).map_err(|error| {
         let field = error.path().iter().next().map(ToString::to_string);
-        ApiError { field, ..ApiError::bad_request(error) }
+        ApiError { field, ..ApiError::bad_request(model::input::describe(&error)) }
     })
 }
 
@@ -242,7 +221,10 @@ mod tests {
         assert!(fault(&nested(MAX_INPUT_DEPTH + 1)).ends_with("too many nested structures: the limit is 64 levels"));
         let many = format!("[{}0]", r#"{"a":0},"#.repeat(200_000));
         assert!(fault(&many).contains("64 MiB of memory once parsed (a quarter of limits.work_memory)"));
-        assert_eq!(form("a=1&".repeat(200_000).as_bytes()).unwrap_err().status, StatusCode::PAYLOAD_TOO_LARGE);
+        assert_eq!(
+            form::url_encoded("", "a=1&".repeat(200_000).as_bytes()).unwrap_err().status,
+            StatusCode::PAYLOAD_TOO_LARGE
+        );
     }
 
     #[test]

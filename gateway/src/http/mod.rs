@@ -3,15 +3,18 @@
 pub mod body;
 pub mod browser_headers;
 pub mod compression;
+pub mod content_coding;
 pub mod context;
 pub mod cors;
 pub mod duration;
 pub mod error;
 pub mod etag;
+mod form;
 pub mod idempotency;
 pub mod list;
 pub mod list_cache;
 pub mod list_reply;
+pub mod media_type;
 pub mod pages;
 pub mod projection;
 pub mod query;

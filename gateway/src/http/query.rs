@@ -104,7 +104,7 @@ impl Query {
             };
             fields.extend(value.map(|value| (name.clone(), value)));
         }
-        serde_path_to_error::deserialize(Value::Object(fields))
+        model::input::read(&Value::Object(fields))
             .map_err(|error| ApiError::bad_request(format!("Invalid query parameter: {error}")))
     }
 
@@ -113,7 +113,7 @@ impl Query {
         self.0.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    pub(super) fn pairs(&self) -> &[(String, String)] {
+    pub fn pairs(&self) -> &[(String, String)] {
         &self.0
     }
 

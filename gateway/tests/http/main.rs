@@ -47,5 +47,6 @@ mod traces;
 mod transport;
 mod versions;
 mod waits;
+mod webhook_senders;
 mod webhooks;
 mod workflows;

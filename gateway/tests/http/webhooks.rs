@@ -18,13 +18,13 @@ use tokio::net::TcpStream;
 use super::rbac;
 use super::support::{Answer, PASSWORD, Server, answer};
 
-const SETTINGS: &str = "/v1/webhooksettings";
+pub(super) const SETTINGS: &str = "/v1/webhooksettings";
 const OWN_SETTINGS: &str = "/v1/webhooksettings/acme.deploy";
-const SECRET: &str = "a-shared-secret";
+pub(super) const SECRET: &str = "a-shared-secret";
 const BATCH: &str = "application/cloudevents-batch+json";
 
 /// Adds a rule for the URL `deploy`, and the key `shared`.
-async fn prepare(server: Server) -> Server {
+pub(super) async fn prepare(server: Server) -> Server {
     for trigger_type in content::builtin::trigger_types(server.now()) {
         server.insert(&trigger_type).await;
     }
@@ -35,46 +35,46 @@ async fn prepare(server: Server) -> Server {
     server
 }
 
-async fn set_key(server: &Server, name: &str, value: &str) {
+pub(super) async fn set_key(server: &Server, name: &str, value: &str) {
     let set = server.call(Method::PUT, &format!("/v1/keys/{name}"), Some(json!({"name": name, "value": value}))).await;
     assert_eq!(set.status, 200, "{}", set.text);
 }
 
-fn settings(changes: Value) -> Value {
+pub(super) fn settings(changes: Value) -> Value {
     let mut settings =
         json!({"pack": "acme", "name": "deploy", "url": "/deploy/", "sender": "github", "secret_keys": ["shared"]});
     settings.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
     settings
 }
 
-async fn start_with_settings() -> Server {
+pub(super) async fn start_with_settings() -> Server {
     let server = prepare(Server::start().await).await;
     let created = server.post(SETTINGS, settings(json!({}))).await;
     assert_eq!(created.status, 201, "{}", created.text);
     server
 }
 
-async fn configure(server: &Server, changes: Value) {
+pub(super) async fn configure(server: &Server, changes: Value) {
     let changed = server.call(Method::PUT, OWN_SETTINGS, Some(settings(changes))).await;
     assert_eq!(changed.status, 200, "{}", changed.text);
 }
 
-async fn send(server: &Server, headers: &[(&str, &str)], body: impl AsRef<[u8]>) -> Answer {
+pub(super) async fn send(server: &Server, headers: &[(&str, &str)], body: impl AsRef<[u8]>) -> Answer {
     let request = server.client.post(format!("{}/v1/webhooks/deploy", server.api)).body(body.as_ref().to_vec());
     answer(headers.iter().fold(request, |request, (name, value)| request.header(*name, *value)).send().await.unwrap())
         .await
 }
 
-fn sign(secret: &str, text: &str) -> String {
+pub(super) fn sign(secret: &str, text: &str) -> String {
     hex::encode(Hmac::<Sha256>::new_from_slice(secret.as_bytes()).unwrap().chain_update(text).finalize().into_bytes())
 }
 
-async fn send_as_github(server: &Server, secret: &str, id: &str, body: &str) -> Answer {
+pub(super) async fn send_as_github(server: &Server, secret: &str, id: &str, body: &str) -> Answer {
     let signature = format!("sha256={}", sign(secret, body));
     send(server, &[("X-Hub-Signature-256", &signature), ("X-GitHub-Delivery", id)], body).await
 }
 
-async fn payloads(server: &Server) -> Vec<Value> {
+pub(super) async fn payloads(server: &Server) -> Vec<Value> {
     let stored = server.store.find_all::<TriggerInstance>(&Query::all()).await.unwrap();
     stored.into_iter().map(|row| row.doc.payload).filter(|payload| payload["headers"].is_object()).collect()
 }

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use domain::executions::unfinished;
 use model::execution::idempotency::IdempotencyRecord;
-use model::trigger::webhook::WebhookDelivery;
+use model::execution::wait::KeptSignal;
+use model::trigger::webhook::{WebhookDelivery, WebhookRejections};
 use model::{
     AuditEntry, BulkOperation, ChatMessage, Collection, ConfigDuration, Execution, Id, Key, KeyValue, Keys,
     OutputChunk, RecoveryAttempt, Resource, RuleEnforcement, RuleMute, RunnerLease, Timestamp, Token, TriggerInstance,
@@ -64,7 +65,9 @@ pub(super) const BULK_OPERATIONS: Kind = Kind::new::<BulkOperation>("created_at"
 pub(super) const RECOVERY_ATTEMPTS: Kind = Kind::new::<RecoveryAttempt>("started_at");
 pub(super) const RUNNER_LEASES: Kind = Kind::new::<RunnerLease>("at");
 const NAMED_REQUESTS: Kind = Kind::new::<IdempotencyRecord>("expires_at");
+const SIGNALS: Kind = Kind::new::<KeptSignal>("expires_at");
 const WEBHOOK_DELIVERIES: Kind = Kind::new::<WebhookDelivery>("expires_at");
+const WEBHOOK_REJECTIONS: Kind = Kind::new::<WebhookRejections>("expires_at");
 
 /// A collection, and the name of one of its fields.
 type CollectionField = (&'static Collection, &'static str);
@@ -126,10 +129,13 @@ impl Collector {
         Ok(keys.into_iter().find_map(|(field, time)| (field == kind.field).then_some(time)))
     }
 
-    /// Deletes expired idempotency records, and those of deliveries to webhooks.
+    /// Deletes expired signals, idempotency records, and those of deliveries to webhooks.
     pub(super) async fn named_requests(&self) -> Result<u64> {
         let now = self.services.now();
-        Ok(self.delete_by_age(NAMED_REQUESTS, now).await? + self.delete_by_age(WEBHOOK_DELIVERIES, now).await?)
+        Ok(self.delete_by_age(NAMED_REQUESTS, now).await?
+            + self.delete_by_age(SIGNALS, now).await?
+            + self.delete_by_age(WEBHOOK_DELIVERIES, now).await?
+            + self.delete_by_age(WEBHOOK_REJECTIONS, now).await?)
     }
 
     /// Deletes expired datastore keys, except those that are set again meanwhile.

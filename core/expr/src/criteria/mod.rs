@@ -27,7 +27,7 @@ use operators::Operator;
 pub use operators::names as operator_names;
 use pattern::Pattern;
 use search::Search;
-pub use selector::{Effect, Element, Selection, Selector, SelectorError};
+pub use selector::{Effect, Element, Selection, Selector, SelectorError, stored_key};
 use text_pattern::TextPattern;
 pub use text_pattern::wildcard_regex;
 
@@ -70,7 +70,7 @@ pub struct CriterionVerdict {
 pub enum CriterionError {
     Pattern { key: String, pattern: String, error: String },
     Key { key: String, error: PathError },
-    Operator { error: OperatorError, is_value_null: bool },
+    Operator { key: String, error: OperatorError, is_value_null: bool },
 }
 
 impl CriterionError {
@@ -81,8 +81,15 @@ impl CriterionError {
                 format!("Failed to render pattern value \"{pattern}\" for key \"{key}\": {error}")
             }
             Self::Key { key, error } => format!("Failed transforming criteria key {key}: {error}"),
-            Self::Operator { error, .. } => {
-                format!("There might be a problem with the criteria in rule {rule}: {error}")
+            Self::Operator { key, error, is_value_null } => {
+                let problem = if *is_value_null && error.is_about_null() {
+                    format!(
+                        "\"{key}\" is null or missing in the event. If that is normal, test it with \"exists\" first"
+                    )
+                } else {
+                    format!("{error} (criterion \"{key}\")")
+                };
+                format!("There might be a problem with the criteria in rule {rule}: {problem}")
             }
         }
     }
@@ -238,7 +245,7 @@ impl Criterion {
             (Operator::Compare(_) | Operator::Search, ..) => Ok(false),
         };
         result.or_else(|error| {
-            failures.push(CriterionError::Operator { error, is_value_null: value.is_null() });
+            failures.push(CriterionError::Operator { key: self.key.clone(), error, is_value_null: value.is_null() });
             Ok(false)
         })
     }

@@ -16,6 +16,8 @@ use crate::keys::EmptyKeySource;
 
 const MAX_ITEMS: usize = 10_000;
 const MAX_KEY_BYTES: usize = 256;
+/// Approximate length of the part that a shortened key keeps.
+const KEY_PREFIX_BYTES: usize = 100;
 /// Errors can quote the event, and each element can have one.
 const MAX_ERROR_CHARS: usize = 500;
 
@@ -201,7 +203,9 @@ impl Selector {
             let mut failures = Vec::new();
             if !criterion.evaluate(input, &mut failures).map_err(|error| failed(error.to_string()))? {
                 let reason = failures.iter().find_map(|failure| match failure {
-                    CriterionError::Operator { error, is_value_null } => (!is_value_null).then(|| error.to_string()),
+                    CriterionError::Operator { error, is_value_null, .. } => {
+                        (!is_value_null).then(|| error.to_string())
+                    }
                     other => Some(other.text(rule)),
                 });
                 return reason.map(failed).map_or(Ok(false), Err);
@@ -218,11 +222,20 @@ impl Selector {
         let text = if value.is_null() { String::new() } else { pycompat::to_str(&value) };
         match text.trim() {
             "" => Err("the value is empty".to_owned()),
-            key if key.len() > MAX_KEY_BYTES => Err(format!("the value is longer than {MAX_KEY_BYTES} bytes")),
-            key if key.contains(char::is_control) => Err("the value contains a control character".to_owned()),
-            key => Ok(key.to_owned()),
+            key => Ok(stored_key(key)),
         }
     }
+}
+
+/// Returns a key as it is stored and shown. One that is too long or has control characters becomes its beginning and a
+/// hash of the whole.
+pub fn stored_key(key: &str) -> String {
+    if key.len() <= MAX_KEY_BYTES && !key.contains(char::is_control) {
+        return key.to_owned();
+    }
+    let kept = key.char_indices().take_while(|(at, _)| *at < KEY_PREFIX_BYTES);
+    let prefix: String = kept.map(|(_, letter)| if letter.is_control() { ' ' } else { letter }).collect();
+    format!("{}~{}", prefix.trim(), model::Id::of_content(key.as_bytes()))
 }
 
 /// Keeps an event from canceling the keys for which it also fires: the order of a list says nothing about time.

@@ -1,5 +1,7 @@
 //! Settings of webhooks, and records of their deliveries.
 
+use std::net::IpAddr;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +13,7 @@ use crate::time::Timestamp;
 /// URL of the webhook whose requests name the trigger that they dispatch.
 pub const GENERIC_URL: &str = "st2";
 
-/// Settings of a webhook's URL, with which a sender's signature replaces the login.
+/// Settings of a webhook's URL: the signature that replaces the login, and the response.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct WebhookSettings {
@@ -21,15 +23,18 @@ pub struct WebhookSettings {
     pub pack: String,
     pub name: String,
     pub description: Option<String>,
-    /// Disabled settings accept no signatures.
+    /// Disabled settings have no effect.
     #[serde(default = "yes")]
     pub enabled: bool,
     /// The `url` of the rules' triggers, without slashes at its ends.
     pub url: String,
     pub sender: WebhookSender,
     /// Names of system-scoped datastore keys, or references to external secrets: one, or two during a rotation.
+    #[serde(default)]
     pub secret_keys: Vec<String>,
     pub signature: Option<SignatureOptions>,
+    /// `echo` by default.
+    pub response: Option<WebhookResponse>,
     #[serde(default)]
     pub metadata_file: String,
 }
@@ -40,7 +45,7 @@ resource!(WebhookSettings: "webhook_settings", |settings| {
 }, [unique(&["ref"]), unique(&["url"]), index(&["pack", "name"])]);
 
 named_enum! {
-    /// The system that signs a webhook's requests.
+    /// The system that signs a webhook's requests. With `any`, requests need a login instead.
     pub enum WebhookSender {
         GitHub = "github",
         GitLab = "gitlab",
@@ -49,6 +54,15 @@ named_enum! {
         Grafana = "grafana",
         Standard = "standard",
         Hmac = "hmac",
+        Any = "any",
+    }
+}
+
+named_enum! {
+    /// Body of the response to an accepted delivery: that of the event, or none.
+    pub enum WebhookResponse {
+        Echo = "echo",
+        Empty = "empty",
     }
 }
 
@@ -62,9 +76,11 @@ pub struct SignatureOptions {
     pub algorithm: Option<SignatureAlgorithm>,
     /// `hex` by default.
     pub encoding: Option<SignatureEncoding>,
+    /// Encoding of the key in the secret. By default, the text itself is the key.
+    pub key_encoding: Option<SignatureEncoding>,
     /// Text in front of the signature, such as `sha256=`.
     pub prefix: Option<String>,
-    /// Header with the time of signing, in seconds since 1970.
+    /// Header with the time of signing: ISO 8601, or seconds or milliseconds since 1970.
     pub timestamp_header: Option<String>,
     /// Text that is signed. It ends with `{body}`, and has `{timestamp}` if there is a `timestamp_header`.
     pub signed_text: Option<String>,
@@ -89,7 +105,7 @@ named_enum! {
 }
 
 named_enum! {
-    /// Encoding of a signature in its header.
+    /// Encoding of a signature or key.
     pub enum SignatureEncoding {
         Hex = "hex",
         Base64 = "base64",
@@ -113,3 +129,28 @@ impl WebhookDelivery {
 }
 
 resource!(WebhookDelivery: "webhook_deliveries", |delivery| { expires_at: Int }, [index(&["expires_at"])]);
+
+/// Deliveries that a webhook rejected for the same reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RejectedDelivery {
+    /// HTTP status of the responses.
+    pub status: u16,
+    pub reason: String,
+    pub count: u64,
+    pub first_at: Timestamp,
+    pub last_at: Timestamp,
+    /// Address of the last sender.
+    pub client: Option<IpAddr>,
+}
+
+/// The latest rejected deliveries of a URL.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WebhookRejections {
+    /// Derived from the URL.
+    pub id: Id,
+    /// Newest first.
+    pub latest: Vec<RejectedDelivery>,
+    pub expires_at: Timestamp,
+}
+
+resource!(WebhookRejections: "webhook_rejections", |rejections| { expires_at: Int }, [index(&["expires_at"])]);

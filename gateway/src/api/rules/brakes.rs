@@ -66,7 +66,8 @@ impl Handler for CreateRuleMute {
         let length: ConfigDuration = duration.parse().map_err(|error| invalid(&error))?;
         check_window(length).map_err(|error| invalid(&error))?;
         let duration = length.0;
-        let (key, now) = (key.map(|key| line("key", &key)).transpose()?, services.now());
+        let (key, now) =
+            (key.map(|key| line("key", &expr::criteria::stored_key(key.trim()))).transpose()?, services.now());
         let mute = RuleMute {
             id: RuleMute::id_of(reference.as_deref(), pack.as_deref(), key.as_deref()),
             rule: reference,

@@ -8,7 +8,7 @@ use model::Object;
 use percent_encoding::percent_decode;
 use serde_json::Value;
 
-use crate::http::{ApiError, Result, body};
+use crate::http::{ApiError, Result, body, media_type};
 
 const MAX_BATCH_EVENTS: usize = 1000;
 const REQUIRED_HEADERS: [&str; 4] = ["ce-specversion", "ce-id", "ce-source", "ce-type"];
@@ -29,13 +29,14 @@ pub struct CloudEvent {
 pub fn parse(headers: &HeaderMap, bytes: &[u8]) -> Result<Option<Vec<CloudEvent>>> {
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let is_binary = || REQUIRED_HEADERS.iter().all(|name| headers.get(*name).is_some_and(|value| !value.is_empty()));
+    let json = || body::json(&body::decoded(content_type.unwrap_or_default(), bytes));
     let event = match body::essence(content_type.unwrap_or_default()).as_str() {
-        "application/cloudevents-batch+json" => return parse_batch(body::json(bytes)?).map(Some),
-        "application/cloudevents+json" => body::json(bytes)?,
-        essence if is_binary() => {
+        "application/cloudevents-batch+json" => return parse_batch(json()?).map(Some),
+        "application/cloudevents+json" => json()?,
+        _ if is_binary() => {
             let mut members = header_attributes(headers);
             members.extend(content_type.map(|text| ("datacontenttype".to_owned(), text.into())));
-            let (name, data) = binary_data(essence, headers, bytes)?;
+            let (name, data) = binary_data(content_type.unwrap_or_default(), headers, bytes)?;
             members.insert(name.to_owned(), data);
             members.into()
         }
@@ -77,24 +78,40 @@ fn parse_event(event: Value, subject: &str) -> Result<CloudEvent> {
 fn header_attributes(headers: &HeaderMap) -> Object {
     let attributes = headers.iter().filter_map(|(name, value)| {
         let name = name.as_str().strip_prefix("ce-").filter(|name| !["data", DATA_BASE64].contains(name))?;
+        let value = media_type::header_text(value.as_bytes());
+        let value = unquote(&value).unwrap_or_else(|| value.into_owned());
         // Some SDKs don't encode values, so a percent sign may stand for itself.
-        let text = percent_decode(value.as_bytes()).decode_utf8();
-        Some((name.to_owned(), text.unwrap_or_else(|_| String::from_utf8_lossy(value.as_bytes())).into()))
+        let decoded = percent_decode(value.as_bytes()).decode_utf8().map(String::from);
+        Some((name.to_owned(), decoded.unwrap_or(value).into()))
     });
     attributes.collect()
 }
 
+/// Returns the content of a quoted string of HTTP; `None` if the text isn't one.
+fn unquote(text: &str) -> Option<String> {
+    let (mut letters, mut content) = (text.strip_prefix('"')?.strip_suffix('"')?.chars(), String::new());
+    while let Some(letter) = letters.next() {
+        content.push(match letter {
+            '"' => return None,
+            '\\' => letters.next()?,
+            plain => plain,
+        });
+    }
+    Some(content)
+}
+
 /// Returns the body of the binary mode as a member of the JSON format.
-fn binary_data(essence: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<(&'static str, Value)> {
+fn binary_data(content_type: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<(&'static str, Value)> {
+    let essence = body::essence(content_type);
     if essence.ends_with("+json") {
-        return Ok(("data", body::json(bytes)?));
+        return Ok(("data", body::json(&body::decoded(content_type, bytes))?));
     }
     match body::parse(headers, bytes) {
         Ok(data) => Ok(("data", data)),
         Err(error) if essence == "application/json" || error.status != StatusCode::BAD_REQUEST => Err(error),
-        Err(_) => Ok(match std::str::from_utf8(bytes) {
-            Ok(text) => ("data", text.into()),
-            Err(_) => (DATA_BASE64, STANDARD.encode(bytes).into()),
+        Err(_) => Ok(match media_type::decode(media_type::charset(content_type), bytes) {
+            Some(text) => ("data", text.into()),
+            None => (DATA_BASE64, STANDARD.encode(bytes).into()),
         }),
     }
 }

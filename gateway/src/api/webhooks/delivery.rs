@@ -3,20 +3,16 @@
 use domain::triggers::NewTriggerInstance;
 use domain::triggers::webhooks::{self, DeliveredEvent, DeliveryOutcome};
 use http::StatusCode;
-use model::trigger::webhook::WebhookSender;
-use model::{Id, Object, WebhookDelivery};
-use pycompat::to_repr;
+use http::header::CONTENT_TYPE;
+use model::trigger::webhook::{WebhookResponse, WebhookSender};
+use model::{Id, WebhookDelivery};
 use serde_json::{Value, json};
 
 use super::cloud_events::{self, CloudEvent};
-use super::{TRACE_TAG, trace_context, triggers_at};
+use super::{content, envelope, handshake, require_triggers, trace_context};
 use crate::auth::signatures::SignedDelivery;
-use crate::auth::trusted_proxies;
-use crate::http::body::{self, over};
-use crate::http::{ApiError, Reply, RequestContext, Response, Result, idempotency};
-
-/// Headers that are left out of the payload.
-const SECRET_HEADERS: [&str; 4] = ["x-auth-token", "st2-api-key", "cookie", trusted_proxies::SECRET_HEADER];
+use crate::http::body::over;
+use crate::http::{Reply, RequestContext, Response, Result, idempotency};
 
 /// An event of a request.
 enum Event {
@@ -37,13 +33,18 @@ impl Event {
 /// Dispatches the events of a request, unless they were accepted before.
 pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>> {
     let events = parse(ctx)?;
+    if let [Event::Plain(body)] = events.as_slice()
+        && let Some(answer) = handshake::answer_challenge(ctx, hook, body).await?
+    {
+        return Response::json(&answer);
+    }
+    let settings = ctx.services().catalog.webhook_settings(hook.trim_matches('/')).await?;
+    let is_empty = settings.is_some_and(|settings| settings.response == Some(WebhookResponse::Empty));
     let is_slack = ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::Slack);
     let response = match events.as_slice() {
-        [Event::Plain(body)] if is_slack && body["type"] == "url_verification" => {
-            return Response::json(&json!({"challenge": body["challenge"]}));
-        }
         // Slack expects 200 for a slash command, and shows the response to the user.
         _ if is_slack => Response::rendered(Reply::text("")),
+        _ if is_empty => Response::rendered(Reply::text("").without_header(&CONTENT_TYPE)).status(StatusCode::ACCEPTED),
         [event] => Response::json(event.body())?.status(StatusCode::ACCEPTED),
         _ => Response::json(&json!({}))?.status(StatusCode::ACCEPTED),
     };
@@ -59,29 +60,11 @@ pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>
     })
 }
 
-/// `curl -d` labels every body as a form. Forms encode their braces, so none begins with one.
-fn is_json_labeled_as_form(ctx: &RequestContext) -> bool {
-    ctx.header("content-type").is_some_and(|label| body::essence(label) == "application/x-www-form-urlencoded")
-        && ctx.body.iter().find(|byte| !byte.is_ascii_whitespace() && **byte != b'[') == Some(&b'{')
-}
-
 fn parse(ctx: &RequestContext) -> Result<Vec<Event>> {
-    if let Some(events) = cloud_events::parse(&ctx.headers, &ctx.body)? {
-        return Ok(events.into_iter().map(Event::Cloud).collect());
-    }
-    let mut body = if is_json_labeled_as_form(ctx) { body::json(&ctx.body)? } else { ctx.parsed_body()? };
-    // GitHub's default content type is a form with the JSON in one field.
-    if ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::GitHub)
-        && ctx.body.starts_with(b"payload=")
-        && let Some(text) = body["payload"][0].as_str()
-    {
-        budget::charge(budget::json::measure(text.as_bytes()).bytes).map_err(over)?;
-        body = body::json(text.as_bytes())?;
-    }
-    match body {
-        body @ (Value::Object(_) | Value::Array(_)) => Ok(vec![Event::Plain(body)]),
-        other => Err(ApiError::bad_request(format!("{} is not of type 'object', 'array'", to_repr(&other)))),
-    }
+    Ok(match cloud_events::parse(&ctx.headers, &ctx.body)? {
+        Some(events) => events.into_iter().map(Event::Cloud).collect(),
+        None => vec![Event::Plain(content::parse(ctx)?)],
+    })
 }
 
 /// Returns the text that stays the same when the sender repeats a delivery.
@@ -102,12 +85,9 @@ fn record_id(hook: &str, parts: &[&str]) -> Id {
 
 /// Returns an instance of each of the URL's triggers for each event; 404 if it has none.
 async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> Result<Vec<DeliveredEvent>> {
-    let triggers = triggers_at(ctx.services(), hook).await?;
-    if triggers.is_empty() {
-        return Err(ApiError::not_found(format!("Webhook {hook} not registered with st2")));
-    }
+    let triggers = require_triggers(ctx.services(), hook).await?;
     let now = ctx.services().now();
-    let payloads = copies(header_fields(ctx), events.len())?;
+    let payloads = copies(envelope::of(ctx), events.len())?;
     let convert = |(event, mut payload): (Event, Value)| {
         let (body, record) = match event {
             Event::Plain(body) => (body, None),
@@ -125,8 +105,8 @@ async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> R
                 occurrence_time: now,
                 id: ctx.derived_part(&trigger.reference).filter(|_| is_plain),
                 trace_context: Some(trace.clone()),
-                // The data of a CloudEvent may have any type.
-                validate: is_plain,
+                // The body may have any type, and the rest isn't up to the sender.
+                validate: false,
                 fence: None,
             });
         Ok(DeliveredEvent { record, instances: instances.collect() })
@@ -140,42 +120,4 @@ fn copies(value: Value, count: usize) -> Result<impl Iterator<Item = Value>> {
         budget::charge(budget::json::footprint(&value) * (count - 1)).map_err(over)?;
     }
     Ok(std::iter::repeat_n(value, count))
-}
-
-/// Returns a payload that has only the request's headers.
-fn header_fields(ctx: &RequestContext) -> Value {
-    let mut headers = Object::new();
-    let mut lower = Object::new();
-    for (name, value) in &ctx.headers {
-        let name = name.as_str();
-        if SECRET_HEADERS.contains(&name) || name == TRACE_TAG {
-            continue;
-        }
-        let value = Value::from(String::from_utf8_lossy(value.as_bytes()).into_owned());
-        headers.insert(canonical(name), value.clone());
-        lower.insert(name.to_owned(), value);
-    }
-    Value::from_iter([("headers", headers), ("headers_lower", lower)])
-}
-
-/// Capitalizes a header's name: `x-foo-bar` becomes `X-Foo-Bar`, as in StackStorm's payloads. The HTTP library keeps
-/// lower case only.
-fn canonical(name: &str) -> String {
-    let mut is_first = true;
-    let capitalize = |letter: char| {
-        let is_upper = std::mem::replace(&mut is_first, letter == '-');
-        if is_upper { letter.to_ascii_uppercase() } else { letter }
-    };
-    name.chars().map(capitalize).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn header_names() {
-        assert_eq!(canonical("x-github-event"), "X-Github-Event");
-        assert_eq!(canonical("host"), "Host");
-    }
 }

@@ -1,7 +1,11 @@
 //! Webhooks: triggers of a type that has the URL as a parameter.
 
 mod cloud_events;
+mod content;
 mod delivery;
+mod envelope;
+pub mod handshake;
+pub mod rejections;
 mod settings;
 
 use std::collections::HashSet;
@@ -9,20 +13,20 @@ use std::sync::Arc;
 
 use api::triggers::Trigger as ShownTrigger;
 use api::webhooks::{
-    CreateWebhookSettings, DeleteWebhookSettings, GetWebhook, GetWebhookSettings, ListWebhookSettings, ListWebhooks,
-    SendWebhook, UpdateWebhookSettings,
+    CreateWebhookSettings, DeleteWebhookSettings, GetWebhook, GetWebhookSettings, ListWebhookRejections,
+    ListWebhookSettings, ListWebhooks, RejectedDelivery, SendWebhook, UpdateWebhookSettings,
 };
 use auth::Permission;
-use domain::triggers::{self, NewTriggerInstance};
+use domain::triggers::{self, NewTriggerInstance, webhook_rejections};
 use domain::{DomainError, Services};
 use http::StatusCode;
 use model::trigger::webhook::GENERIC_URL;
-use model::{Object, Rule, Trigger};
+use model::{Object, Rule, Trigger, WebhookSettings};
 use pycompat::to_repr;
 use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
 
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec, content_coding};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -30,6 +34,7 @@ pub fn routes() -> Vec<Route> {
         ListWebhooks,
         GetWebhook,
         SendWebhook,
+        ListWebhookRejections,
         ListWebhookSettings,
         GetWebhookSettings,
         CreateWebhookSettings,
@@ -57,6 +62,15 @@ async fn triggers_at(services: &Services, url: &str) -> Result<Vec<Arc<Trigger>>
     Ok(found)
 }
 
+/// Returns the triggers of a URL; 404 if it has none.
+async fn require_triggers(services: &Services, hook: &str) -> Result<Vec<Arc<Trigger>>> {
+    let triggers = triggers_at(services, hook).await?;
+    if triggers.is_empty() {
+        return Err(ApiError::not_found(format!("Webhook {hook} not registered with st2")));
+    }
+    Ok(triggers)
+}
+
 impl Handler for ListWebhooks {
     const SPEC: Spec = Spec::requires("List webhooks.", Permission::WebhookList);
 
@@ -81,10 +95,23 @@ impl Handler for GetWebhook {
     }
 }
 
+impl Handler for ListWebhookRejections {
+    const SPEC: Spec = Spec::requires("List the latest rejected deliveries of a webhook.", Permission::WebhookView);
+
+    async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RejectedDelivery>>> {
+        let (services, url) = (ctx.services(), self.url.trim_matches('/'));
+        if services.store.find_first::<WebhookSettings>(&Query::eq("url", url)).await?.is_none() {
+            require_triggers(services, url).await?;
+        }
+        Response::json(&webhook_rejections::list(services, url).await?)
+    }
+}
+
 impl Handler for SendWebhook {
     const SPEC: Spec = Spec::requires("Send an event to a webhook.", Permission::WebhookSend);
 
-    async fn handle(self, ctx: RequestContext) -> Result<Response<Value>> {
+    async fn handle(self, mut ctx: RequestContext) -> Result<Response<Value>> {
+        ctx.body = content_coding::decode(&ctx).await?;
         match self.hook.as_str() {
             GENERIC_URL => dispatch_named(&ctx, ctx.parsed_body()?).await,
             hook => delivery::deliver(&ctx, hook).await,

@@ -12,6 +12,8 @@ use subtle::ConstantTimeEq;
 
 /// Maximum difference between a signed timestamp and the node's clock.
 const MAX_CLOCK_SKEW: Duration = Duration::from_secs(300);
+/// Smallest timestamp that counts as milliseconds: the year 1973, or 5138 in seconds.
+const MIN_MILLISECONDS: i64 = 100_000_000_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SignatureError {
@@ -23,6 +25,8 @@ pub enum SignatureError {
     WrongToken,
     #[error("The signed timestamp is not within {} seconds of the server's time.", MAX_CLOCK_SKEW.as_secs())]
     Expired,
+    #[error("The signed timestamp is neither ISO 8601 nor seconds or milliseconds since 1970.")]
+    TimestampFormat,
 }
 
 /// The signatures of a request, with what they claim to cover.
@@ -31,7 +35,7 @@ pub struct Claim<'a> {
     pub algorithm: SignatureAlgorithm,
     /// Text that is signed in front of the body.
     pub preamble: String,
-    /// Seconds since 1970, as the preamble contains them.
+    /// Time of signing, as the preamble contains it.
     pub timestamp: Option<&'a str>,
     /// Decoded signatures, of which one must be right.
     pub signatures: Vec<Vec<u8>>,
@@ -45,12 +49,11 @@ impl Claim<'_> {
         body: &[u8],
         now: Timestamp,
     ) -> Result<(), SignatureError> {
-        let is_recent = |text: &str| {
-            let now = now.to_datetime().timestamp();
-            text.parse::<i64>().is_ok_and(|seconds| seconds.abs_diff(now) <= MAX_CLOCK_SKEW.as_secs())
-        };
-        if !self.timestamp.is_none_or(is_recent) {
-            return Err(SignatureError::Expired);
+        if let Some(text) = self.timestamp {
+            let signed_at = unix_seconds(text).ok_or(SignatureError::TimestampFormat)?;
+            if signed_at.abs_diff(now.to_datetime().timestamp()) > MAX_CLOCK_SKEW.as_secs() {
+                return Err(SignatureError::Expired);
+            }
         }
         let is_valid = keys.any(|key| match self.algorithm {
             SignatureAlgorithm::Sha1 => self.is_signed_with::<Hmac<Sha1>>(&key, body),
@@ -70,5 +73,13 @@ impl Claim<'_> {
     /// Returns a hash of the signed text, if that has a timestamp. Without one, separate events may have the same text.
     pub fn fingerprint(&self, body: &[u8]) -> Option<String> {
         self.timestamp.map(|_| hex::encode(Sha256::new_with_prefix(&self.preamble).chain_update(body).finalize()))
+    }
+}
+
+fn unix_seconds(text: &str) -> Option<i64> {
+    match text.parse::<i64>() {
+        Ok(milliseconds @ MIN_MILLISECONDS..) => Some(milliseconds / 1000),
+        Ok(seconds) => Some(seconds),
+        Err(_) => Timestamp::parse_lenient(text).map(|time| time.to_datetime().timestamp()),
     }
 }

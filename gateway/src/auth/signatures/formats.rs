@@ -18,7 +18,7 @@ pub fn signature_header(settings: &WebhookSettings) -> &str {
         WebhookSender::Slack => "X-Slack-Signature",
         WebhookSender::Stripe => "Stripe-Signature",
         WebhookSender::Grafana => configured.unwrap_or("X-Grafana-Alerting-Signature"),
-        WebhookSender::Hmac => configured.unwrap_or_default(),
+        WebhookSender::Hmac | WebhookSender::Any => configured.unwrap_or_default(),
     }
 }
 
@@ -38,18 +38,21 @@ pub fn delivery_id<'a>(settings: &WebhookSettings, headers: &'a HeaderMap) -> Op
         WebhookSender::GitHub => Some("X-GitHub-Delivery"),
         WebhookSender::GitLab | WebhookSender::Standard => Some(STANDARD_ID),
         WebhookSender::Hmac => settings.signature.as_ref().and_then(|options| options.id_header.as_deref()),
-        WebhookSender::Slack | WebhookSender::Stripe | WebhookSender::Grafana => return None,
+        WebhookSender::Slack | WebhookSender::Stripe | WebhookSender::Grafana | WebhookSender::Any => return None,
     };
     [own, Some("Idempotency-Key")].into_iter().find_map(|name| header(headers, name?).ok())
 }
 
 /// Returns the HMAC key for a secret; `None` if the sender can't sign with it.
-pub fn signing_key(sender: WebhookSender, secret: &str) -> Option<Vec<u8>> {
-    let key = match sender {
+pub fn signing_key(settings: &WebhookSettings, secret: &str) -> Option<Vec<u8>> {
+    let key = match settings.sender {
         WebhookSender::GitLab | WebhookSender::Standard => {
             decode(SignatureEncoding::Base64, secret.strip_prefix("whsec_").unwrap_or(secret))?
         }
-        _ => secret.into(),
+        _ => match settings.signature.as_ref().and_then(|options| options.key_encoding) {
+            Some(encoding) => decode(encoding, secret.trim())?,
+            None => secret.into(),
+        },
     };
     (!key.is_empty()).then_some(key)
 }
@@ -80,6 +83,7 @@ pub fn read_claim<'a>(settings: &WebhookSettings, headers: &'a HeaderMap) -> Res
             let preamble = configured_time.map(|time| format!("{time}:")).unwrap_or_default();
             (decode_all([value], "", Hex), configured_time, preamble)
         }
+        WebhookSender::Any => return Err(malformed()),
         WebhookSender::Hmac => {
             let template = options.signed_text.unwrap_or_default();
             let template = template.trim_end_matches(SignatureOptions::BODY);

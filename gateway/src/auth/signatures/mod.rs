@@ -4,14 +4,14 @@
 
 mod claim;
 mod formats;
+pub mod secrets;
 
 use std::sync::Arc;
 
-use domain::secrets::external_secrets::reference;
-use domain::{Services, datastore, triggers};
+use domain::triggers;
 use http::{HeaderMap, StatusCode};
+use model::WebhookSettings;
 use model::trigger::webhook::WebhookSender;
-use model::{Scope, WebhookSettings};
 use sha2::{Digest, Sha256};
 use store::StoreExt;
 use subtle::ConstantTimeEq;
@@ -51,7 +51,7 @@ pub async fn authenticate(
     };
     // Another node may have stored the settings a moment ago.
     let stored = services.store.find_first::<WebhookSettings>(&store::Query::eq("url", url)).await?;
-    if let Some(settings) = stored.filter(|settings| settings.enabled) {
+    if let Some(settings) = stored.filter(|settings| settings.enabled && settings.sender != WebhookSender::Any) {
         if formats::is_signed(&settings, headers) {
             return Ok(Authentication::Signature(Arc::new(settings.doc)));
         }
@@ -67,7 +67,7 @@ pub async fn authenticate(
 /// Verifies the signature of a request; 401 if it is wrong. Removes the headers with signatures and credentials, with
 /// which a reader of the event could send it again.
 pub async fn verify(ctx: &mut RequestContext, settings: &WebhookSettings) -> Result<()> {
-    let secrets = read_secrets(ctx.services(), settings).await?;
+    let secrets = secrets::read(ctx.services(), settings).await?;
     let fingerprint = check(ctx, settings, &secrets).map_err(|error| {
         tracing::warn!(settings = settings.reference, %error, "a signed delivery was rejected");
         let is_complete = secrets.len() == settings.secret_keys.len();
@@ -104,42 +104,7 @@ fn check(
         }
     }
     let claim = formats::read_claim(settings, &ctx.headers)?;
-    let keys = secrets.iter().filter_map(|secret| formats::signing_key(settings.sender, secret));
+    let keys = secrets.iter().filter_map(|secret| formats::signing_key(settings, secret));
     claim.verify(keys, &ctx.body, ctx.services().now())?;
     Ok(claim.fingerprint(&ctx.body))
-}
-
-/// Returns the usable secrets. Without any the answer is 503, so that senders retry until an operator has set one.
-async fn read_secrets(services: &Services, settings: &WebhookSettings) -> Result<Vec<String>> {
-    let mut secrets = Vec::new();
-    for key in &settings.secret_keys {
-        let read = match reference::parse_whole(key) {
-            Ok(Some(reference)) => {
-                let read = services.secret_resolver.resolve(&settings.pack, &reference).await;
-                Some(read.map_err(|error| error.to_string()))
-            }
-            _ => {
-                let pair = datastore::get(services, Scope::System, "", key).await?;
-                pair.map(|pair| datastore::decrypt_value(services, &pair).map_err(|error| error.to_string()))
-            }
-        };
-        let is_malformed = |secret: &str| {
-            settings.sender == WebhookSender::Standard && formats::signing_key(settings.sender, secret).is_none()
-        };
-        let problem = match read {
-            None => "the key doesn't exist".to_owned(),
-            Some(Err(error)) => error,
-            Some(Ok(secret)) if secret.is_empty() => "the value is empty".to_owned(),
-            Some(Ok(secret)) if is_malformed(&secret) => "the value isn't whsec_ followed by Base64".to_owned(),
-            Some(Ok(secret)) => {
-                secrets.push(secret);
-                continue;
-            }
-        };
-        tracing::warn!(settings = settings.reference, key, problem, "a webhook's secret can't be used");
-    }
-    if secrets.is_empty() {
-        return Err(ApiError::unavailable("There is no usable secret for this webhook: see the node's log."));
-    }
-    Ok(secrets)
 }

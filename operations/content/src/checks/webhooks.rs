@@ -19,6 +19,13 @@ pub fn webhook_settings(source: &Object, default_pack: &str, now: Timestamp) -> 
     if settings.url == GENERIC_URL {
         return Err(invalid("url", "can't be st2: that webhook dispatches any trigger, and always needs a login"));
     }
+    match (settings.sender == WebhookSender::Any, settings.secret_keys.is_empty()) {
+        (true, false) => return Err(invalid("secret_keys", "isn't for the sender any, whose requests need a login")),
+        (false, true) => {
+            return Err(invalid("secret_keys", "is missing or too short: signatures need one or two keys"));
+        }
+        _ => {}
+    }
     for key in &settings.secret_keys {
         reference::parse_whole(key)
             .map_err(|error| invalid("secret_keys", &format!("has an invalid entry. {error}")))?;

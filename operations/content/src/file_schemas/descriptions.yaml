@@ -20,13 +20,21 @@ workflow:
   vars: Variables to assign before the first task.
   output: Values to return when the workflow completes.
   tasks: Tasks by name. The workflow starts with those that no transition leads to.
+  timeout: Time after which the tasks are canceled and the workflow times out. Seconds, or a duration such as 2h.
+  on_failure: Tasks to start after a failed task, an error in an expression or a timeout. They can read outcome().
+  finally: Tasks to start last, also after success and cancellation. They can read outcome().
+  cleanup_timeout: Time that on_failure and finally may each take. By default 1h.
   tasks.TASK.action: Reference of the action to run, optionally followed by name="value" pairs.
   tasks.TASK.input: Parameters of the action.
   tasks.TASK.with: Run the action once for each item of a list, which item() returns.
+  tasks.TASK.with.batch: Items per batch. A number, a percentage, or a list of them whose last entry repeats.
+  tasks.TASK.with.max_failures: Number or percentage of items that may fail. With batch, 0 by default.
+  tasks.TASK.timeout: Time after which the task is canceled and fails, including all its items and retries.
   tasks.TASK.join: Wait for all incoming transitions, or for this many.
   tasks.TASK.pool: Pool of nodes that runs the action. A name or an expression.
   tasks.TASK.delay: Seconds to wait before the action runs.
   tasks.TASK.retry: Run the action again, by default after a failure.
+  tasks.TASK.retry.until: Condition to poll for. The task fails if it is still false after the last retry.
   tasks.TASK.next: Transitions. Every one whose condition holds is taken.
   tasks.TASK.next.ITEM.when: Condition, such as <% succeeded() %>. Without one, the transition is always taken.
   tasks.TASK.next.ITEM.publish: Variables to assign for the following tasks.
@@ -61,5 +69,6 @@ alias:
   immutable_parameters: Parameters that a command can't change.
 webhook:
   url: Path after /webhooks/, as in the rules that listen to it.
-  sender: Service that signs the requests.
+  sender: Service that signs the requests, or any if they log in.
+  response: Body of the response to an accepted delivery. Knative needs empty.
   secret_keys: Datastore keys that hold the signing secret, or secret references. List two while you rotate it.

@@ -14,7 +14,7 @@ use super::templates::{self, PARAMETER_VARIABLES, Scope};
 use super::{code, criteria, fields, pools, suggest};
 
 const WEBHOOK: &str = "core.st2.webhook";
-const WEBHOOK_FIELDS: [&str; 4] = ["body", "headers", "headers_lower", "cloudevent"];
+const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];
 
 /// Returns `None` if the rule names no action.
 pub fn call(rule: &Metadata) -> Option<Call> {
@@ -98,7 +98,8 @@ fn check_trigger_parameters(rule: &Metadata, trigger: &TriggerType, findings: &m
         findings.error(Code::MissingParameter, place, message);
         return;
     }
-    if schema["patternProperties"].is_null() {
+    // A sensor may read parameters that the schema of its trigger leaves open.
+    if schema["additionalProperties"] == false || trigger.pack == "core" {
         fields::correct(&schema, &mut given, &place, findings);
     }
     let Some(parameters) = given.as_object() else { return };

@@ -28,6 +28,17 @@ impl Feature {
     pub const SECRET_REFERENCES: Self = Self { name: "Secret references", since: 7 };
     pub const TIMER_CATCH_UP: Self = Self { name: "catch_up", since: 7 };
     pub const WEBHOOK_SETTINGS: Self = Self { name: "Webhook settings", since: 7 };
+    pub const CRONTAB: Self = Self { name: "crontab", since: 8 };
+    pub const FAILURE_TRIGGER: Self = Self { name: "The trigger core.st2.execution.failed", since: 8 };
+    pub const START_POLICIES: Self = Self { name: "Window and approval policies", since: 8 };
     pub const FAILING_SENSORS: Self = Self { name: "The sensor state failing", since: 8 };
+    pub const WEBHOOK_OPTIONS: Self = Self { name: "The sender any, response and key_encoding", since: 8 };
+    pub const FORCED_CANCELLATION: Self = Self { name: "A forced cancellation", since: 8 };
+    pub const WORKFLOW_EXTENSIONS: Self =
+        Self { name: "Cleanup, timeouts, batches and polling in workflows", since: 8 };
+    pub const CLAIM_INDEX: Self = Self { name: "The index of claims", since: 8 };
+    pub const WAITS: Self = Self { name: "Waits, signals and callbacks", since: 8 };
+    pub const JSON_BODIES: Self = Self { name: "A mapping or list as the body of core.http", since: 8 };
+    pub const STRICT_APPLY: Self = Self { name: "st2 apply --strict", since: 8 };
     pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
 }

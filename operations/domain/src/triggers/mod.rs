@@ -1,5 +1,6 @@
 //! Dispatch of trigger instances, and registration of trigger types.
 
+pub mod webhook_rejections;
 pub mod webhooks;
 
 use std::sync::Arc;
@@ -111,6 +112,10 @@ pub fn pending_instance(
 }
 
 async fn check_payload(services: &Services, trigger: &Trigger, payload: &Value) -> Result<()> {
+    // The trigger type has StackStorm's schema, which allows no text as the body.
+    if trigger.type_ref == Trigger::WEBHOOK_TYPE && payload["body"].is_string() {
+        return Ok(());
+    }
     let trigger_type = services.catalog.trigger_type(&trigger.type_ref).await?;
     let schema = trigger_type.map(|found| found.payload_schema.clone()).filter(|schema| !schema.is_empty());
     let Some(Err(error)) = schema.map(|schema| validate(&Value::Object(schema), payload)) else { return Ok(()) };
@@ -200,6 +205,9 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     }
     if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
         services.require(Feature::TIMER_CATCH_UP)?;
+    }
+    if system && parameters.contains_key(model::trigger::timer::CRONTAB) {
+        services.require(Feature::CRONTAB)?;
     }
     model::trigger::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
 }

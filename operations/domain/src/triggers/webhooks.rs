@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::trigger::webhook::WebhookSender;
 use model::{Id, TriggerInstance, Versioned, WebhookDelivery, WebhookSettings};
 use store::{Batch, Condition, Query, StoreExt};
 
@@ -18,6 +19,10 @@ const DELIVERY_RETENTION: Duration = Duration::from_secs(4 * 24 * 60 * 60);
 /// Between concurrent writes the unique index decides.
 pub async fn check_storable(services: &Services, settings: &WebhookSettings, replaced: &str) -> Result<()> {
     services.require(Feature::WEBHOOK_SETTINGS)?;
+    let has_encoded_key = settings.signature.as_ref().is_some_and(|options| options.key_encoding.is_some());
+    if settings.sender == WebhookSender::Any || settings.response.is_some() || has_encoded_key {
+        services.require(Feature::WEBHOOK_OPTIONS)?;
+    }
     match services.store.find_first::<WebhookSettings>(&Query::eq("url", settings.url.as_str())).await? {
         Some(other) if other.reference != replaced => Err(DomainError::Conflict {
             text: format!("The URL \"{}\" already has the settings {}: delete them first.", other.url, other.reference),

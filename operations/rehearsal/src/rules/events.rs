@@ -42,7 +42,7 @@ pub(super) fn read(pack: &TestedPack, test: &RuleTest, start: Timestamp, is_webh
 
 /// Adds the fields that every payload of a webhook has, and rejects those that none has.
 fn complete_request(payload: &mut Object) -> Result<()> {
-    let known = ["body", "headers", "headers_lower", "cloudevent"];
+    let known = ["body", "headers", "headers_lower", "cloudevent", "query"];
     if let Some(name) = payload.keys().find(|name| !known.contains(&name.as_str())) {
         return Err(format!("the payload of a webhook has no field \"{name}\". Put the request's data below \"body\""));
     }
@@ -50,26 +50,23 @@ fn complete_request(payload: &mut Object) -> Result<()> {
     let lower: Value =
         headers.into_iter().flatten().map(|(name, value)| (name.to_lowercase(), value.clone())).collect();
     payload.entry("headers_lower").or_insert(lower);
+    payload.entry("query").or_insert_with(|| Object::new().into());
     payload.entry("body").or_insert_with(|| Object::new().into());
     Ok(())
 }
 
-/// Parses the value of a field: one or more numbers with units.
-pub(super) fn duration(field: &str, given: Option<&TestDuration>) -> Result<Option<Duration>> {
+/// Parses the value of a field. Zero needs no unit.
+pub(crate) fn duration(field: &str, given: Option<&TestDuration>) -> Result<Option<Duration>> {
     let text = match given {
         None => return Ok(None),
         Some(TestDuration::Number(number)) => number.to_string(),
         Some(TestDuration::Text(text)) => text.trim().to_owned(),
     };
-    let invalid = || format!("{field}: \"{text}\" is not a duration with a unit, such as 90s, 15m or 1h30m");
-    let mut parts = text.as_bytes().chunk_by(|before, after| before.is_ascii_digit() || !after.is_ascii_digit());
-    let add =
-        |sum: Duration, part: &[u8]| sum.checked_add(str::from_utf8(part).ok()?.parse::<ConfigDuration>().ok()?.0);
-    match text.as_str() {
-        "" => Err(invalid()),
-        "0" => Ok(Some(Duration::ZERO)),
-        _ => parts.try_fold(Duration::ZERO, add).map(Some).ok_or_else(invalid),
+    if text == "0" {
+        return Ok(Some(Duration::ZERO));
     }
+    let invalid = |_| format!("{field}: \"{text}\" is not a duration with a unit, such as 90s, 15m or 1h30m");
+    text.parse::<ConfigDuration>().map(|duration| Some(duration.0)).map_err(invalid)
 }
 
 pub(super) fn show_duration(duration: Duration) -> String {

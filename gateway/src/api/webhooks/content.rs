@@ -1,0 +1,64 @@
+//! The body of a delivery as rules see it: JSON, the fields of a form, or else text.
+
+use http::StatusCode;
+use model::Object;
+use model::trigger::webhook::WebhookSender;
+use pycompat::to_repr;
+use serde_json::Value;
+
+use crate::http::body::{self, over};
+use crate::http::{ApiError, RequestContext, Result, media_type};
+
+/// End of the error for JSON of another type, which begins with the value.
+pub const NOT_STRUCTURED: &str = "is not of type 'object', 'array'";
+
+pub fn parse(ctx: &RequestContext) -> Result<Value> {
+    let content_type = ctx.header("content-type").unwrap_or_default();
+    let json = || match body::json(&body::decoded(content_type, &ctx.body))? {
+        body @ (Value::Object(_) | Value::Array(_)) => Ok(body),
+        other => Err(ApiError::bad_request(format!("{} {NOT_STRUCTURED}", to_repr(&other)))),
+    };
+    // `curl -d` labels every body as a form. Forms encode braces and angle brackets, so none begins with one.
+    let first = ctx.body.iter().find(|byte| !byte.is_ascii_whitespace() && **byte != b'[');
+    match body::essence(content_type).as_str() {
+        _ if ctx.body.trim_ascii().is_empty() => Ok(Object::new().into()),
+        essence if essence == "application/json" || essence.ends_with("+json") => json(),
+        "application/x-www-form-urlencoded" | "" if first == Some(&b'{') => json(),
+        "application/x-www-form-urlencoded" if first != Some(&b'<') && ctx.body.contains(&b'=') => form(ctx),
+        "multipart/form-data" => form(ctx),
+        _ => match json() {
+            Err(error) if error.status == StatusCode::BAD_REQUEST => text(content_type, &ctx.body),
+            parsed => parsed,
+        },
+    }
+}
+
+fn text(content_type: &str, bytes: &[u8]) -> Result<Value> {
+    let fault =
+        "The body is binary, or isn't UTF-8 and Content-Type doesn't name its charset. Send JSON, a form or text.";
+    budget::charge(bytes.len()).map_err(over)?;
+    let text = media_type::text(media_type::charset(content_type), bytes);
+    text.map(Value::from).ok_or_else(|| ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, fault))
+}
+
+/// Parses a form. GitHub's default content type and Slack's interactions have JSON in its field `payload`.
+fn form(ctx: &RequestContext) -> Result<Value> {
+    let mut form = ctx.parsed_body()?;
+    let Some(text) = form["payload"][0].as_str().filter(|_| ctx.body.starts_with(b"payload=")) else { return Ok(form) };
+    let payload = || {
+        budget::charge(budget::json::measure(text.as_bytes()).bytes).map_err(over)?;
+        body::json(text.as_bytes())
+    };
+    match ctx.signed.as_ref().map(|signed| signed.sender) {
+        Some(WebhookSender::GitHub) => payload(),
+        // The form's fields stay, for rules that decode `payload` themselves.
+        Some(WebhookSender::Slack) => {
+            if let (Value::Object(mut decoded), Value::Object(fields)) = (payload()?, &mut form) {
+                decoded.append(fields);
+                return Ok(decoded.into());
+            }
+            Ok(form)
+        }
+        _ => Ok(form),
+    }
+}

@@ -1,0 +1,122 @@
+//! URL-encoded and multipart forms. Each field becomes a list of values, without empty ones, as in StackStorm.
+
+use std::convert::Infallible;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use budget::json::VALUE_BYTES;
+use bytes::Bytes;
+use encoding_rs::Encoding;
+use futures::{FutureExt, stream};
+use http::StatusCode;
+use model::Object;
+use percent_encoding::percent_decode;
+use serde_json::{Value, json};
+
+use super::body::{check_parsed_size, over, refused};
+use super::{ApiError, Result, media_type};
+
+const MAX_PARTS: usize = 1000;
+/// Fields in which a form can name its charset: that of HTML, and that of PayPal.
+const CHARSET_FIELDS: [&[u8]; 2] = [b"_charset_", b"charset"];
+
+pub fn url_encoded(content_type: &str, body: &[u8]) -> Result<Value> {
+    let pairs = body.split(|&byte| byte == b'&');
+    // A field has a name, a list with room for four values, and a value.
+    check_parsed_size(pairs.clone().count() * 6 * VALUE_BYTES)?;
+    let pairs = pairs.filter_map(|pair| {
+        let mut sides = pair.splitn(2, |&byte| byte == b'=');
+        Some((sides.next()?, sides.next().filter(|value| !value.is_empty())?))
+    });
+    let charset = charset(content_type, pairs.clone());
+    let decode = |encoded: &[u8]| -> Result<String> {
+        let spaced: Vec<u8> = encoded.iter().map(|&byte| if byte == b'+' { b' ' } else { byte }).collect();
+        let bytes: Vec<u8> = percent_decode(&spaced).collect();
+        let text = media_type::decode(charset, &bytes).map(String::from);
+        text.ok_or_else(|| refused("the form isn't UTF-8, and Content-Type doesn't name its charset"))
+    };
+    let mut fields = Object::new();
+    for (name, value) in pairs {
+        add(&mut fields, decode(name)?, decode(value)?.into());
+    }
+    Ok(fields.into())
+}
+
+pub fn multipart(content_type: &str, body: &[u8]) -> Result<Value> {
+    // StackStorm reads a URL-encoded form with this content type too.
+    if !body.starts_with(b"--") && !body.trim_ascii_end().contains(&b'\n') {
+        return url_encoded(content_type, body);
+    }
+    let boundary =
+        media_type::parameter(content_type, "boundary").ok_or_else(|| refused("Content-Type has no boundary"))?;
+    // The parser's input and buffer, and the values.
+    budget::charge(4 * body.len()).map_err(over)?;
+    // The whole body is there, so the parser never waits.
+    let parts = read_parts(boundary, body).now_or_never().unwrap_or_else(|| Err(malformed()))?;
+    let charset = charset(content_type, parts.iter().map(|part| (part.name.as_bytes(), &part.content[..])));
+    let mut fields = Object::new();
+    for part in parts.iter().filter(|part| part.filename.is_some() || !part.content.is_empty()) {
+        add(&mut fields, part.name.clone(), part.value(charset));
+    }
+    Ok(fields.into())
+}
+
+struct Part {
+    name: String,
+    filename: Option<String>,
+    content_type: Option<String>,
+    content: Bytes,
+}
+
+impl Part {
+    /// Returns the text of a field, or an object for a file or other binary content.
+    fn value(&self, form_charset: Option<&'static Encoding>) -> Value {
+        let own_charset = self.content_type.as_deref().and_then(media_type::charset);
+        let charset = own_charset.or(form_charset.filter(|_| self.filename.is_none()));
+        let (key, content) = match media_type::text(charset, &self.content) {
+            Some(text) if self.filename.is_none() => return text.into(),
+            Some(text) => ("text", text.into_owned()),
+            None => ("base64", STANDARD.encode(&self.content)),
+        };
+        json!({"filename": self.filename, "content_type": self.content_type, "size": self.content.len(), key: content})
+    }
+}
+
+async fn read_parts(boundary: &str, body: &[u8]) -> Result<Vec<Part>> {
+    let input = stream::iter([Ok::<_, Infallible>(Bytes::copy_from_slice(body))]);
+    let (mut parser, mut parts) = (multer::Multipart::new(input, boundary), Vec::new());
+    while let Some(field) = parser.next_field().await.map_err(|_| malformed())? {
+        if parts.len() == MAX_PARTS {
+            return Err(ApiError::new(
+                StatusCode::PAYLOAD_TOO_LARGE,
+                format!("The form has more than {MAX_PARTS} parts."),
+            ));
+        }
+        parts.push(Part {
+            name: field.name().ok_or_else(|| refused("a part of the form has no name"))?.to_owned(),
+            filename: field.file_name().filter(|name| !name.is_empty()).map(str::to_owned),
+            content_type: field.content_type().map(ToString::to_string),
+            content: field.bytes().await.map_err(|_| malformed())?,
+        });
+    }
+    Ok(parts)
+}
+
+/// The parser's own errors may quote the body.
+fn malformed() -> ApiError {
+    refused("the multipart form is incomplete or malformed, or has another boundary than Content-Type names")
+}
+
+fn charset<'a>(
+    content_type: &str,
+    mut fields: impl Iterator<Item = (&'a [u8], &'a [u8])>,
+) -> Option<&'static Encoding> {
+    media_type::charset(content_type)
+        .or_else(|| Encoding::for_label(fields.find(|(name, _)| CHARSET_FIELDS.contains(name))?.1))
+}
+
+fn add(fields: &mut Object, name: String, value: Value) {
+    if let Value::Array(values) = fields.entry(name).or_insert_with(|| Value::Array(Vec::new())) {
+        values.push(value);
+    }
+}
