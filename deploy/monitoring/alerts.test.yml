@@ -416,3 +416,52 @@ tests:
             exp_annotations:
               summary: "n1 can't apply a mounted file"
               runbook: docs/operations/alerts.md#squallmountedfileinvalid
+  - interval: 1m
+    input_series:
+      - series: up{job="squall",instance="n1"}
+        values: 1x9 0 stale
+    alert_rule_test:
+      - {alertname: SquallMetricsAbsent, eval_time: 12m}
+      - alertname: SquallMetricsAbsent
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: squall}
+            exp_annotations:
+              summary: "Prometheus finds no node"
+              runbook: docs/operations/alerts.md#squallmetricsabsent
+  - interval: 1m
+    input_series:
+      - series: squall_secret_source_up{instance="n1",source="vault"}
+        values: 1x9 0x9
+    alert_rule_test:
+      - {alertname: SquallSecretSourceDown, eval_time: 9m}
+      - alertname: SquallSecretSourceDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1, source: vault}
+            exp_annotations:
+              summary: "n1 can't read secrets from the source vault"
+              runbook: docs/operations/alerts.md#squallsecretsourcedown
+  # The node that holds the duties and has the free slots misses one scrape, at minute 30. No alert fires.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="squall",instance="n1"}', values: 1x29 0 1x30}
+      - {series: 'squall_duty_held{instance="n2"}', values: 0x60}
+      - {series: 'squall_runner_free_slots{instance="n2"}', values: 0x60}
+      - {series: 'squall_dependency_up{instance="n1"}', values: 1x29 stale 1x30}
+      - {series: 'squall_secret_source_up{instance="n1"}', values: 1x29 stale 1x30}
+      - {series: 'squall_raft_has_leader{instance="n1"}', values: 1x29 stale 1x30}
+      - {series: 'squall_duty_held{instance="n1"}', values: 1x29 stale 1x30}
+      - {series: 'squall_runner_free_slots{instance="n1"}', values: 5x29 stale 5x30}
+      - {series: 'squall_executions_abandoned{instance="n1"}', values: 3x29 stale 3x30}
+      - {series: 'squall_bus_dead_letters_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_crash_loops_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_executions_recovered_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_fences_rejected_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_raft_leader_changes_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_sensor_failures_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_store_unreadable_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_timer_slots_missed_total{instance="n1"}', values: 9x29 stale 9x30}
+      - {series: 'squall_workflows_reconciled_total{instance="n1"}', values: 9x29 stale 9x30}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[35m])', eval_time: 60m, exp_samples: []}

@@ -11,6 +11,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} doesn't answer"
           runbook: docs/operations/alerts.md#squallnodedown
+      - alert: SquallMetricsAbsent
+        # With service discovery, a node that is gone has no target, and so no `up` that could be 0.
+        expr: absent(up{job="squall"})
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus finds no node"
+          runbook: docs/operations/alerts.md#squallmetricsabsent
       - alert: SquallNodeFlapping
         # A successful scrape restarts the `for` of SquallNodeDown, and a failed one that of the node's other alerts.
         expr: resets(up{job="squall"}[5m]) > 1
@@ -27,6 +36,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't use {{ $labels.dependency }}"
           runbook: docs/operations/alerts.md#squalldependencydown
+      - alert: SquallSecretSourceDown
+        expr: squall_secret_source_up == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} can't read secrets from the source {{ $labels.source }}"
+          runbook: docs/operations/alerts.md#squallsecretsourcedown
       - alert: SquallStoreSlow
         # Latency slows down all reads. Packet loss slows down some, each by a retransmission timeout.
         # Both can fail scrapes too, which `last_over_time` bridges.
@@ -174,20 +191,20 @@ groups:
           summary: "A rule is suspended"
           runbook: docs/operations/alerts.md#squallrulesuspended
       - alert: SquallSensorFails
-        # The series appears with its first event, which `increase` misses.
+        # The series appears with its first event, which `increase` misses. `last_over_time` bridges failed scrapes.
         expr: |
           sum by (job) (increase(squall_sensor_failures_total[10m])) > 0
-            or sum by (job) (squall_sensor_failures_total unless squall_sensor_failures_total offset 10m) > 0
+            or sum by (job) (squall_sensor_failures_total unless last_over_time(squall_sensor_failures_total[5m] offset 10m)) > 0
         labels:
           severity: warning
         annotations:
           summary: "A sensor keeps failing"
           runbook: docs/operations/alerts.md#squallsensorfails
       - alert: SquallUnreadableDocument
-        # The series appears with its first event, which `increase` misses.
+        # The series appears with its first event, which `increase` misses. `last_over_time` bridges failed scrapes.
         expr: |
           sum by (job) (increase(squall_store_unreadable_total[10m])) > 0
-            or sum by (job) (squall_store_unreadable_total unless squall_store_unreadable_total offset 10m) > 0
+            or sum by (job) (squall_store_unreadable_total unless last_over_time(squall_store_unreadable_total[5m] offset 10m)) > 0
         labels:
           severity: warning
         annotations:
