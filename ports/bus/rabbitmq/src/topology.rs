@@ -66,11 +66,12 @@ impl Adapter {
             ("x-message-ttl", HEALTH_MESSAGE_TTL.into()),
         ]);
         declare_queue(connection, &self.name("health"), probe).await?;
-        // Without a delivery limit, dead letters stay until they are acknowledged.
         let (dead, max_length) = (self.name("dead"), limit(self.options.max_queue_length));
         let dead_arguments = arguments([
             ("x-queue-type", text("quorum")),
             ("x-max-length", max_length),
+            // Dead letters stay until they are acknowledged. RabbitMQ 4 defaults to 20 deliveries.
+            ("x-delivery-limit", i32::MAX.into()),
             ("x-overflow", text("reject-publish")),
         ]);
         declare_queue(connection, &dead, dead_arguments).await?;
