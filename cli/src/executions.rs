@@ -1,6 +1,9 @@
 //! `st2 execution`: shows, cancels, pauses and resumes executions.
 
-use api::executions::{CancelExecution, ExecutionQuery, ExecutionUpdate, GetExecution, UpdateExecution};
+use api::executions::{
+    CancelExecution, ExecutionQuery, ExecutionUpdate, GetExecution, OverrideExecutionWindow, UpdateExecution,
+    WindowOverrideRequest,
+};
 use api_client::IntoRequest;
 use chrono::Utc;
 use model::Status;
@@ -28,16 +31,19 @@ pub fn commands() -> Vec<Command> {
         flag("--include-metadata", "Print the time and type of each piece of output"),
         argument("id", "ID of the execution [default: last]").required(false).value_parser(resource_name),
     ];
+    let reason = option("--reason", "Why they can't wait; kept in the audit log").required(true);
+    let force = flag("--force", "Also stop a workflow's running actions, and skip on_failure and finally");
     vec![
         Command::new("get", "Show executions", show_execution::options().into_iter().chain(get_args), get),
         run_action::re_run_command(),
-        Command::new("cancel", "Cancel executions", [many()], cancel),
+        Command::new("cancel", "Cancel executions", [force, many()], cancel),
         Command::new("pause", "Pause executions", show_many(), async |context: &Context| {
             put_status(context, Status::Pausing).await
         }),
         Command::new("resume", "Resume executions", show_many(), async |context: &Context| {
             put_status(context, Status::Resuming).await
         }),
+        Command::new("override-window", "Start executions that wait for a window", [reason, many()], override_window),
         Command::new("tail", "Print the output of an execution while it is written", tail_args, tail::run),
         export_test::command(),
     ]
@@ -63,7 +69,13 @@ async fn get(context: &Context) -> Result<()> {
 
 async fn cancel(context: &Context) -> Result<()> {
     for id in context.matches.all("ids") {
-        let text = match context.client.document(CancelExecution { id: id.clone() }).await {
+        let answer = if context.matches.has("force") {
+            let update = ExecutionUpdate { status: Some(Status::Canceled), result: None, force: Some(true) };
+            context.client.document(UpdateExecution { id: id.clone() }.body(&update)).await
+        } else {
+            context.client.document(CancelExecution { id: id.clone() }).await
+        };
+        let text = match answer {
             Ok(answer) if answer.is_null() => format!("Cannot cancel action execution with id {id}."),
             Ok(answer) => match answer.get("faultstring").and_then(Value::as_str) {
                 Some(fault) => fault.to_owned(),
@@ -78,9 +90,18 @@ async fn cancel(context: &Context) -> Result<()> {
     Ok(())
 }
 
+async fn override_window(context: &Context) -> Result<()> {
+    let request = WindowOverrideRequest { reason: context.argument("reason")?.to_owned() };
+    for id in context.matches.all("ids") {
+        context.client.document(OverrideExecutionWindow { id: id.clone() }.body(&request)).await?;
+        print_line(&format!("Execution {id} no longer waits for a window."));
+    }
+    Ok(())
+}
+
 /// Requests a status, and prints the execution that the server returns.
 async fn put_status(context: &Context, status: Status) -> Result<()> {
-    let update = ExecutionUpdate { status: Some(status), result: None };
+    let update = ExecutionUpdate { status: Some(status), ..ExecutionUpdate::default() };
     for id in context.matches.all("ids") {
         let answer = context.client.document(UpdateExecution { id: id.clone() }.body(&update)).await?;
         show(context, &answer, execution::RUN, "").await?;

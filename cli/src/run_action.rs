@@ -49,9 +49,11 @@ pub fn re_run_command() -> Command {
     Command::new("re-run", "Run an execution's action again", args, re_run)
 }
 
-fn start_options() -> [Arg; 3] {
+fn start_options() -> [Arg; 4] {
     [
         option("--pool", "Run the action on a node of this pool"),
+        option("--override-window", "Start even if the action's window is closed, for this reason")
+            .value_name("REASON"),
         flag("-a --async", "Don't wait for the execution to complete"),
         flag("-e --inherit-env", "Pass the variables of this environment in the parameter env"),
     ]
@@ -84,9 +86,10 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         action: target,
         parameters: Some(parameters),
         context: trace.map(|trace| Map::from_iter([("trace_context".to_owned(), trace)])),
-        delay: context.unsigned("delay")?,
+        delay: context.duration("delay", model::ConfigDuration::millis(1))?,
         user: matches.text("user"),
         pool: matches.text("pool"),
+        override_window: matches.text("override-window"),
         ..NewExecution::default()
     };
     match context.client.document(CreateExecution.body(&execution)).await {
@@ -150,10 +153,19 @@ async fn re_run(context: &Context) -> Result<()> {
     if keep.iter().any(|name| !tasks.contains(name)) {
         return Err(Error::failed("List of tasks to reset does not match the tasks to rerun."));
     }
-    let mut options =
-        RerunOptions { parameters: Some(parameters), delay: context.unsigned("delay")?, ..RerunOptions::default() };
+    let mut options = RerunOptions {
+        parameters: Some(parameters),
+        delay: context.duration("delay", model::ConfigDuration::millis(1))?,
+        ..RerunOptions::default()
+    };
     options.pool = matches.text("pool");
+    options.override_window = matches.text("override-window");
     if !tasks.is_empty() {
+        // StackStorm has no such view, and the right to re-run doesn't include it.
+        let view = context.client.call(api::workflows::GetWorkflowView { id: id.to_owned() }).await;
+        if let Some(warning) = view.ok().and_then(|view| view.rerun_warning) {
+            crate::terminal::print_line_to_stderr(&format!("WARNING: {warning}"));
+        }
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }

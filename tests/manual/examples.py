@@ -33,6 +33,7 @@ RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes
 PACK_ADDITIONS = [
     "docs/guides/chatops.md",
     "docs/guides/webhooks.md",
+    "docs/guides/workflows.md",
     "docs/guides/writing-packs.md",
     "docs/reference/action-chains.md",
     "docs/reference/actions.md",
@@ -40,7 +41,6 @@ PACK_ADDITIONS = [
     "docs/reference/criteria.md",
     "docs/reference/datastore.md",
     "docs/reference/inquiries.md",
-    "docs/reference/orquesta.md",
     "docs/reference/policies.md",
     "docs/reference/rules.md",
     "docs/reference/timers.md",

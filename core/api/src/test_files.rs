@@ -90,6 +90,8 @@ pub struct MockExecution {
     pub num_iter: Option<u32>,
     /// Keeps the action running until nothing else can proceed. Such actions complete in ascending order.
     pub order: Option<u32>,
+    /// Time that the action takes, such as `10m`, to test a `timeout`.
+    pub duration: Option<TestDuration>,
     /// By default `succeeded`.
     pub status: Option<Status>,
     pub result: Option<Value>,
@@ -165,7 +167,7 @@ pub struct ExpectedExecution {
 }
 
 /// A duration such as `90s`, `15m` or `1h30m`, or 0.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a duration such as 90s or 15m")]
 pub enum TestDuration {
     Text(String),

@@ -11,7 +11,7 @@ use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::engine::{self, EngineError};
 use workflow::mistral::{self, Workbook};
-use workflow::orquesta::Document;
+use workflow::orquesta::{Document, Program};
 use workflow_state::StateError;
 
 use super::Workflows;
@@ -93,6 +93,9 @@ impl Workflows {
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
         domain::cluster::pools::require_support(run.services, has_pool)?;
+        if Program::from_document(&document).definition.has_extensions() {
+            run.services.require(domain::Feature::WORKFLOW_EXTENSIONS)?;
+        }
         let unknown = unknown_tasks(&document, run.parameters.runner.get("notify"));
         if !unknown.is_empty() {
             return Err(HandoffError::refused(&format!(

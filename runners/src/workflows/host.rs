@@ -13,7 +13,7 @@ use domain::storage::conflict_retries::ConflictRetries;
 use domain::{DomainError, Services, rendering};
 use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
-use model::execution::PauseOrigin;
+use model::execution::{CancelMode, PauseOrigin};
 use model::{Execution, ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
@@ -22,8 +22,9 @@ use workflow::engine::{
     WorkflowHost, message,
 };
 use workflow_state::WorkflowState;
+use workflow_state::limits::MAX_PAGE;
 
-use super::control::control_request;
+use super::control::{control_request, skips_cleanup};
 use super::interim_result::InterimResult;
 use super::launch::admit_task;
 use super::nesting::trim_result;
@@ -63,7 +64,9 @@ impl NodeHost {
         let Some(Parent { execution: parent, memory: _memory }) = parent.map_err(failed)? else {
             return Ok(LaunchOutcome::Refused("The workflow's execution no longer exists.".to_owned()));
         };
-        if is_stopping(parent.status) && self.execution(order.id).await?.is_none() {
+        if rejects(&parent, order) && self.execution(order.id).await?.is_none() {
+            // A workflow that didn't know of its cancellation would take the refusal for a failure.
+            self.store_control_request(&parent).await.map_err(failed)?;
             return Ok(LaunchOutcome::Refused(format!("The execution of the workflow is {}.", parent.status)));
         }
         let admitted = match admit_task(&self.services, &parent, workflow, order).await.map_err(failed)? {
@@ -80,10 +83,14 @@ impl NodeHost {
         // If the workflow was stopped meanwhile, its children may have been read before this one was stored. A plain
         // action may still run, but not wait for a policy first.
         let has_policies = !self.services.catalog.policies_of(&order.action).await.map_err(failed)?.is_empty();
-        let can_last = |launched: &Execution| launched.action_is_workflow || launched.delay.is_some() || has_policies;
+        let can_last = |launched: &Execution| {
+            launched.action_is_workflow || launched.delay.is_some() || launched.wait.is_some() || has_policies
+        };
         for lasting in launched.iter().filter(|launched| can_last(launched)) {
-            if self.execution(order.parent).await?.is_none_or(|parent| is_stopping(parent.status)) {
-                self.stop(lasting).await.map_err(failed)?;
+            let parent = self.execution(order.parent).await?;
+            if parent.as_ref().is_none_or(|parent| rejects(parent, order)) {
+                let mode = parent.map(|parent| parent.cancel_mode).unwrap_or_default();
+                self.stop(lasting, mode).await.map_err(failed)?;
             }
         }
         Ok(LaunchOutcome::Requested)
@@ -184,8 +191,8 @@ impl NodeHost {
     }
 
     /// Cancels an execution, but not the workflows above it.
-    async fn cancel(&self, execution: Id, user: &str) -> Result<(), DomainError> {
-        match executions::mark_canceled(&self.services, execution, None, user).await? {
+    async fn cancel(&self, execution: Id, user: &str, mode: CancelMode) -> Result<(), DomainError> {
+        match executions::cancel::mark_canceled_with_mode(&self.services, execution, None, user, mode).await? {
             CancelOutcome::Accepted(execution)
             | CancelOutcome::AlreadyCanceled(execution)
             // An earlier call may have failed after it had stored the status.
@@ -193,15 +200,30 @@ impl NodeHost {
         }
     }
 
+    /// Returns the mode in which a request cancels the tasks of a workflow.
+    async fn cancel_mode(&self, workflow: Id, request: &ControlRequest) -> Result<CancelMode, HostError> {
+        let own = if request.is_timeout { CancelMode::Timeout } else { CancelMode::Graceful };
+        if request.operation != ControlOperation::Cancel {
+            return Ok(own);
+        }
+        let Some(head) = self.state.head(workflow).await.map_err(failed)? else { return Ok(own) };
+        Ok(self.execution(head.execution).await?.map_or(own, |parent| parent.cancel_mode.max(own)))
+    }
+
+    /// Returns `true` if the request for an execution is still in the workflow's outbox.
+    async fn is_launching(&self, workflow: Id, task: Id) -> Result<bool, HostError> {
+        Ok(self.state.outbox(workflow, MAX_PAGE).await.map_err(failed)?.iter().any(|entry| entry.launch.id == task))
+    }
+
     /// Stops a child execution of a workflow that is stopping.
-    async fn stop(&self, execution: &Execution) -> Result<(), DomainError> {
+    async fn stop(&self, execution: &Execution, mode: CancelMode) -> Result<(), DomainError> {
         let user = execution.user().unwrap_or(&self.services.settings.system_user);
         let stopped = match execution.status {
             // The response is no longer needed.
             Status::Pending => inquiry::complete(&self.services, execution, Status::Canceled, None).await.map(drop),
             // Plain actions that are running may finish.
-            Status::Running if !execution.action_is_workflow => Ok(()),
-            _ => self.cancel(execution.id, user).await,
+            Status::Running if mode == CancelMode::Graceful && !execution.action_is_workflow => Ok(()),
+            _ => self.cancel(execution.id, user, mode).await,
         };
         match stopped {
             Err(DomainError::Superseded(_) | DomainError::NotFound(_)) => Ok(()),
@@ -270,9 +292,9 @@ fn take_steps(execution: &mut Execution, steps: &[Status], now: Timestamp) -> Re
     Ok(())
 }
 
-/// Returns `true` if no child executions may be started under an execution with this status.
-fn is_stopping(status: Status) -> bool {
-    status == Status::Canceling || status.is_completed()
+/// Returns `true` if a task may not start, because its workflow is stopping.
+fn rejects(parent: &Execution, order: &ChildExecutionRequest) -> bool {
+    skips_cleanup(parent) || (parent.status == Status::Canceling && order.cleanup.is_none())
 }
 
 /// Returns `true` if it runs again after a pause, or after a pause that was only requested.
@@ -369,12 +391,17 @@ impl WorkflowHost for NodeHost {
     }
 
     async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError> {
+        let mode = self.cancel_mode(workflow, request).await?;
         for id in &request.executions {
             let done = match (self.execution(*id).await?, request.operation) {
                 (Some(execution), _) if execution.status.is_completed() => Ok(()),
-                (Some(execution), ControlOperation::Cancel) => self.stop(&execution).await,
+                (Some(execution), ControlOperation::Cancel) => self.stop(&execution, mode).await,
                 (Some(execution), _) => Box::pin(self.forward_pause(workflow, execution, request)).await,
                 (None, ControlOperation::Pause) => self.forward_pause_early(workflow, *id, request).await,
+                // No status of the workflow's execution would stop this task later.
+                (None, _) if request.is_timeout && self.is_launching(workflow, *id).await? => {
+                    return Err(failed(format!("{id} has timed out before it was launched")));
+                }
                 (None, _) => Ok(()),
             };
             match done {
@@ -394,6 +421,16 @@ impl WorkflowHost for NodeHost {
                 result => result.map_err(failed),
             },
             None => Ok(Value::Null),
+        }
+    }
+
+    async fn callback_url(&self, context: &Object, signal: &str) -> Result<KeyLookup, HostError> {
+        let execution = context.get("st2").and_then(|st2| st2["action_execution_id"].as_str()?.parse().ok());
+        let Some(execution) = execution else { return Ok(KeyLookup::Absent) };
+        match executions::waits::callbacks::url(&self.services, execution, signal).await {
+            Ok(value) => Ok(KeyLookup::Value { value, secret: false }),
+            Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
+            Err(error) => Ok(KeyLookup::Refused(error.to_string())),
         }
     }
 

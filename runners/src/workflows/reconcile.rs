@@ -14,12 +14,12 @@
 
 use std::collections::BTreeSet;
 
-use domain::executions::{self, Outcome};
+use domain::executions::{self, Outcome, inquiry};
 use domain::{DomainError, Result};
 use model::{Execution, Id, Object, Resource, Status, Versioned};
 use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
-use workflow::engine::{ChildExecutionRequest, EngineError, awaited_executions, message};
+use workflow::engine::{ChildExecutionRequest, EngineError, awaited_executions, is_timer, message};
 use workflow_state::limits::MAX_PAGE;
 use workflow_state::{Message, StateError, WorkflowRow};
 
@@ -107,7 +107,7 @@ impl Workflows {
             }
             return Ok(has_missed);
         }
-        if outbox.is_empty() {
+        if outbox.iter().all(|entry| is_timer(&entry.launch)) {
             self.reconcile_status(execution, &head).await?;
         }
         Ok(false)
@@ -200,8 +200,21 @@ impl Workflows {
         executions::change_stored(&self.services, id, Some(execution), Some(rev), change).await
     }
 
+    /// Cancels the tasks that wait for a response, which no workflow would receive.
+    async fn cancel_inquiries(&self, workflow: Id) -> Result<()> {
+        let (query, mut after) =
+            (Query::eq("parent", workflow).and(Condition::Eq("status", Status::Pending.into())), None);
+        while let Some(page) = self.services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for pending in page {
+                Box::pin(inquiry::complete(&self.services, &pending, Status::Canceled, None)).await?;
+            }
+        }
+        Ok(())
+    }
+
     async fn fail(&self, execution: Versioned<Execution>, reason: &str) -> Result<()> {
         note_repair(execution.id, reason);
+        self.cancel_inquiries(execution.id).await?;
         let can_end = execution.status.can_transition_to(Status::Failed) || execution.status == Status::Canceling;
         let execution = if can_end { execution.into() } else { self.set_status(execution, Status::Running).await? };
         let result = json!({"errors": [{"type": "error", "message": reason}], "output": Value::Null});

@@ -30,6 +30,7 @@ pub(super) fn task_context(parent: &Execution, workflow: Id, request: &ChildExec
         task_id: Field::new(request.task.as_str()),
         task_route: Field::new(request.route),
         item_id: request.item.map(u64::from).into(),
+        cleanup: request.cleanup.map(|section| section.key().to_owned()).into(),
         ..TaskLink::default()
     };
     match (&request.chain, request.mistral.as_deref()) {

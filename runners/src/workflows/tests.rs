@@ -164,6 +164,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         pool: None,
         chain: None,
         again: None,
+        cleanup: None,
         mistral: None,
     }
 }

@@ -31,7 +31,14 @@ fn fixed_seeds() {
         assert!(search.is_clean(), "{search}");
     }
     println!("{search}");
-    for situation in ["ran after an approval", "ran in a re-run", "ran as an item", "ran for an event", "ran nested"] {
+    for situation in [
+        "ran after an approval",
+        "ran in a re-run",
+        "ran as an item",
+        "ran for an event",
+        "ran nested",
+        "ran as cleanup",
+    ] {
         assert!(search.has_reached(situation), "no action {situation}");
     }
 }

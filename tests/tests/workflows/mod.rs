@@ -2,9 +2,11 @@
 
 mod approvals;
 mod bed;
+mod cleanup;
 mod control;
 mod examples;
 mod flow_control;
+mod inventory;
 mod mistral;
 mod nesting;
 mod pauses;
@@ -13,5 +15,7 @@ mod recovery;
 mod rerun;
 mod rights;
 mod secrets;
+mod start_policies;
 mod untrusted;
 mod upgrade_review;
+mod waits;

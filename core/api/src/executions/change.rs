@@ -18,6 +18,8 @@ pub struct NewExecution {
     /// Notifications, as in the definition of an action.
     pub notify: Option<Object>,
     pub callback: Option<Object>,
+    /// Reason to start even if the action's window is closed. Requires `action_override_window`.
+    pub override_window: Option<String>,
     /// Name of the pool that runs the action, or a template. By default that of the action or its pack.
     pub pool: Option<String>,
     /// Milliseconds before the earliest start.
@@ -33,6 +35,8 @@ pub struct ExecutionUpdate {
     /// The new status; a request without it is rejected.
     pub status: Option<Status>,
     pub result: Option<Object>,
+    /// With the status `canceled`, also stops a workflow's running actions, and skips its cleanup tasks.
+    pub force: Option<bool>,
 }
 
 #[skip_serializing_none]
@@ -46,12 +50,20 @@ pub struct RerunOptions {
     pub reset: Option<Vec<String>>,
     /// Values that replace those of the tasks' inputs, by task.
     pub input: Option<Object>,
+    /// Reason to start even if the action's window is closed. Requires `action_override_window`.
+    pub override_window: Option<String>,
     /// Name of a pool that replaces the original's.
     pub pool: Option<String>,
     /// The caller by default. Only administrators may name another user.
     pub user: Option<String>,
     /// Milliseconds before the earliest start.
     pub delay: Option<u64>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct WindowOverrideRequest {
+    /// Why the execution can't wait. The execution and the audit log keep it.
+    pub reason: String,
 }
 
 /// Outcome of a request to change an execution's status. Both have status 200, as StackStorm's clients expect.

@@ -35,6 +35,8 @@ pub struct WorkflowView {
     pub truncated: bool,
     /// The re-run that has continued the workflow since.
     pub continued_by: Option<Id>,
+    /// Set if cleanup tasks or a failure branch have run, and may have undone work that a re-run from a task relies on.
+    pub rerun_warning: Option<String>,
     /// With `view=row`, the value of `changed_since` for the next request.
     pub as_of: Option<Timestamp>,
 }
@@ -72,10 +74,16 @@ impl WorkflowStatus {
     }
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct WorkflowGraph {
     /// Names of the tasks with which the workflow starts.
     pub starts: Vec<String>,
+    /// Names of the tasks that start after the workflow has failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub on_failure: Vec<String>,
+    /// Names of the tasks that start last, whatever the outcome.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub finally: Vec<String>,
     pub nodes: Vec<WorkflowNode>,
     pub edges: Vec<WorkflowEdge>,
 }

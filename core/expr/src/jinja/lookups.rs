@@ -18,10 +18,14 @@ pub(crate) enum Lookup {
     Key { request: KeyRequest, decrypt: bool },
     /// Plaintext of a secret.
     Plaintext(String),
+    /// URL that sends the signal of this name.
+    CallbackUrl(String),
     /// Status of a task in a route.
     TaskStatus(String, Option<u32>),
     /// Record of a task in a route, as `task()` shows it.
     TaskRecord(Option<String>, Option<u32>),
+    /// Value of `outcome()`.
+    Outcome,
     /// Value of a function that only Mistral has, with its arguments.
     MistralFunction(&'static str, Vec<Value>),
 }
@@ -44,7 +48,13 @@ impl Lookup {
                 KeyLookup::Unknown => Err(RawEvalError::Unfetched),
             },
             Self::Plaintext(secret) => plaintext(secret),
-            Self::TaskStatus(..) | Self::TaskRecord(..) | Self::MistralFunction(..) => Ok(Value::Null),
+            Self::CallbackUrl(signal) => match keys.callback_url(signal) {
+                KeyLookup::Value { value, .. } => Ok(Value::String(value)),
+                KeyLookup::Absent => Ok(Value::Null),
+                KeyLookup::Refused(reason) => Err(RawEvalError::new("ValueError", reason)),
+                KeyLookup::Unknown => Err(RawEvalError::Unfetched),
+            },
+            Self::Outcome | Self::TaskStatus(..) | Self::TaskRecord(..) | Self::MistralFunction(..) => Ok(Value::Null),
         }
     }
 }

@@ -161,6 +161,13 @@ pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, looku
             let [task, at] = bind(["task_id", "route"], args.0)?;
             find(&lookups, Lookup::TaskRecord(optional_text(task.as_ref()), route(at)))
         }),
+        "outcome" => Jinja::from_function(move || find(&lookups, Lookup::Outcome)),
+        "callback_url" => Jinja::from_function(move |args: Args| {
+            let [name] = bind(["name"], args.0)?;
+            let name = required(name, "name")?;
+            defined(&name)?;
+            find(&lookups, Lookup::CallbackUrl(text(&name)))
+        }),
         "st2kv" => Jinja::from_function(move |args: Args| key(&lookups, args)),
         _ => return None,
     })

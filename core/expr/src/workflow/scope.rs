@@ -89,6 +89,16 @@ pub trait Tasks: fmt::Debug {
         Err(format!("There is no function \"{name}\"."))
     }
 
+    /// Returns `true` if the workflow has `on_failure` or `finally`.
+    fn has_cleanup(&self) -> bool {
+        false
+    }
+
+    /// Returns the value of `outcome()`, once the main tasks of such a workflow have completed.
+    fn outcome(&self) -> Option<Value> {
+        None
+    }
+
     /// Returns the status of the task's latest execution in the route, or in the nearest one before it.
     fn status(&self, task: &str, route: u32) -> Option<String>;
 
@@ -179,11 +189,15 @@ impl<'a> Scope<'a> {
                     RawEvalError::new("ExpressionEvaluationException", text)
                 })
             }
+            Lookup::Outcome => self.tasks.outcome().ok_or_else(|| {
+                let text = "outcome() has a value only while the tasks of on_failure and finally run.";
+                RawEvalError::new("ExpressionEvaluationException", text)
+            }),
             Lookup::MistralFunction(name, arguments) => {
                 let found = self.tasks.mistral_function(name, arguments);
                 found.map_err(|reason| RawEvalError::new("ValueError", reason))
             }
-            Lookup::Key { .. } | Lookup::Plaintext(_) => lookup.in_datastore(self.keys),
+            Lookup::Key { .. } | Lookup::Plaintext(_) | Lookup::CallbackUrl(_) => lookup.in_datastore(self.keys),
         }
     }
 }

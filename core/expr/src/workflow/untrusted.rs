@@ -28,6 +28,8 @@ pub(super) fn may_read(data: &UntrustedData, text: &str, language: Language, sco
         "task" | "result" | "item" if scope.is_mistral() => true,
         "task" => has(&data.tasks, argument(rest, language)),
         "result" | "item" => has(&data.tasks, scope.task.map(|task| task.id)),
+        // Errors quote results, and the expressions that have failed.
+        "outcome" => scope.tasks.has_cleanup(),
         // It calls a function by a computed name.
         "call" => language == Language::Yaql,
         name => scope.find_mistral_function(name).is_some(),

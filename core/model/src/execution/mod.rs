@@ -10,6 +10,7 @@ pub mod snapshot;
 pub mod status;
 pub mod trace;
 mod untrusted;
+pub mod wait;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,6 +74,16 @@ pub struct SecretWait {
     pub retry_at: Timestamp,
     /// The execution fails if the source is still unavailable then.
     pub deadline: Timestamp,
+}
+
+/// An execution's wait for the window of its action.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WindowWait {
+    /// Ref of the policy.
+    pub policy: String,
+    pub opens_at: Timestamp,
+    /// That time in the window's time zone, for people.
+    pub local_time: String,
 }
 
 /// The rule that started the execution, and its trigger: snapshots of them at that moment.
@@ -192,6 +203,8 @@ pub struct Execution {
     pub waits_for: Vec<String>,
     /// Set from the first failure to read its external secrets until the claim.
     pub secret_wait: Option<Box<SecretWait>>,
+    /// Set for `core.wait`, which is delayed until it completes.
+    pub wait: Option<Box<wait::Wait>>,
     /// For a workflow that is re-run from some of its tasks: values that replace those of their inputs, by task.
     #[serde(default, skip_serializing_if = "Object::is_empty")]
     pub task_input: Object,
@@ -200,6 +213,10 @@ pub struct Execution {
     /// Open approvals for which a delayed execution waits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited_approvals: Vec<Id>,
+    /// The approval that a policy has put in front of the execution.
+    pub policy_approval: Option<Id>,
+    /// The latest wait for a window, which may be over.
+    pub window_wait: Option<Box<WindowWait>>,
     /// Revisions of the workflows that changed this execution's status.
     #[serde(default, rename = "heard", skip_serializing_if = "is_default")]
     pub workflow_revisions: WorkflowRevisions,
@@ -222,6 +239,9 @@ pub struct Execution {
     /// Set for a task that may not start, because a user has paused a workflow above it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_held: bool,
+    /// How the execution was canceled. A workflow cancels its tasks in the same way.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub cancel_mode: CancelMode,
 }
 
 /// A [`RuleKey`](crate::RuleKey), and the execution that it follows.
@@ -229,6 +249,19 @@ pub struct Execution {
 pub struct KeyLink {
     pub key: Id,
     pub execution: Id,
+}
+
+/// Effect of a workflow's cancellation on the executions below it, from the mildest to the strongest.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum CancelMode {
+    /// Running actions finish, and cleanup tasks run.
+    #[default]
+    Graceful,
+    /// Running actions are stopped, and cleanup tasks run.
+    Timeout,
+    /// Running actions are stopped, and cleanup tasks are skipped.
+    Forced,
 }
 
 /// Origin of the request to pause a workflow.
@@ -338,7 +371,19 @@ impl Execution {
     }
 
     pub fn earliest_start(&self) -> Timestamp {
+        let ready = self.ready_at();
+        self.window_wait.as_ref().map_or(ready, |wait| wait.opens_at.max(ready))
+    }
+
+    /// Returns the wait for a window that has yet to open.
+    pub fn awaited_window(&self, now: Timestamp) -> Option<&WindowWait> {
+        self.window_wait.as_deref().filter(|wait| self.status == Status::Delayed && wait.opens_at > now)
+    }
+
+    /// Returns the earliest start without regard to windows.
+    pub fn ready_at(&self) -> Timestamp {
         let requested = self.start_timestamp.saturating_add(Duration::from_millis(self.delay.unwrap_or(0)));
+        let requested = self.wait.as_ref().map_or(requested, |wait| wait.ends_at.max(requested));
         self.secret_wait.as_ref().map_or(requested, |wait| wait.retry_at)
     }
 
@@ -361,6 +406,11 @@ impl Execution {
     /// Returns `true` if no task may start below this execution.
     fn stops_tasks(&self) -> bool {
         self.pause == Some(PauseOrigin::User) || self.status == Status::Canceling
+    }
+
+    /// Returns the addresses of the signal that the execution still waits for.
+    pub fn awaited_signal(&self) -> Option<wait::SignalAddresses> {
+        self.wait.as_ref()?.awaited.filter(|_| !self.status.is_completed())
     }
 
     fn elapsed_micros(&self) -> Option<i64> {
@@ -414,6 +464,10 @@ resource!(Execution: "executions", |execution| {
     "trigger_instance": Text = execution.cause.as_ref().map(|cause| cause.trigger_instance_id),
     "trace": Text = trace::named(execution.trace_context()),
     "held_trace": Text = execution.stops_tasks().then(|| execution.trace_id()),
+    "claimed": Int = (execution.status == Status::Running && execution.claim.is_some()).then_some(true),
+    "postponed": Int = (execution.status == Status::Delayed && execution.wait.is_none()).then_some(true),
+    "signal": Text = execution.awaited_signal().map(|addresses| addresses.any_run),
+    "run_signal": Text = execution.awaited_signal().map(|addresses| addresses.own_run),
     "trace_start": Int = execution.is_trace_root().then_some(execution.start_timestamp),
     "trace_tag": Text = trace::own_tag(execution.trace_context()),
 }, [
@@ -439,6 +493,10 @@ resource!(Execution: "executions", |execution| {
     index(&["task_execution", "start_timestamp"]).covering(&["status"]).sparse(),
     index(&["trace"]).constant().sparse(),
     index(&["held_trace"]).sparse(),
+    index(&["claimed"]).sparse(),
+    index(&["postponed"]).sparse(),
+    index(&["signal", "start_timestamp"]).sparse(),
+    index(&["run_signal", "start_timestamp"]).sparse(),
     index(&["trace_start"]).constant().sparse(),
     index(&["trace_tag"]).constant().sparse(),
     index_of_values(&["runner"]),

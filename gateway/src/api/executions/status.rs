@@ -9,6 +9,7 @@ use bus::Event;
 use domain::executions::results::store_result;
 use domain::executions::{self, CancelOutcome};
 use http::StatusCode;
+use model::execution::CancelMode;
 use model::{Execution, Status, Versioned};
 use serde_json::Value;
 use store::Query as Find;
@@ -22,7 +23,7 @@ impl Handler for CancelExecution {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<UpdateOutcome>> {
         let execution = ctx.check_preconditions(find(&ctx, &self.id, Permission::ExecutionStop).await?)?;
-        stop(&ctx, &execution, Self::query(&ctx)?).await
+        stop(&ctx, &execution, CancelMode::Graceful, Self::query(&ctx)?).await
     }
 }
 
@@ -37,9 +38,11 @@ async fn accepted(
 async fn stop(
     ctx: &RequestContext,
     execution: &Versioned<Execution>,
+    mode: CancelMode,
     secrets: SecretsQuery,
 ) -> Result<Response<UpdateOutcome>> {
-    match executions::cancel(ctx.services(), execution.id, ctx.expected(execution), &ctx.identity.user).await? {
+    let (expected, user) = (ctx.expected(execution), &ctx.identity.user);
+    match executions::cancel::cancel_with_mode(ctx.services(), execution.id, expected, user, mode).await? {
         CancelOutcome::Accepted(execution) | CancelOutcome::AlreadyCanceled(execution) => {
             tracing::info!(execution = %execution.id, status = %execution.status, "cancellation requested");
             accepted(ctx, &execution, secrets).await
@@ -59,16 +62,23 @@ impl Handler for UpdateExecution {
     const SPEC: Spec = Spec::requires("Pause, resume or cancel an execution.", Permission::ExecutionStop).versioned();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<UpdateOutcome>> {
-        let ExecutionUpdate { status, result } = Self::body(&ctx)?;
+        let ExecutionUpdate { status, result, force } = Self::body(&ctx)?;
         let execution = ctx.check_preconditions(find(&ctx, &self.id, Permission::ExecutionStop).await?)?;
         if execution.status.is_completed() {
             return Err(ApiError::bad_request("Execution is already in completed state."));
         }
         let status = status.ok_or_else(|| ApiError::bad_request("'status' is a required property"))?;
         let (user, secrets) = (ctx.identity.user.clone(), Self::query(&ctx)?);
+        if force == Some(true) {
+            if !matches!(status, Status::Canceling | Status::Canceled) {
+                return Err(ApiError::bad_request("'force' requires the status 'canceled'.").field("force"));
+            }
+            ctx.services().require(domain::Feature::FORCED_CANCELLATION)?;
+            return stop(&ctx, &execution, CancelMode::Forced, secrets).await;
+        }
         let finishes_cancel = execution.status == Status::Canceling && status == Status::Canceled;
         if matches!(status, Status::Canceling | Status::Canceled) && !finishes_cancel {
-            return stop(&ctx, &execution, secrets).await;
+            return stop(&ctx, &execution, CancelMode::Graceful, secrets).await;
         }
         if status == Status::Succeeded || result.is_some() {
             require_right_to_decide(&ctx, &execution)?;

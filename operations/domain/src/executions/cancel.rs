@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use bus::Event;
+use model::execution::CancelMode;
 use model::{Execution, Id, ResultValue, Status, Versioned};
 use serde_json::json;
 
-use super::ancestors::{Ancestor, ancestors};
+use super::ancestors::{Ancestor, ancestors, controlling_ancestors};
 use super::update::{advance, change_stored};
 use super::{StoredExecution, approval};
 use crate::{Result, Services};
@@ -34,12 +35,23 @@ pub async fn request_workflow_cancel(services: &Services, execution: &Versioned<
 ///
 /// For an Orquesta workflow within other workflows, the root workflow is canceled too, and with it all of them.
 pub async fn cancel(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
-    let canceled = cancel_and_forward(services, id, expected, user).await?;
+    cancel_with_mode(services, id, expected, user, CancelMode::Graceful).await
+}
+
+/// Like [`cancel`]. A workflow that is `canceling` already accepts a stronger mode.
+pub async fn cancel_with_mode(
+    services: &Services,
+    id: Id,
+    expected: Option<u64>,
+    user: &str,
+    mode: CancelMode,
+) -> Result<CancelOutcome> {
+    let canceled = cancel_and_forward(services, id, expected, user, mode).await?;
     if let CancelOutcome::Accepted(execution) = &canceled
         && execution.is_orquesta()
         && let Some(root) = root_of(services, execution).await?
     {
-        cancel_and_forward(services, root, None, user).await?;
+        cancel_and_forward(services, root, None, user, mode).await?;
     }
     Ok(canceled)
 }
@@ -49,14 +61,21 @@ pub(super) async fn root_of(services: &Services, execution: &Execution) -> Resul
     Ok(ancestors(services, execution.parent).await?.last().map(|root| root.id))
 }
 
-/// Returns `true` if a workflow at any level above the execution is canceling or completed.
+/// Returns `true` if a workflow at any level above the execution is completed, or is canceling and doesn't wait for
+/// the execution as part of a cleanup.
 pub(super) async fn is_below_stopped_workflow(services: &Services, execution: &Execution) -> Result<bool> {
-    Ok(ancestors(services, execution.parent).await?.iter().any(Ancestor::is_stopped))
+    Ok(controlling_ancestors(services, execution).await?.iter().any(Ancestor::is_stopped))
 }
 
 /// Like [`cancel`], but doesn't cancel the workflows above the execution.
-async fn cancel_and_forward(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
-    let canceled = mark_canceled(services, id, expected, user).await?;
+async fn cancel_and_forward(
+    services: &Services,
+    id: Id,
+    expected: Option<u64>,
+    user: &str,
+    mode: CancelMode,
+) -> Result<CancelOutcome> {
+    let canceled = mark_canceled_with_mode(services, id, expected, user, mode).await?;
     if let CancelOutcome::Accepted(execution) = &canceled {
         request_workflow_cancel(services, execution).await;
     }
@@ -66,6 +85,21 @@ async fn cancel_and_forward(services: &Services, id: Id, expected: Option<u64>, 
 /// Stores the cancellation of one execution and notifies its runner. If it is a workflow, the caller passes the request
 /// on to the engine.
 pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, user: &str) -> Result<CancelOutcome> {
+    mark_canceled_with_mode(services, id, expected, user, CancelMode::Graceful).await
+}
+
+/// Like [`mark_canceled`], with the mode in which a workflow cancels its tasks.
+pub async fn mark_canceled_with_mode(
+    services: &Services,
+    id: Id,
+    expected: Option<u64>,
+    user: &str,
+    mode: CancelMode,
+) -> Result<CancelOutcome> {
+    let message = match mode {
+        CancelMode::Timeout => "Action canceled, because a task or workflow above it timed out.",
+        CancelMode::Graceful | CancelMode::Forced => "Action canceled by user.",
+    };
     let mut accepted = false;
     let execution = change_stored(services, id, None, expected, |execution, now| {
         if execution.status == Status::Pending && execution.runner_type == approval::RUNNER {
@@ -73,6 +107,11 @@ pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, u
             accepted = true;
             execution.context.cancelled_by.set(user);
             return advance(execution, Status::Canceled, now).map(|()| true);
+        }
+        if execution.status == Status::Canceling && mode > execution.cancel_mode {
+            accepted = true;
+            execution.cancel_mode = mode;
+            return Ok(true);
         }
         accepted = execution.status.is_cancelable();
         if !accepted {
@@ -86,8 +125,9 @@ pub async fn mark_canceled(services: &Services, id: Id, expected: Option<u64>, u
             || execution.context.parent.is_present()
             || (execution.action_is_workflow && waits);
         let to = if runs { Status::Canceling } else { Status::Canceled };
-        execution.result = Some(ResultValue::Inline(json!({"message": "Action canceled by user.", "user": user})));
+        execution.result = Some(ResultValue::Inline(json!({"message": message, "user": user})));
         execution.context.cancelled_by.set(user);
+        execution.cancel_mode = mode;
         advance(execution, to, now)?;
         if to == Status::Canceling && is_unclaimed {
             advance(execution, Status::Canceled, now)?;

@@ -10,7 +10,7 @@ use model::{Execution, Id, Resource, Status, Timestamp, Versioned};
 use store::Query;
 
 use super::StoredExecution;
-use super::ancestors::{Ancestor, ancestors};
+use super::ancestors::{Ancestor, ancestors, controlling_ancestors};
 use super::cancel::mark_canceled;
 use super::update::{advance, update};
 use crate::rules::flow_control::keys::canceling_rule;
@@ -26,6 +26,11 @@ pub(super) async fn find_pause(services: &Services, workflow: Option<Id>) -> Res
     Ok(ancestors(services, workflow).await?.into_iter().rfind(Ancestor::is_paused_by_user))
 }
 
+/// Returns the outermost workflow whose pause holds a task.
+async fn find_holder(services: &Services, task: &Execution) -> Result<Option<Ancestor>> {
+    Ok(controlling_ancestors(services, task).await?.into_iter().rfind(Ancestor::is_paused_by_user))
+}
+
 /// Returns `true` if no task of a workflow can start, because a user has paused it or a workflow above it.
 pub async fn holds_tasks(services: &Services, workflow: Id) -> Result<bool> {
     Ok(find_pause(services, Some(workflow)).await?.is_some())
@@ -37,9 +42,15 @@ pub const fn can_be_held(execution: &Execution) -> bool {
         && matches!(execution.status, Status::Requested | Status::Scheduled | Status::Delayed)
 }
 
+/// Fails with [`DomainError::Superseded`] if the workflows above an execution, or its window, don't let it start now.
+pub(super) async fn require_startable(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
+    require_active_workflows(services, execution).await?;
+    super::window::require_open(services, execution).await
+}
+
 /// Fails with [`DomainError::Superseded`] if a workflow above an execution was paused or is being canceled. The execution
 /// is then held or canceled.
-pub(super) async fn require_startable(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
+pub(super) async fn require_active_workflows(services: &Services, execution: &Versioned<Execution>) -> Result<()> {
     // A crash may have come between a rule's decision and the cancellation.
     if let Some(link) = execution.key_link()
         && let Some(rule) = canceling_rule(services, link).await?
@@ -55,7 +66,7 @@ pub(super) async fn require_startable(services: &Services, execution: &Versioned
             return Ok(());
         }
     }
-    let above = ancestors(services, execution.parent).await?;
+    let above = controlling_ancestors(services, execution).await?;
     if above.iter().any(|workflow| workflow.status == Status::Canceling) {
         Box::pin(cancel(services, execution)).await?;
         return Err(DomainError::Superseded(format!("the workflow of {} was canceled", execution.id)));
@@ -76,14 +87,14 @@ pub(super) async fn require_startable(services: &Services, execution: &Versioned
 
 /// Holds or releases a task that hasn't started, as the workflows above it require. May be repeated.
 pub async fn review(services: &Services, task: &Execution) -> Result<StoredExecution> {
-    if find_pause(services, task.parent).await?.is_some() {
+    if find_holder(services, task).await?.is_some() {
         let held = update(services, task.id, mark_held).await?;
         if !can_be_held(&held) {
             return Ok(held);
         }
         services.releases.release(held.id, held.waits_for.clone());
         // A request to resume or cancel may have passed over the task before it was held.
-        if let Some(paused) = find_pause(services, task.parent).await? {
+        if let Some(paused) = find_holder(services, task).await? {
             if paused.is_stopped() {
                 cancel(services, &held).await?;
             }
@@ -108,8 +119,13 @@ fn mark_held(task: &mut Execution, now: Timestamp) -> Result<bool> {
     }
     task.is_held = true;
     task.waits_for.extend(task.permits.drain(..).map(|permit| permit.key));
-    task.check_at = Some(task.earliest_start().max(now.saturating_add(CHECK_INTERVAL)));
+    task.check_at = check_time(task, now.saturating_add(CHECK_INTERVAL));
     Ok(true)
+}
+
+/// Returns when recovery checks a task. If that waits for approvals, recovery watches these instead.
+fn check_time(task: &Execution, not_before: Timestamp) -> Option<Timestamp> {
+    task.awaited_approvals.is_empty().then(|| task.ready_at().max(not_before))
 }
 
 async fn release(services: &Services, id: Id) -> Result<StoredExecution> {
@@ -117,7 +133,7 @@ async fn release(services: &Services, id: Id) -> Result<StoredExecution> {
     let released = update(services, id, |task, now| {
         was_held = can_be_held(task) && std::mem::take(&mut task.is_held);
         if was_held {
-            task.check_at = Some(task.earliest_start().max(now));
+            task.check_at = check_time(task, now);
         }
         Ok(was_held)
     })

@@ -1,7 +1,7 @@
 //! Tests of rules.
 
 mod driver;
-mod events;
+pub(crate) mod events;
 mod matcher;
 mod parameters;
 

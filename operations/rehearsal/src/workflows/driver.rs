@@ -1,7 +1,8 @@
 //! Drives the conductor with mocks in place of executions.
 //!
 //! Tasks run in rounds, as in Orquesta's rehearsals: each task that is ready starts and completes, in the order of their
-//! names, before any of their successors starts. An action whose mock has an `order` stays running instead.
+//! names, before any of their successors starts. An action whose mock has an `order` or a `duration` stays running
+//! instead. Only delays and durations move the clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,13 +12,15 @@ use api::test_files::WorkflowTest;
 use budget::json::footprint;
 use domain::executions::{approval, inquiry};
 use domain::services::catalog::Plan;
-use model::{Id, Object, Status};
+use model::{Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
 
+use super::admission::{ApprovalRequest, admit};
 use super::mocks::{Mock, Mocks};
-use super::{TestedWorkflow, inquiries, parameters};
+use super::{TestedWorkflow, inquiries, parameters, waits};
 use crate::environment::{TestKeys, start_time};
+use crate::secret_references::PLACEHOLDER;
 use crate::{Result, TestedPack};
 
 /// Maximum number of rounds in a test. Stops loops that the mocks never end.
@@ -31,6 +34,16 @@ pub(crate) struct Rehearsal {
     pub calls: Vec<Call>,
     /// Positions of the mocks that applied.
     pub used_mocks: BTreeSet<usize>,
+}
+
+impl Rehearsal {
+    /// Returns the workflow's output, with secrets masked.
+    pub fn output(&self) -> Option<Object> {
+        let mut output = self.conductor.state().output.clone()?;
+        // Only the start of an action rejects a transformed secret.
+        let _ = PLACEHOLDER.resolve(&mut output);
+        Some(output)
+    }
 }
 
 /// An execution that a task has requested.
@@ -57,26 +70,33 @@ pub(super) fn run(
     let identity = Identity { id: Id::derive("test", env.now, &[]), created: env.now };
     let context = parameters::context(pack, workflow, test, identity);
     let inputs = parameters::inputs(pack, workflow, test, &context, keys)?;
+    let user = context["st2"]["user"].as_str().unwrap_or_default().to_owned();
     let is_untrusted = test.untrusted == Some(true);
     let untrusted = inputs.keys().chain(context.keys()).filter(|_| is_untrusted).cloned().collect();
     let mut conductor = Conductor::create(workflow.program.clone(), identity, context, &inputs, untrusted, env);
-    if conductor.has_begun() {
+    if !conductor.status().is_completed() {
         conductor.request_status(Status::Running.into()).map_err(|error| error.to_string())?;
     }
     let rehearsal = Rehearsal { conductor, calls: Vec::new(), used_mocks: BTreeSet::new() };
     let has_untrusted_results = is_untrusted || pack.has_untrusted_results;
-    Driver { pack, mocks, keys, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
+    Driver { pack, workflow, user, mocks, keys, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
 }
+
+/// Task, route and outcome.
+type RunningAction = (Arc<str>, u32, TaskEvent);
 
 struct Driver<'a> {
     pack: &'a TestedPack,
+    workflow: &'a TestedWorkflow,
+    /// The user for whom the workflow runs.
+    user: String,
     mocks: Mocks<'a>,
     keys: &'a TestKeys<'a>,
     env: Env<'a>,
     has_untrusted_results: bool,
     rehearsal: Rehearsal,
-    /// The outcomes of actions that stay running, by `order` and then by the number of the call.
-    running: BTreeMap<(u32, usize), (Arc<str>, u32, TaskEvent)>,
+    /// The outcomes of actions that stay running, by `order`, the time of their end, and the number of the call.
+    running: BTreeMap<(u32, Timestamp, usize), RunningAction>,
 }
 
 impl Driver<'_> {
@@ -86,8 +106,18 @@ impl Driver<'_> {
             budget::check_time().map_err(|limit| limit.to_string())?;
             let requests = self.rehearsal.conductor.next_tasks(self.env);
             let Some(first) = requests.first() else {
-                let Some((_, (task, route, event))) = self.running.pop_first() else { break };
-                self.apply(&task, route, event);
+                if let Some(&(_, end, _)) = self.running.keys().next() {
+                    if self.advance_time(end)
+                        && let Some((_, (task, route, event))) = self.running.pop_first()
+                    {
+                        self.apply(&task, route, event);
+                    }
+                    continue;
+                }
+                self.rehearsal.conductor.check_output(self.env);
+                if !self.rehearsal.conductor.advance_cleanup() {
+                    break;
+                }
                 continue;
             };
             rounds += 1;
@@ -98,15 +128,33 @@ impl Driver<'_> {
                 ));
             }
             let delay = requests.iter().filter_map(|request| u64::try_from(request.delay?).ok()).max();
-            self.env.now = self.env.now.saturating_add(Duration::from_secs(delay.unwrap_or(0)));
-            self.keys.set_time(self.env.now);
-            requests.into_iter().try_for_each(|request| self.start(request))?;
+            if self.advance_time(self.env.now.saturating_add(Duration::from_secs(delay.unwrap_or(0)))) {
+                requests.into_iter().try_for_each(|request| self.start(request))?;
+            }
         }
         let conductor = &mut self.rehearsal.conductor;
         if conductor.status().is_completed() && conductor.has_begun() {
             conductor.render_output(self.env);
         }
         Ok(self.rehearsal)
+    }
+
+    /// Moves the clock forward. If a deadline comes first, stops there, cancels what has timed out, and returns `false`.
+    fn advance_time(&mut self, to: Timestamp) -> bool {
+        let deadline = self.rehearsal.conductor.next_deadline().filter(|deadline| *deadline <= to);
+        self.env.now = self.env.now.max(deadline.unwrap_or(to));
+        self.keys.set_time(self.env.now);
+        let Some(deadline) = deadline else { return true };
+        let expired = self.rehearsal.conductor.expire(deadline, self.env);
+        for (key, (task, route, event)) in std::mem::take(&mut self.running) {
+            if expired.includes(&task, route) {
+                let item = if let TaskEvent::Item { item, .. } = event { Some(item) } else { None };
+                self.apply(&task, route, TaskEvent::new(item, Status::Canceled.into(), None));
+            } else {
+                self.running.insert(key, (task, route, event));
+            }
+        }
+        false
     }
 
     fn start(&mut self, TaskRequest { id: task, route, actions, items_count, .. }: TaskRequest) -> Result<()> {
@@ -122,33 +170,50 @@ impl Driver<'_> {
     }
 
     fn call(&mut self, task: &Arc<str>, route: u32, request: ActionRequest) -> Result<()> {
-        let ActionRequest { action, input, untrusted, item, pool, .. } = request;
+        let ActionRequest { action, mut input, untrusted, item, pool, .. } = request;
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
-        let conductor = &mut self.rehearsal.conductor;
         let checked = domain::cluster::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
-        if let Err(reason) = checked.and_then(|()| parameters::check_input(plan, &input)) {
-            conductor.fail_with(ErrorEntry::new(reason).of_task(task, Some(route)));
-            conductor.fail_execution(task, route, item, self.env.now);
-            return Ok(());
-        }
-        if self.has_untrusted_results || !untrusted.is_empty() || plan.is_some_and(is_inquiry) {
+        let admitted = checked.and_then(|()| self.check(task, plan, &mut input));
+        let conductor = &mut self.rehearsal.conductor;
+        let (error, wait) = match admitted.and_then(|error| Ok((error, waits::simulate(plan, &input, self.env.now)?))) {
+            Ok(admitted) => admitted,
+            Err(reason) => {
+                conductor.fail_with(ErrorEntry::new(reason).of_task(task, Some(route)));
+                conductor.fail_execution(task, route, item, self.env.now);
+                return Ok(());
+            }
+        };
+        let is_for_signal = wait.as_ref().is_some_and(|wait| wait.is_for_signal);
+        if self.has_untrusted_results || !untrusted.is_empty() || plan.is_some_and(is_inquiry) || is_for_signal {
             conductor.distrust_task(task);
         }
         let seq = conductor.find_task(task, route).map_or(0, |(seq, _)| seq);
         let mock = self.mocks.take(task, route, item, seq);
         let (status, result) = match &mock {
+            _ if error.is_some() => (Status::Failed, Some(Arc::new(json!({"error": error})))),
             Some(mock) => self
                 .outcome(plan, &input, mock)
                 .map_err(|error| format!("mock_action_executions[{}]: {error}", mock.index))?,
             None if plan.is_some_and(|plan| plan.runner.name == approval::RUNNER) => (Status::Pending, None),
             None => (Status::Succeeded, None),
         };
+        let (order, duration) = mock.as_ref().map_or((None, None), |mock| (mock.given.order, mock.duration));
+        let (status, result, duration) = match wait {
+            // A mock stands for the signal, which may come too late.
+            Some(wait) if mock.is_none() || duration > Some(wait.duration) => {
+                (wait.status, Some(Arc::new(wait.result)), Some(wait.duration))
+            }
+            Some(wait) if !is_for_signal => (status, result, duration.or(Some(wait.duration))),
+            _ => (status, result, duration),
+        };
         let bytes = footprint(&input) + result.as_deref().map_or(0, footprint);
         budget::charge(bytes).and_then(|()| budget::check_time()).map_err(|limit| limit.to_string())?;
         let event = TaskEvent::new(item, status.into(), Some(result.unwrap_or_default()));
-        match mock.as_ref().and_then(|mock| mock.given.order).filter(|_| !action.is_null()) {
-            Some(order) => drop(self.running.insert((order, self.rehearsal.calls.len()), (task.clone(), route, event))),
-            None => self.apply(task, route, event),
+        if (order.is_some() || duration.is_some()) && !action.is_null() {
+            let end = self.env.now.saturating_add(duration.unwrap_or_default());
+            self.running.insert((order.unwrap_or(0), end, self.rehearsal.calls.len()), (task.clone(), route, event));
+        } else {
+            self.apply(task, route, event);
         }
         let mock = mock.map(|mock| mock.index);
         self.rehearsal.used_mocks.extend(mock);
@@ -157,6 +222,21 @@ impl Driver<'_> {
             self.rehearsal.calls.push(Call { task: task.clone(), input, pool, mock });
         }
         Ok(())
+    }
+
+    /// Masks the secrets in a task's input, and checks it. Fails if admission would reject the request. Returns the error
+    /// with which its execution would fail at the start.
+    fn check(&self, task: &str, plan: Option<&Plan>, input: &mut Value) -> Result<Option<String>> {
+        let transformed = input.as_object_mut().and_then(|input| PLACEHOLDER.resolve(input).err());
+        let known = admit(plan, input)?;
+        // A nested workflow may still decode the secret.
+        if let Some(error) = transformed.filter(|_| !plan.is_some_and(Plan::is_workflow)) {
+            return Ok(Some(error.to_string()));
+        }
+        let Some(plan) = plan.filter(|plan| plan.runner.name == approval::RUNNER) else { return Ok(None) };
+        let written = &self.workflow.task(task)?.input;
+        let lacks_results = self.rehearsal.calls.iter().any(|call| call.mock.is_none());
+        Ok(ApprovalRequest { plan, written, input, known: &known, lacks_results }.check(&self.user).err())
     }
 
     fn outcome(&self, plan: Option<&Plan>, input: &Value, mock: &Mock<'_>) -> Result<(Status, Option<Arc<Value>>)> {

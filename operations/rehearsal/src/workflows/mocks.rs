@@ -2,12 +2,14 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use api::test_files::MockExecution;
 use model::Status;
 use serde_json::Value;
 
 use super::TestedWorkflow;
+use crate::rules::events::duration;
 use crate::{Result, TestedPack};
 
 #[derive(Debug, Clone)]
@@ -16,6 +18,7 @@ pub(super) struct Mock<'a> {
     pub index: usize,
     pub given: &'a MockExecution,
     pub result: Option<Arc<Value>>,
+    pub duration: Option<Duration>,
     remaining: u32,
 }
 
@@ -31,7 +34,8 @@ impl<'a> Mocks<'a> {
             check(workflow, given).map_err(with_place)?;
             let read = given.result_path.as_deref().map(|file| pack.read_value(file)).transpose();
             let result = read.map_err(with_place)?.or_else(|| given.result.clone()).map(Arc::new);
-            let mock = Mock { index, given, result, remaining: given.num_iter.unwrap_or(1) };
+            let duration = duration("duration", given.duration.as_ref()).map_err(with_place)?;
+            let mock = Mock { index, given, result, duration, remaining: given.num_iter.unwrap_or(1) };
             all.0.entry((given.task_id.as_str().into(), given.item_id)).or_default().push(mock);
         }
         Ok(all)

@@ -316,6 +316,7 @@ impl Chain {
             at: env.now,
             chain: Some(Box::new(ChainLink { node: node.shown(), notify, silent })),
             again: None,
+            cleanup: None,
             mistral: None,
         }));
     }

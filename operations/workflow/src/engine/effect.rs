@@ -7,7 +7,7 @@ use model::{Id, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::orquesta::Status;
+use crate::orquesta::{CleanupSection, Status};
 
 /// Effect of a step. Effects are carried out in order.
 #[derive(Debug, Clone, PartialEq)]
@@ -99,7 +99,15 @@ impl Effects {
     pub fn forward(&mut self, operation: ControlOperation, executions: impl IntoIterator<Item = Id>) {
         let executions: Vec<Id> = executions.into_iter().collect();
         if !executions.is_empty() {
-            self.push(Effect::Control(ControlRequest { operation, executions, revision: 0 }));
+            self.push(Effect::Control(ControlRequest { operation, executions, is_timeout: false, revision: 0 }));
+        }
+    }
+
+    /// Cancels executions whose time is up, if there are any.
+    pub fn cancel_for_timeout(&mut self, executions: Vec<Id>) {
+        if !executions.is_empty() {
+            let operation = ControlOperation::Cancel;
+            self.push(Effect::Control(ControlRequest { operation, executions, is_timeout: true, revision: 0 }));
         }
     }
 }
@@ -112,6 +120,18 @@ pub struct Timer {
     pub task: u32,
     /// Number of the timer within the workflow.
     pub number: u64,
+}
+
+impl Timer {
+    /// Creates a timer whose number is its time, so that its effect doesn't depend on the clock of the node that gets it.
+    pub fn for_deadline(due: Timestamp) -> Self {
+        Self { due, task: 0, number: due.as_micros().cast_unsigned() }
+    }
+
+    /// Returns the time of a timer from [`Self::for_deadline`].
+    pub fn deadline(number: u64) -> Timestamp {
+        Timestamp::from_micros(number.cast_signed())
+    }
 }
 
 /// Request to execute an action for a task.
@@ -151,6 +171,9 @@ pub struct ChildExecutionRequest {
     /// Set for tasks of Mistral workflows: the name of the workflow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistral: Option<Box<str>>,
+    /// Set for cleanup tasks, which start even while the workflow is being canceled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<CleanupSection>,
 }
 
 impl ChildExecutionRequest {
@@ -193,6 +216,9 @@ pub struct ControlRequest {
     #[serde(rename = "wish")]
     pub operation: ControlOperation,
     pub executions: Vec<Id>,
+    /// Set for a cancellation that also stops running actions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_timeout: bool,
     /// Revision of the workflow, set when the request is stored. Requests may arrive out of order.
     pub revision: u64,
 }

@@ -244,6 +244,9 @@ fn task_state(task: StoredTask, execution: Option<&ImportedTask>, lists: &mut Co
     let published = task.ctxs.out.iter().next_back();
     TaskState {
         is_superseded: false,
+        deadline: None,
+        has_timed_out: false,
+        item_values: None,
         ctx_in: lists.number(&task.ctxs.incoming),
         ctx_out: published.and_then(|(transition, context)| {
             Some((transition.as_str().into(), u32::try_from(context.as_u64()?).ok()?))
@@ -285,6 +288,8 @@ fn staged_task(staged: StoredStaged, instances: &Instances<'_>, lists: &mut Cont
         ready: staged.ready,
         completed: staged.completed,
         run_on_fail: staged.run_on_fail,
+        max_failures: None,
+        item_values: None,
         retry_delay: staged.retry.map(|retry| retry["delay"].as_i64().unwrap_or(0)),
         items,
     }

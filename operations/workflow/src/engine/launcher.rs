@@ -101,6 +101,10 @@ impl Engine {
             Effect::Report(report) => self.host.report(workflow, &report).await?,
             Effect::Control(request) => self.host.forward(workflow, &request).await?,
             Effect::Timer(timer) => {
+                // A timeout usually outlasts its workflow, and a step would move the time at which that finished.
+                if self.state.head(workflow).await?.is_none_or(|head| head.finished.is_some()) {
+                    return Ok(());
+                }
                 let due = message::timer(launch.id, timer, self.clock.now());
                 self.state.deliver(workflow, &due).await?;
             }

@@ -43,6 +43,9 @@ pub enum MessageBody {
         /// `pausing` beside an inquiry.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_explicit: bool,
+        /// Set for a cancellation that skips the cleanup tasks.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_forced: bool,
     },
     /// Re-runs the workflow for a new execution.
     Rerun {
@@ -124,12 +127,24 @@ pub fn held(execution: Id, occasion: &str, at: Timestamp) -> Message {
 
 /// Pauses, resumes or cancels a workflow. `request` must differ for each control request.
 pub fn control(request: Id, operation: ControlOperation, at: Timestamp) -> Message {
-    message(request, 1, "wish", &MessageBody::Control { operation, is_explicit: false }, at)
+    message(request, 1, "wish", &MessageBody::Control { operation, is_explicit: false, is_forced: false }, at)
 }
 
 /// Pauses a workflow until it is resumed, even if it is paused for another reason already.
 pub fn explicit_pause(request: Id, at: Timestamp) -> Message {
-    message(request, 1, "wish", &MessageBody::Control { operation: ControlOperation::Pause, is_explicit: true }, at)
+    message(
+        request,
+        1,
+        "wish",
+        &MessageBody::Control { operation: ControlOperation::Pause, is_explicit: true, is_forced: false },
+        at,
+    )
+}
+
+/// Cancels a workflow together with its cleanup tasks.
+pub fn forced_cancel(request: Id, at: Timestamp) -> Message {
+    let body = MessageBody::Control { operation: ControlOperation::Cancel, is_explicit: false, is_forced: true };
+    message(request, 1, "wish", &body, at)
 }
 
 pub(super) fn timer(id: Id, timer: Timer, at: Timestamp) -> Message {

@@ -53,6 +53,7 @@ pub use imported::{ImportedTask, ImportedWorkflow};
 pub use instance::{MISTRAL, WorkflowInstance};
 pub use orquesta_instance::{ActiveExecution, Begin, OrquestaInstance};
 pub use orquesta_rows::load_conductor;
+pub use storage::is_timer;
 
 use self::acknowledgements::Acknowledgements;
 use self::alarm::Alarm;

@@ -11,14 +11,17 @@ use workflow_state::WorkflowChanges;
 
 use super::message::{NestedRerun, Rerun};
 use super::{
-    ChildExecutionRequest, ControlOperation, Effect, Effects, MessageBody, Result, WorkflowInstance, orquesta_rows,
+    ChildExecutionRequest, ControlOperation, Effect, Effects, MessageBody, Result, Timer, WorkflowInstance,
+    orquesta_rows,
 };
 use crate::orquesta::{
-    ActionRequest, Conductor, Document, Env, ErrorEntry, Identity, Program, Status, TaskEvent, TaskRequest,
+    ActionRequest, ConductError, Conductor, Document, Env, ErrorEntry, Identity, Program, Status, TaskEvent,
+    TaskRequest,
 };
 
 /// Maximum number of scheduling rounds in one step. Stops cycles of tasks that run no action.
 const MAX_ROUNDS: usize = 20_000;
+const WAIT_ACTION: &str = "core.wait";
 
 #[derive(Debug)]
 pub struct OrquestaInstance {
@@ -103,7 +106,11 @@ impl OrquestaInstance {
     }
 
     fn take_rerun(&mut self, execution: Id, rerun: Rerun, env: Env<'_>) {
-        match self.conductor.rerun(rerun.tasks.as_deref()) {
+        // Between two sections, the conductor's status is a completed one.
+        let is_active = self.conductor.is_cleanup_pending();
+        let outcome =
+            if is_active { Err(ConductError::NotRerunnable) } else { self.conductor.rerun(rerun.tasks.as_deref()) };
+        match outcome {
             Ok(()) => {
                 self.effects.continue_for(execution);
                 self.is_pause_requested = false;
@@ -189,12 +196,34 @@ impl OrquestaInstance {
         }
     }
 
-    fn handle_control_request(&mut self, operation: ControlOperation, env: Env<'_>) {
+    /// Stops the executions of the tasks whose time is up at `due`.
+    fn take_timer(&mut self, due: Timestamp, env: Env<'_>) {
+        if self.is_finished() {
+            return;
+        }
+        let expired = self.conductor.expire(due, env);
+        let overdue = self.running.iter().filter(|(_, run)| expired.includes(&run.task, run.route));
+        self.effects.cancel_for_timeout(overdue.map(|(id, _)| *id).collect());
+    }
+
+    fn handle_control_request(&mut self, mut operation: ControlOperation, is_forced: bool, env: Env<'_>) {
         self.effects.note("wish", json!({ "wish": operation }));
+        if operation == ControlOperation::Cancel && self.conductor.is_cleanup_pending() {
+            let was_paused = std::mem::take(&mut self.is_pause_requested);
+            self.conductor.record_cancellation(is_forced);
+            if self.conductor.section().is_some() && !is_forced {
+                // The cleanup continues. Nobody could resume it from now on, so a pause ends.
+                if !was_paused {
+                    return;
+                }
+                operation = ControlOperation::Resume;
+            }
+        }
         match operation {
             // A completed workflow keeps its status, but its active executions are still canceled.
             ControlOperation::Cancel => drop(self.conductor.request_status(Status::Canceled)),
             _ if self.is_canceled() || self.is_finished() => return,
+            ControlOperation::Pause if self.conductor.state().cleanup.is_canceled => return,
             ControlOperation::Pause => {
                 self.is_pause_requested = true;
                 let _ = self.conductor.request_status(Status::Paused);
@@ -244,8 +273,53 @@ impl OrquestaInstance {
         let _ = self.conductor.request_status(status);
     }
 
-    /// Schedules tasks until none is ready, and reports a changed status.
+    /// Starts what can start, sets the timers for it, and reports a changed status.
     fn proceed(&mut self, env: Env<'_>) {
+        loop {
+            self.schedule(env);
+            if !self.running.is_empty() {
+                break;
+            }
+            self.conductor.check_output(env);
+            if !self.advance_cleanup(env.now) {
+                break;
+            }
+        }
+        for due in self.conductor.take_new_deadlines() {
+            self.effects.push(Effect::Timer(Timer::for_deadline(due)));
+        }
+        self.report(env);
+    }
+
+    /// Begins the next section of the cleanup, if one is due. No execution may be active.
+    fn advance_cleanup(&mut self, now: Timestamp) -> bool {
+        let is_canceled = self.conductor.section().is_none() && self.is_canceled();
+        if !self.conductor.advance_cleanup() {
+            return false;
+        }
+        self.effects.note("cleanup", json!({ "section": self.conductor.section() }));
+        if is_canceled {
+            // The cancellation may have come from a task, and not from the workflow's execution.
+            self.is_pause_requested = false;
+            self.conductor.record_cancellation(false);
+            self.effects.report(Status::Canceling, None, now);
+        } else if self.is_pause_requested {
+            let _ = self.conductor.request_status(Status::Paused);
+        }
+        true
+    }
+
+    /// Returns the status that the execution shows for one that isn't final. A canceled cleanup task ends only its section.
+    fn shown_status(&self, status: Status) -> Status {
+        match status {
+            _ if self.conductor.state().cleanup.is_canceled => Status::Canceling,
+            Status::Canceling if self.conductor.section().is_some() => Status::Running,
+            _ => status,
+        }
+    }
+
+    /// Schedules tasks until none is ready.
+    fn schedule(&mut self, env: Env<'_>) {
         for round in 0.. {
             self.end_needless_pause(env);
             let mut requests = self.conductor.next_tasks(env);
@@ -278,7 +352,6 @@ impl OrquestaInstance {
             }
         }
         self.settle();
-        self.report(env);
     }
 
     fn launch(&mut self, request: TaskRequest, env: Env<'_>) {
@@ -321,6 +394,7 @@ impl OrquestaInstance {
                 chain: None,
                 again: again.map(|at| self.nested_reruns.swap_remove(at).link),
                 mistral: None,
+                cleanup: self.conductor.section(),
             };
             self.running
                 .insert(id, ActiveExecution { task: task.to_string(), route, item, waits: None, is_late: false });
@@ -346,6 +420,7 @@ impl OrquestaInstance {
         // An error in the output may have failed the workflow.
         let status = self.conductor.status();
         let result = status.is_completed().then(|| self.result());
+        let status = if status.is_completed() { status } else { self.shown_status(status) };
         self.effects.report(status, result, env.now);
     }
 
@@ -363,7 +438,19 @@ impl OrquestaInstance {
         } else {
             Status::Running
         };
-        self.effects.report(status, None, now);
+        self.effects.report(self.shown_status(status), None, now);
+    }
+
+    /// Cancels waits, which can't lead to anything any more. Before a cleanup, all main tasks are canceled, so that only
+    /// running actions delay it. Tasks that start together with the command `fail` are left alone.
+    fn cancel_after_failure(&mut self) {
+        let is_before_cleanup = self.conductor.is_cleanup_pending() && self.conductor.section().is_none();
+        let tasks = &self.conductor.program().definition.tasks;
+        let is_wait = |name: &str| tasks.get(name).is_some_and(|task| task.action.as_deref() == Some(WAIT_ACTION));
+        let new: BTreeSet<Id> = self.effects.orders().iter().map(|order| order.id).collect();
+        let needless =
+            self.running.iter().filter(|(id, run)| is_wait(&run.task) || (is_before_cleanup && !new.contains(*id)));
+        self.effects.forward(ControlOperation::Cancel, needless.map(|(id, _)| *id));
     }
 
     /// Cancels pending inquiries, because their responses are no longer needed.
@@ -374,7 +461,7 @@ impl OrquestaInstance {
 
     fn result(&self) -> Value {
         let mut result = json!({"output": self.conductor.state().output});
-        if self.conductor.status().is_abended() {
+        if self.conductor.has_failure() {
             result["errors"] = json!(self.conductor.state().errors);
         }
         result
@@ -391,7 +478,7 @@ impl WorkflowInstance for OrquestaInstance {
     }
 
     fn is_finished(&self) -> bool {
-        self.conductor.status().is_completed() && self.running.is_empty()
+        self.conductor.status().is_completed() && self.running.is_empty() && !self.conductor.is_cleanup_pending()
     }
 
     fn awaited(&self) -> Vec<Id> {
@@ -408,7 +495,7 @@ impl WorkflowInstance for OrquestaInstance {
         let state = self.conductor.state();
         let mut outputs = state.output.iter().flat_map(Object::keys);
         // Errors quote results and values.
-        state.status.is_abended() && !state.untrusted.is_empty()
+        self.conductor.has_failure() && !state.untrusted.is_empty()
             || outputs.any(|name| state.untrusted.variables.contains(name))
     }
 
@@ -417,6 +504,7 @@ impl WorkflowInstance for OrquestaInstance {
     }
 
     fn handle_message(&mut self, source: Id, body: MessageBody, env: Env<'_>) {
+        let had_failed = self.status() == Status::Failed;
         let (was_canceled, is_control_request) = (self.is_canceled(), matches!(body, MessageBody::Control { .. }));
         match body {
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
@@ -426,9 +514,9 @@ impl WorkflowInstance for OrquestaInstance {
                 self.take_status(source, Status::Canceled, None, env);
             }
             MessageBody::Refused { reason, .. } => self.take_refusal(source, &reason, env.now),
-            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false }
+            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
                 if self.status().is_held() => {}
-            MessageBody::Control { operation, .. } => self.handle_control_request(operation, env),
+            MessageBody::Control { operation, is_forced, .. } => self.handle_control_request(operation, is_forced, env),
             MessageBody::Held => {
                 if self.is_pause_requested && self.running.get(&source).is_some_and(|running| running.waits.is_none()) {
                     self.take_status(source, Status::Paused, None, env);
@@ -440,10 +528,12 @@ impl WorkflowInstance for OrquestaInstance {
                     self.conductor.distrust_task(&running.task);
                 }
             }
-            // Only Mistral workflows have timers.
-            MessageBody::Timer { .. } => {}
+            MessageBody::Timer { number, .. } => self.take_timer(Timer::deadline(number), env),
         }
         self.proceed(env);
+        if !had_failed && self.status() == Status::Failed {
+            self.cancel_after_failure();
+        }
         if !was_canceled && !is_control_request && self.is_canceled() {
             // The cancellation of one execution cancels the whole workflow. The other executions are canceled after the
             // status was reported, so that those that don't exist yet are stopped by that status.
@@ -477,10 +567,17 @@ impl WorkflowInstance for OrquestaInstance {
         {
             self.conductor.fail_execution(&task, route, item, now);
         }
-        if self.running.is_empty() {
-            self.effects.report(self.conductor.status(), Some(result), now);
+        if !self.running.is_empty() {
+            return self.cancel_pending_inquiries();
+        }
+        // The cleanup gets a step of its own. If that fails too, each further attempt is a section closer to the end.
+        if matches!(body, MessageBody::Timer { .. }) {
+            self.advance_cleanup(now);
+        }
+        if self.conductor.is_cleanup_pending() {
+            self.effects.push(Effect::Timer(Timer::for_deadline(now)));
         } else {
-            self.cancel_pending_inquiries();
+            self.effects.report(self.conductor.status(), Some(result), now);
         }
     }
 

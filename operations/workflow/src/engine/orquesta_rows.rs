@@ -2,7 +2,7 @@
 //!
 //! | row | content |
 //! |---|---|
-//! | head | counters, status, last reported status, names of untrusted data |
+//! | head | counters, status, last reported status, names of untrusted data, deadline, progress of the cleanup |
 //! | tasks | instances by `seq` |
 //! | items | items of staged tasks, by the number of the staged entry |
 //! | cells `staged` | staged tasks without their items |
@@ -13,6 +13,7 @@
 use std::collections::BTreeMap;
 
 use expr::workflow::UntrustedData;
+use model::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use workflow_state::{Reader, Task, WorkflowChanges, WorkflowRow};
@@ -21,7 +22,7 @@ use super::message::NestedRerun;
 use super::storage::{Loader, WriteRows as _, check_readable, list_key, to_json};
 use super::{ActiveExecution, ORQUESTA, OrquestaInstance, Result, WorkflowInstance as _};
 use crate::orquesta::contexts::Contexts;
-use crate::orquesta::state::{ErrorEntry, Items, StagedTask, State, TaskState};
+use crate::orquesta::state::{Cleanup, ErrorEntry, Items, StagedTask, State, TaskState};
 use crate::orquesta::{Conductor, Document, Identity, Program, Status};
 
 const DEFINITION: &str = "definition";
@@ -41,6 +42,10 @@ struct HeadBody {
     untrusted: UntrustedData,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_pause_requested: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    deadline: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Cleanup::is_unused")]
+    cleanup: Cleanup,
 }
 
 /// Staged task with the number of its items instead of the items.
@@ -115,6 +120,8 @@ pub fn write(instance: &mut OrquestaInstance, rows: &mut WorkflowChanges) -> Res
         output: state.output.is_some(),
         below: instance.nested_reruns.clone(),
         untrusted: state.untrusted.clone(),
+        deadline: state.deadline,
+        cleanup: state.cleanup.clone(),
         is_pause_requested: instance.is_pause_requested,
     })
 }
@@ -136,6 +143,8 @@ pub async fn load(loader: &Loader<'_>, head: &WorkflowRow) -> Result<OrquestaIns
         output: if body.output { loader.document("output").await? } else { None },
         reruns: body.reruns,
         untrusted: body.untrusted,
+        deadline: body.deadline,
+        cleanup: body.cleanup,
     };
     let program = Program::from_document(&load_definition(loader).await?);
     let identity = Identity { id: head.id, created: head.created };

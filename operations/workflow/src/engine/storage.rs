@@ -34,6 +34,11 @@ pub fn is_order(launch: &OutboxEntry) -> bool {
     launch.kind == ORDER
 }
 
+/// Returns `true` if an outbox entry is a timer, which stays there until it is due.
+pub fn is_timer(launch: &OutboxEntry) -> bool {
+    launch.kind == TIMER
+}
+
 /// Serialises a part of a workflow's state. Fails for one that couldn't be read again.
 pub fn to_json(value: &impl Serialize) -> Result<String> {
     // JSON escapes NUL characters, which PostgreSQL can't store in texts.

@@ -1,6 +1,6 @@
 //! View of a workflow: its graph, and its task instances with their times.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::workflows::{
     WorkflowEdge, WorkflowEngine, WorkflowGraph, WorkflowJoin, WorkflowNode, WorkflowNodeKind, WorkflowStatus,
@@ -16,7 +16,7 @@ use super::storage::{Loader, WriteRows as _};
 use super::{CHAIN, MISTRAL, Result};
 use crate::chain::{self, Entry};
 use crate::mistral::{self, Call, Plan, Workbook};
-use crate::orquesta::{Definition, Graph, Join, Node};
+use crate::orquesta::{COMMANDS, CleanupSection, Definition, Graph, Join, Node, NodeId, Status};
 
 /// Returns the view of a workflow. Fails if the state is unavailable or can't be read.
 pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<WorkflowView> {
@@ -46,11 +46,34 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         created: head.created,
         updated: head.updated,
         finished: head.finished,
+        rerun_warning: graph.as_ref().and_then(|graph| rerun_warning(graph, &tasks)),
         graph,
         tasks,
         truncated,
         continued_by: None,
         as_of: None,
+    })
+}
+
+/// Names the tasks with which a cleanup or a failure branch has begun.
+fn rerun_warning(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Option<String> {
+    let has_failed = |task: &&WorkflowTask| matches!(task.status, WorkflowStatus::Execution(status) if Status::from(status).is_abended());
+    let failed: BTreeSet<u32> = tasks.iter().filter(has_failed).filter_map(|task| task.seq).collect();
+    let mut names = Vec::new();
+    for task in tasks {
+        let name = task.task.as_str();
+        let follows_failure = task.before.iter().flatten().flat_map(BTreeMap::values).any(|seq| failed.contains(seq));
+        let is_cleanup = graph.on_failure.contains(&task.task) || graph.finally.contains(&task.task);
+        if (follows_failure || is_cleanup) && !COMMANDS.contains(&name) && !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    (!names.is_empty()).then(|| {
+        format!(
+            "Cleanup or a failure branch has already run ({}). If it undid earlier work, a re-run from a task \
+             doesn't repeat that work: re-run the whole workflow instead.",
+            names.join(", ")
+        )
     })
 }
 
@@ -91,8 +114,11 @@ fn graph(definition: &Definition) -> WorkflowGraph {
             when: edge.when.as_deref().map(str::to_owned),
         })
     });
+    let names = |ids: &[NodeId]| ids.iter().map(|id| graph.get(*id).name.to_string()).collect();
     WorkflowGraph {
-        starts: graph.starts().iter().map(|start| graph.get(*start).name.to_string()).collect(),
+        starts: names(graph.starts()),
+        on_failure: names(graph.cleanup_starts(CleanupSection::OnFailure)),
+        finally: names(graph.cleanup_starts(CleanupSection::Finally)),
         nodes: graph.nodes().iter().map(|node| shown(node, definition)).collect(),
         edges: edges.collect(),
     }
@@ -183,7 +209,7 @@ fn mistral_graph(begin: &mistral::Begin) -> Option<WorkflowGraph> {
             nodes.push(WorkflowNode::new(command.to_owned(), WorkflowNodeKind::Command, None));
         }
     }
-    Some(WorkflowGraph { starts: plan.starts().cloned().collect(), nodes, edges })
+    Some(WorkflowGraph { starts: plan.starts().cloned().collect(), nodes, edges, ..WorkflowGraph::default() })
 }
 
 const fn shown_join(join: Join) -> WorkflowJoin {
@@ -205,7 +231,7 @@ fn chain_graph(definition: &chain::Definition) -> WorkflowGraph {
         })
     });
     let starts = definition.first().into_iter().map(str::to_owned).collect();
-    WorkflowGraph { starts, nodes: nodes.collect(), edges: edges.collect() }
+    WorkflowGraph { starts, nodes: nodes.collect(), edges: edges.collect(), ..WorkflowGraph::default() }
 }
 
 fn chain_task(loader: &Loader<'_>, entry: Entry) -> Result<WorkflowTask> {
@@ -218,7 +244,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::orquesta::Status;
 
     #[test]
     fn every_status_can_be_shown() {

@@ -376,7 +376,7 @@ impl WorkflowInstance for Instance {
             }
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
             MessageBody::Refused { reason, known } => self.take_refusal(source, reason, known, env),
-            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false }
+            MessageBody::Control { operation: ControlOperation::Pause, is_explicit: false, .. }
                 if self.status().is_held() => {}
             MessageBody::Control { operation, .. } => {
                 if operation != ControlOperation::Cancel && !self.is_finished() {

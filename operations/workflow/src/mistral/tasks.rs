@@ -109,6 +109,7 @@ impl Instance {
             pool: None,
             chain: None,
             again: None,
+            cleanup: None,
             mistral: Some(self.invocations[task.route as usize].workflow.as_str().into()),
         };
         self.running.insert(id, ActiveExecution { caller, ad_hoc, output, waits: None });

@@ -153,6 +153,13 @@ impl Contexts {
         self.link(Link::Join { base, more })
     }
 
+    /// Returns a list with the contexts of several lists, in the order in which they were published.
+    pub fn union(&mut self, lists: impl Iterator<Item = ListId>) -> ListId {
+        let mut contexts = self.occurrences(lists.map(Part::List).collect(), false);
+        contexts.sort_unstable();
+        contexts.into_iter().fold(0, |list, context| self.repeat(list, context))
+    }
+
     fn link(&mut self, link: Link) -> ListId {
         let id = number(self.links.len());
         self.links.push(link);
@@ -196,8 +203,8 @@ impl Contexts {
     /// Merges contexts as if with all repetitions, of which there can be very many: the first occurrences determine the
     /// order of keys, the last ones the values. Returns the number of bytes that were copied.
     fn merge_part(&self, merged: &mut Context, part: Part) -> usize {
-        let first = self.occurrences(part, false);
-        let mut last = self.occurrences(part, true);
+        let first = self.occurrences(vec![part], false);
+        let mut last = self.occurrences(vec![part], true);
         last.reverse();
         if first == last {
             last.clear();
@@ -205,11 +212,10 @@ impl Contexts {
         first.into_iter().chain(last).map(|index| merged.merge(&self.values[index as usize])).sum()
     }
 
-    /// Returns the contexts of a part in the order in which they occur first, looking from its beginning or its end.
-    fn occurrences(&self, part: Part, from_end: bool) -> Vec<u32> {
+    /// Returns the contexts of parts in the order in which they occur first, looking from the beginning or the end.
+    fn occurrences(&self, mut todo: Vec<Part>, from_end: bool) -> Vec<u32> {
         let mut found = Vec::new();
         let mut seen = HashSet::new();
-        let mut todo = vec![part];
         while let Some(part) = todo.pop() {
             // A repeated part contains nothing new.
             if !seen.insert(part) {

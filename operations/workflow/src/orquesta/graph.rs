@@ -9,7 +9,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 
 use super::machines::task::Command;
-use super::spec::{Definition, Join, Retry};
+use super::spec::{CleanupSection, Definition, Join, Retry};
 
 /// Index in [`Graph::nodes`].
 pub type NodeId = u32;
@@ -23,6 +23,7 @@ pub struct Graph {
     nodes: Vec<Node>,
     ids: HashMap<Arc<str>, NodeId>,
     starts: Vec<NodeId>,
+    cleanup_starts: BTreeMap<CleanupSection, Vec<NodeId>>,
 }
 
 /// Reachable task or engine command.
@@ -31,6 +32,8 @@ pub struct Node {
     pub name: Arc<str>,
     /// `None` for tasks.
     pub command: Option<Command>,
+    /// `None` for the main tasks, and for commands.
+    pub section: Option<CleanupSection>,
     pub barrier: Option<Join>,
     /// Set if several transitions lead to the task and it isn't a join. It runs once for each arrival, and outside of
     /// cycles each time in a new route.
@@ -66,10 +69,20 @@ impl Graph {
         let mut graph = Self::default();
         let starts = definition.tasks.keys().filter(|name| !references.contains_key(name.as_str()));
         let mut queue: Vec<NodeId> = Vec::new();
-        for name in starts {
+        for name in starts.filter(|name| !definition.cleanup.values().any(|listed| listed.contains(*name))) {
             let id = graph.node(name, definition, &references);
             graph.starts.push(id);
             queue.push(id);
+        }
+        for (section, names) in &definition.cleanup {
+            for name in names {
+                if definition.tasks.contains_key(name) && graph.node_of(name).is_none() {
+                    let id = graph.node(name, definition, &references);
+                    graph.nodes[id as usize].section = Some(*section);
+                    graph.cleanup_starts.entry(*section).or_default().push(id);
+                    queue.push(id);
+                }
+            }
         }
         let mut visited = 0;
         while visited < queue.len() {
@@ -77,6 +90,7 @@ impl Graph {
             visited += 1;
             for target in graph.connect(source, definition, &references) {
                 if graph.nodes[target as usize].command.is_none() {
+                    graph.nodes[target as usize].section = graph.get(source).section;
                     queue.push(target);
                 }
             }
@@ -97,9 +111,19 @@ impl Graph {
         &self.nodes
     }
 
-    /// Returns the tasks that no transition leads to, sorted by name.
+    /// Returns the main tasks that no transition leads to, sorted by name.
     pub fn starts(&self) -> &[NodeId] {
         &self.starts
+    }
+
+    /// Returns the tasks with which a section of the cleanup starts.
+    pub fn cleanup_starts(&self, section: CleanupSection) -> &[NodeId] {
+        self.cleanup_starts.get(&section).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the tasks with which the workflow or a section of its cleanup starts.
+    pub fn roots(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.starts.iter().chain(self.cleanup_starts.values().flatten()).copied()
     }
 
     /// Returns the number of sources that must have fired before a node runs.
@@ -147,6 +171,7 @@ impl Graph {
                 if target == "retry" && !definition.tasks.contains_key(target) {
                     self.nodes[source as usize].retry = Some(Retry {
                         when: Some(when.unwrap_or(WHEN_COMPLETED).to_owned()),
+                        until: task.retry.as_ref().and_then(|retry| retry.until.clone()),
                         count: RETRIES_BY_COMMAND.into(),
                         delay: None,
                     });

@@ -23,6 +23,8 @@ pub use contexts::{Contexts, Link, ListId};
 pub use graph::{Edge, Graph, Node, NodeId};
 pub use identity::Identity;
 pub use inspect::{FaultCause, InspectionFault, inspect};
-pub use spec::{Assignment, COMMANDS, Definition, Document, Join, LoadError, Retry, Task, Transition, WithItems};
+pub use spec::{
+    Assignment, COMMANDS, CleanupSection, Definition, Document, Join, LoadError, Retry, Task, Transition, WithItems,
+};
 pub use state::{ErrorEntry, Items, RetryState, StagedTask, State, TaskState, VERSION};
 pub use status::{Status, StatusCounts};

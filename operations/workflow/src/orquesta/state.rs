@@ -10,7 +10,7 @@ use model::resource::Object;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::orquesta::{Contexts, ListId, Status, StatusCounts};
+use crate::orquesta::{CleanupSection, Contexts, ListId, Status, StatusCounts};
 
 /// Version of the state's format. It must be incremented when older states can't be read any more.
 pub const VERSION: u32 = 1;
@@ -32,6 +32,50 @@ pub struct State {
     pub reruns: Vec<Vec<u32>>,
     #[serde(default, skip_serializing_if = "UntrustedData::is_empty")]
     pub untrusted: UntrustedData,
+    /// Deadline of the main tasks, or of the current section of the cleanup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deadline: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Cleanup::is_unused")]
+    pub cleanup: Cleanup,
+}
+
+impl State {
+    /// Returns the staged tasks of the current section. Those of earlier ones are only kept for a re-run.
+    pub fn current_staged(&self) -> impl Iterator<Item = (&u64, &StagedTask)> {
+        self.staged.range(self.cleanup.sections.last().map_or(0, |run| run.first_staged)..)
+    }
+}
+
+/// Progress of `on_failure` and `finally`. Until they are done, the workflow's status is that of the current section.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Cleanup {
+    /// The sections that have begun, in order.
+    pub sections: Vec<SectionRun>,
+    /// Set once the workflow's execution is being canceled.
+    pub is_canceled: bool,
+    /// Set by a forced cancellation.
+    pub is_skipped: bool,
+    /// Set if a section hasn't succeeded, once all are done.
+    pub has_failed: bool,
+    pub is_done: bool,
+}
+
+impl Cleanup {
+    pub fn is_unused(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SectionRun {
+    pub section: CleanupSection,
+    /// Status with which the main tasks, or the section before this one, have ended.
+    pub previous_status: Status,
+    /// `seq` of the section's first task instance.
+    pub first_task: u32,
+    /// Number of its first staged task.
+    pub first_staged: u64,
 }
 
 /// Task instance: one run of a task with its retries.
@@ -61,6 +105,14 @@ pub struct TaskState {
     pub started: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deadline: Option<Timestamp>,
+    /// Set once its deadline or the workflow's has passed. It starts nothing more, and fails when its executions have ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_timed_out: bool,
+    /// The staged task's [`item_values`](StagedTask::item_values), once the task has completed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item_values: Option<Arc<[Value]>>,
     /// Statuses of the items, once the task has completed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub items: Option<Vec<Status>>,
@@ -96,6 +148,12 @@ pub struct StagedTask {
     /// Set for a retry: its delay in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_delay: Option<i64>,
+    /// Number of items that may fail. Set for tasks with `batch` or `max_failures`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_failures: Option<usize>,
+    /// The list of items, for `outcome()`. Only workflows with a cleanup keep it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item_values: Option<Arc<[Value]>>,
     /// Not part of the serialised form: each item is stored alone.
     #[serde(skip)]
     pub items: Option<Items>,
@@ -193,6 +251,9 @@ pub struct ErrorEntry {
     pub result: Option<Arc<Value>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Value>,
+    /// Set for errors of the cleanup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<CleanupSection>,
 }
 
 impl ErrorEntry {

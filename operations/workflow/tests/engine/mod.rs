@@ -1,5 +1,7 @@
 //! Tests of the durable engine on SQLite: workflows complete even if calls fail and messages are repeated.
 
+mod batches;
+mod cleanup;
 mod control;
 mod failures;
 mod ids;
@@ -7,5 +9,7 @@ mod imported;
 mod memory;
 mod mistral;
 mod progress;
+mod run;
 mod statements;
+mod timeouts;
 mod world;

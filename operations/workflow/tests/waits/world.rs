@@ -184,7 +184,7 @@ impl World {
             ControlOperation::Resume => Status::Resuming,
             ControlOperation::Cancel => Status::Canceling,
         };
-        self.send(Id::of_content(b"request"), MessageBody::Control { operation, is_explicit: true });
+        self.send(Id::of_content(b"request"), MessageBody::Control { operation, is_explicit: true, is_forced: false });
     }
 
     /// Re-runs tasks, without the items that have succeeded in a task that hasn't.

@@ -1,6 +1,7 @@
-//! Nothing starts under a mute or a pause, or after a cancellation.
+//! Nothing starts under a mute or a pause, and only cleanup after a cancellation.
 
 use anyhow::Result;
+use model::Status;
 
 use super::require;
 use crate::world::{Work, World};
@@ -14,7 +15,14 @@ pub fn on_run(world: &World, work: &Work) -> Result<()> {
     if world.is_racing {
         return Ok(());
     }
+    let mut is_cleanup = false;
     for above in world.upwards(work) {
+        require!(!above.is_forced, "force-holds", "{work} ran after {above} was canceled by force");
+        let is_exempt = is_cleanup && above.status == Status::Canceling;
+        is_cleanup |= world.cleanup_of(above).is_some();
+        if is_exempt {
+            continue;
+        }
         require!(!above.is_paused, "pause-holds", "{work} ran while {above} was paused");
         require!(!above.is_canceled, "cancellation-holds", "{work} ran after {above} was canceled");
         let is_resolved = world.alert_of(above).is_some_and(|alert| alert.is_resolved);

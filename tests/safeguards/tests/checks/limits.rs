@@ -34,12 +34,20 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
         let count = active(&|other| other.parent == work.parent && other.task_name() == work.task_name());
         require!(count <= limit, "item-concurrency", "{work} is one of {count} items in progress");
     }
+    if let Some(size) = world.task_of(work).and_then(|task| task.batch) {
+        let batch = |item: &Work| Some(item.task()?.1? / size as u64);
+        let count = active(&|other| {
+            other.parent == work.parent && other.task_name() == work.task_name() && batch(other) != batch(work)
+        });
+        require!(count == 0, "one-batch", "{work} starts beside {count} items of another batch");
+    }
     for policy in world.scenario.policies.iter().filter(|policy| policy.action == work.action) {
         let holds = match policy.effect {
             Effect::DelayAbove(limit) | Effect::CancelAbove(limit) => {
                 active(&|other| other.action == work.action) <= limit
             }
             Effect::OnePerHost => active(&|other| other.action == work.action && other.host() == work.host()) <= 1,
+            Effect::DelayInMinute(_) | Effect::CancelInMinute(_) | Effect::NeedsApproval => continue,
             Effect::Retries(limit) => work.retry_count() <= limit,
         };
         require!(holds, "policy-limit", "{work} exceeds {:?}", policy.effect);

@@ -1,11 +1,14 @@
 //! The guarantees, and the moments at which each is checked.
 
 pub mod approvals;
+mod cleanup;
 mod completion;
 mod holds;
 mod limits;
 pub mod rights;
 mod secrets;
+mod start_policies;
+mod waits;
 
 use anyhow::Result;
 
@@ -44,11 +47,15 @@ pub fn on_response(user: User, path: &str, answer: &Answer) -> Result<()> {
 pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
     match change {
         Change::Requested => {
+            cleanup::on_request(world, work)?;
             holds::on_request(world, work)?;
+            start_policies::on_request(world, work)?;
             limits::on_request(world, work)
         }
         Change::Started => {
             rights::on_start(world, work)?;
+            waits::on_start(world, work)?;
+            start_policies::on_start(world, work)?;
             limits::on_start(world, work)
         }
         Change::Ran => {
@@ -56,7 +63,10 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
             approvals::on_run(world, work)?;
             holds::on_run(world, work)
         }
-        Change::Completed => completion::on_completion(world, work),
+        Change::Completed => {
+            cleanup::on_completion(world, work)?;
+            completion::on_completion(world, work)
+        }
     }
 }
 
@@ -70,5 +80,6 @@ pub fn after_step(sim: &mut Simulation) -> Result<()> {
 
 pub fn at_end(sim: &Simulation) -> Result<()> {
     completion::at_end(sim)?;
+    waits::at_end(&sim.world)?;
     secrets::at_end(sim)
 }

@@ -5,7 +5,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{DELAY_SECONDS, Deciders, Job, Language, TTL_SECONDS, Task, User, Workflow};
+use super::{Cleanup, DELAY_SECONDS, Deciders, Job, Language, SIGNAL_NAME, TTL_SECONDS, Task, User, Workflow};
 
 const INPUT: [&str; 4] = ["target", "host", "token", "nobody"];
 
@@ -27,7 +27,16 @@ pub fn definition(action: &str, workflow: &Workflow) -> String {
     let document = match workflow.language {
         Language::Orquesta => {
             let output = json!([{"note": "used <% ctx(token) %>"}]);
-            json!({"version": 1.0, "input": INPUT, "tasks": tasks(orquesta_task), "output": output})
+            let mut document = json!({"version": 1.0, "input": INPUT, "tasks": tasks(orquesta_task), "output": output});
+            for (section, key) in [(Cleanup::OnFailure, "on_failure"), (Cleanup::Finally, "finally")] {
+                if let Some((name, _)) = workflow.tasks.iter().find(|(_, task)| task.cleanup == Some(section)) {
+                    document[key] = json!([name]);
+                }
+            }
+            if let Some(timeout) = workflow.timeout {
+                document["timeout"] = json!(timeout);
+            }
+            document
         }
         Language::Mistral => json!({"version": "2.0", action: {"input": INPUT, "tasks": tasks(mistral_task)}}),
         Language::Chain => chain(action, workflow),
@@ -54,9 +63,19 @@ fn orquesta_task(workflow: &Workflow, name: &str, task: &Task, body: &mut Value)
     }
     if let Some(count) = task.items {
         body["with"]["items"] = json!(items(count));
+        if let Some(batch) = task.batch {
+            body["with"]["batch"] = json!(batch);
+            body["with"]["max_failures"] = json!(task.max_failures);
+        }
         if let Some(concurrency) = task.concurrency {
             body["with"]["concurrency"] = json!(concurrency);
         }
+    }
+    if let Some(timeout) = task.timeout {
+        body["timeout"] = json!(timeout);
+    }
+    if task.retried && task.polls {
+        body["retry"]["until"] = json!("<% false %>");
     }
     if task.delayed {
         body["delay"] = json!(DELAY_SECONDS);
@@ -97,12 +116,16 @@ fn input(action: &str, workflow: &Workflow, task: &str) -> Value {
         Language::Mistral => format!("<% $.{variable} %>"),
         Language::Chain => format!("{{{{ {variable} }}}}"),
     });
-    let note = format!("uses {token}");
+    // The errors quote results, which repeat the secret.
+    let outcome = if workflow.tasks[task].cleanup.is_some() { " after <% outcome() %>" } else { "" };
+    let note = format!("uses {token}{outcome}");
     match &workflow.tasks[task].does {
         Job::Work(behavior) | Job::Wipe(behavior) => {
             json!({"target": target, "host": host, "note": note, "behavior": behavior})
         }
         Job::Call(_) => json!({"target": target, "host": host, "token": token}),
+        Job::Sleep => json!({"duration": DELAY_SECONDS}),
+        Job::AwaitSignal => json!({"signal": SIGNAL_NAME, "timeout": TTL_SECONDS}),
         Job::Ask => {
             json!({"schema": {"type": "object", "properties": {"go": {"type": "boolean", "description": note}}}})
         }

@@ -26,6 +26,7 @@ const STEPS: &[([usize; 3], MakeStep)] = &[
     ([14, 2, 2], |d| d.control(Control::Pause)),
     ([10, 4, 3], |d| d.control(Control::Resume)),
     ([5, 3, 2], |d| d.control(Control::Cancel)),
+    ([2, 1, 1], |d| d.control(Control::ForceCancel)),
     ([3, 1, 1], |d| Step::Bulk {
         user: d.user(),
         change: d.one_of(&[BulkChange::Cancel, BulkChange::Pause, BulkChange::Resume, BulkChange::Rerun]),
@@ -34,11 +35,13 @@ const STEPS: &[([usize; 3], MakeStep)] = &[
     ([12, 16, 8], |d| Step::Decide { user: User::Approver, pick: d.pick(), reject: d.chance(40) }),
     ([16, 10, 20], |d| Step::Finish { pick: d.pick(), fail: d.chance(50) }),
     ([4, 6, 3], |_| Step::Drain),
+    ([8, 4, 4], |d| Step::Signal { user: d.user() }),
     ([4, 2, 24], |d| Step::Notify((0..=d.below(2)).map(|_| d.alert()).collect())),
     ([0, 0, 4], |d| Step::Mute { user: d.user(), host: d.maybe(50, Dice::host), seconds: d.one_of(&[6, 3_600]) }),
     ([0, 0, 6], |d| Step::Unmute { user: d.user() }),
     ([1, 2, 1], |d| Step::Save { user: d.user(), action: d.action() }),
     ([0, 3, 0], |_| Step::Redefine),
+    ([3, 2, 2], |d| Step::OverrideWindow { user: d.user(), pick: d.pick() }),
     ([1, 0, 0], |d| Step::Block { action: d.action() }),
     ([0, 0, 4], |d| d.one_of(&[Step::Configure, Step::RollBack])),
     ([8, 6, 8], |d| Step::Wait(d.one_of(&[1, 2, 2, 5, 5, 5, 5, 5, 12, 50]))),
@@ -57,10 +60,14 @@ pub fn generate(seed: u64) -> Scenario {
     let rule = dice.maybe(dice.by_theme([15, 15, 100]), Dice::rule);
     let retried = rule.as_ref().map_or_else(|| dice.action(), |rule| rule.action.clone());
     let retry = dice.maybe(dice.by_theme([15, 20, 60]), |_| Policy { action: retried, effect: Effect::Retries(2) });
-    let policies = retry.into_iter().chain(dice.limits()).collect();
+    let policies: Vec<Policy> = retry.into_iter().chain(dice.limits()).collect();
     let kinds: Vec<MakeStep> = STEPS.iter().flat_map(|(weights, make)| vec![*make; dice.by_theme(*weights)]).collect();
     let first = Step::Run { user: User::Operator, action: names[0].to_owned(), host: 0, way: Way::Api };
     let mut steps = Vec::from_iter((theme != Theme::Events).then_some(first));
+    if policies.iter().any(|policy| matches!(policy.effect, Effect::DelayInMinute(1) | Effect::CancelInMinute(1))) {
+        // The window closes while work is under way.
+        steps.insert(0, Step::Wait(57));
+    }
     for _ in 0..32 {
         let step = dice.one_of(&kinds)(&mut dice);
         // Only a completed workflow can be continued.
@@ -148,7 +155,33 @@ impl Dice {
             self.maybe(25, |d| d.one_of(&[Language::Mistral, Language::Mistral, Language::Chain])).unwrap_or_default();
         let names = &["a", "b", "c", "d"][..self.one_of(&[1, 2, 2, 2, 2, 3, 3, 3, 4])];
         let tasks = (0..names.len()).map(|at| (names[at].to_owned(), self.task(&names[..at], callees))).collect();
-        Workflow { language, tasks }
+        let mut workflow = Workflow { language, tasks, timeout: None };
+        if language == Language::Orquesta && self.chance(50) {
+            self.extend(&mut workflow, callees);
+        }
+        workflow
+    }
+
+    /// Adds timeouts, batches, polling and cleanup tasks.
+    fn extend(&mut self, workflow: &mut Workflow, callees: &[&str]) {
+        let timeout = |d: &mut Self| d.one_of(&[1, 3, 10]);
+        workflow.timeout = self.maybe(30, timeout);
+        for task in workflow.tasks.values_mut() {
+            task.timeout = self.maybe(20, timeout);
+            task.batch = task.items.and_then(|_| self.maybe(70, |d| d.one_of(&[1, 2])));
+            // An approval whose rejection is tolerated guards nothing.
+            task.max_failures = if matches!(task.does, Job::Approve(_)) { 0 } else { self.below(2) };
+            task.polls = self.chance(30);
+        }
+        for (name, section) in [("undo", Cleanup::OnFailure), ("last", Cleanup::Finally)] {
+            let task = self.maybe(70, |d| Task {
+                does: d.job(false, callees),
+                delayed: d.chance(20),
+                cleanup: Some(section),
+                ..Task::default()
+            });
+            workflow.tasks.extend(task.map(|task| (name.to_owned(), task)));
+        }
     }
 
     fn task(&mut self, earlier: &[&str], callees: &[&str]) -> Task {
@@ -165,6 +198,7 @@ impl Dice {
             concurrency: items.and_then(|items| self.maybe(75, |_| items - 1)),
             delayed: self.chance(self.by_theme([35, 8, 15])),
             retried: self.chance(15),
+            ..Task::default()
         }
     }
 
@@ -179,9 +213,10 @@ impl Dice {
             return Job::Approve(Approval { deciders, expires: self.chance(15) });
         }
         let behavior = self.one_of(&[Succeed, Succeed, Hold, Hold, Hold, Fail]);
-        match self.below(10) {
+        match self.below(12) {
             0 => Job::Ask,
             1 | 2 => Job::Wipe(behavior),
+            3 | 4 => self.one_of(&[Job::Sleep, Job::AwaitSignal, Job::AwaitSignal]),
             _ => Job::Work(behavior),
         }
     }
@@ -189,9 +224,11 @@ impl Dice {
     /// An action can have one policy of each type.
     fn limits(&mut self) -> Vec<Policy> {
         use Effect::*;
-        let effects = [self.one_of(&[DelayAbove(1), DelayAbove(1), DelayAbove(2), CancelAbove(2)]), OnePerHost];
-        let policy = |effect| {
-            self.maybe(30, |d| Policy { action: if d.chance(35) { WORK.to_owned() } else { d.action() }, effect })
+        let window = self.one_of(&[DelayInMinute(0), DelayInMinute(1), DelayInMinute(1), CancelInMinute(1)]);
+        let threshold = self.one_of(&[DelayAbove(1), DelayAbove(1), DelayAbove(2), CancelAbove(2)]);
+        let effects = [(30, threshold), (30, OnePerHost), (15, window), (15, NeedsApproval)];
+        let policy = |(percent, effect)| {
+            self.maybe(percent, |d| Policy { action: if d.chance(35) { WORK.to_owned() } else { d.action() }, effect })
         };
         effects.into_iter().filter_map(policy).collect()
     }

@@ -12,17 +12,25 @@ pub const WORK: &str = "ops.work";
 pub const WIPE: &str = "db.wipe";
 pub const APPROVE: &str = "core.approve";
 pub const ASK: &str = "core.ask";
+pub const WAIT: &str = "core.wait";
+pub const SIGNAL: &str = "core.signal";
+/// Name of the signal that all waits share.
+pub const SIGNAL_NAME: &str = "go";
+/// Route of the approvals that policies ask for.
+pub const POLICY_ROUTE: &str = "policy";
 pub const RULE: &str = "ops.alerts";
 
 /// Length of all delays and windows.
 pub const DELAY_SECONDS: u64 = 4;
-/// Time to live of an approval that expires.
+/// Time to live of an approval that expires, and of a wait for a signal.
 pub const TTL_SECONDS: u32 = 15;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Workflow {
     pub language: Language,
+    /// Orquesta only, in seconds.
+    pub timeout: Option<u64>,
     /// By name.
     pub tasks: BTreeMap<String, Task>,
 }
@@ -49,6 +57,21 @@ pub struct Task {
     pub concurrency: Option<usize>,
     pub delayed: bool,
     pub retried: bool,
+    /// This field and the following ones are only for Orquesta.
+    pub cleanup: Option<Cleanup>,
+    /// In seconds.
+    pub timeout: Option<u64>,
+    pub batch: Option<usize>,
+    pub max_failures: usize,
+    /// Its `retry` has an `until` that never holds.
+    pub polls: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cleanup {
+    OnFailure,
+    Finally,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -58,6 +81,8 @@ pub enum Job {
     Wipe(Behavior),
     Approve(Approval),
     Ask,
+    Sleep,
+    AwaitSignal,
     Call(String),
 }
 
@@ -109,6 +134,11 @@ pub enum Effect {
     CancelAbove(usize),
     OnePerHost,
     Retries(u64),
+    /// Its window is closed during this minute of the scenario, counted from 0.
+    DelayInMinute(u64),
+    CancelInMinute(u64),
+    /// The approver has to approve each execution.
+    NeedsApproval,
 }
 
 /// A rule for each alert in a webhook's notification, with the alert's host as its key.
@@ -152,6 +182,7 @@ impl Task {
             Job::Wipe(_) => WIPE,
             Job::Approve(_) => APPROVE,
             Job::Ask => ASK,
+            Job::Sleep | Job::AwaitSignal => WAIT,
             Job::Call(workflow) => workflow,
         }
     }

@@ -58,6 +58,15 @@ pub enum Step {
         pick: usize,
         fail: bool,
     },
+    /// Lets an execution start although its window is closed.
+    OverrideWindow {
+        user: User,
+        pick: usize,
+    },
+    /// Sends a signal, if the pack has a task that waits for one.
+    Signal {
+        user: User,
+    },
     /// Ends a stand-in action.
     Finish {
         pick: usize,
@@ -127,6 +136,7 @@ pub enum Control {
     Pause,
     Resume,
     Cancel,
+    ForceCancel,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -145,6 +155,7 @@ impl Step {
                 | Self::RerunTask { .. }
                 | Self::Control { .. }
                 | Self::Decide { .. }
+                | Self::Signal { .. }
                 | Self::Finish { .. }
                 | Self::Race { .. }
         )

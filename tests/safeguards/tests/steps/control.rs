@@ -19,7 +19,7 @@ pub fn one(sim: &mut Simulation, user: User, pick: usize, change: Control) -> Re
     let applies = |work: &Work| match change {
         Control::Pause => work.action_is_workflow && work.is_unfinished(),
         Control::Resume => matches!(work.status, Status::Paused | Status::Pausing),
-        Control::Cancel => work.is_unfinished(),
+        Control::Cancel | Control::ForceCancel => work.is_unfinished(),
     };
     let Some(index) = sim.world.pick(pick, applies).map(|work| work.index) else { return Ok(false) };
     request(sim, user, index, change)?;
@@ -33,6 +33,7 @@ pub fn request(sim: &mut Simulation, user: User, index: usize, change: Control) 
     let answer = match change {
         Control::Pause => sim.send(user, "PUT", &path, &json!({"status": Status::Pausing}))?,
         Control::Resume => sim.send(user, "PUT", &path, &json!({"status": Status::Resuming}))?,
+        Control::ForceCancel => sim.send(user, "PUT", &path, &json!({"status": Status::Canceled, "force": true}))?,
         Control::Cancel => sim.send(user, "DELETE", &path, &Value::Null)?,
     };
     let is_accepted = answered(&answer, is_permitted)?;
@@ -51,10 +52,22 @@ pub fn set_status(sim: &mut Simulation, user: User, pick: usize, fail: bool) -> 
     Ok(true)
 }
 
+pub fn override_window(sim: &mut Simulation, user: User, pick: usize) -> Result<bool> {
+    let applies = |work: &Work| work.status == Status::Delayed && sim.world.is_window_closed(work);
+    let Some((index, id)) = sim.world.pick(pick, applies).map(|work| (work.index, work.id)) else { return Ok(false) };
+    let answer = sim.send(user, "POST", &format!("/executions/{id}/override_window"), &json!({"reason": "outage"}))?;
+    sim.world.executions[index].overrides_window |= answered(&answer, user == User::Admin)?;
+    Ok(true)
+}
+
 fn note(world: &mut World, index: usize, change: Control) {
     let work = &world.executions[index];
     match change {
         Control::Cancel => world.executions[index].is_canceled = true,
+        Control::ForceCancel => {
+            world.executions[index].is_canceled = true;
+            world.executions[index].is_forced = true;
+        }
         Control::Pause => {
             world.executions[index].is_paused = true;
             world.executions[index].may_be_paused = true;

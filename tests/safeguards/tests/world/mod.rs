@@ -10,7 +10,7 @@ use std::iter::successors;
 use model::{Id, Timestamp};
 
 use crate::node::START;
-use crate::scenario::{Approval, Job, Scenario, Task, User};
+use crate::scenario::{Approval, Cleanup, Effect, Job, Scenario, Task, User};
 pub use record::Change;
 pub use work::Work;
 
@@ -115,6 +115,10 @@ impl<'a> World<'a> {
         self.scenario.workflows.get(&self.parent(work)?.action)?.tasks.get(work.task_name()?)
     }
 
+    pub fn cleanup_of(&self, work: &Work) -> Option<Cleanup> {
+        self.task_of(work)?.cleanup
+    }
+
     /// Returns what the pack says about the approval with this route.
     pub fn approval(&self, route: &str) -> Option<Approval> {
         let (workflow, task) = route.split_once('/')?;
@@ -136,6 +140,16 @@ impl<'a> World<'a> {
 
     pub fn alert_of(&self, work: &Work) -> Option<&FiringAlert> {
         self.alerts.iter().find(|alert| work.belongs_to_rule() && alert.target == work.target)
+    }
+
+    pub fn effects_on<'s>(&'s self, work: &'s Work) -> impl Iterator<Item = Effect> {
+        self.scenario.policies.iter().filter(|policy| policy.action == work.action).map(|policy| policy.effect)
+    }
+
+    pub fn is_window_closed(&self, work: &Work) -> bool {
+        let minute = self.now.saturating_duration_since(START).as_secs() / 60;
+        self.effects_on(work)
+            .any(|effect| [Effect::DelayInMinute(minute), Effect::CancelInMinute(minute)].contains(&effect))
     }
 
     pub fn is_muted(&self, host: &str) -> bool {

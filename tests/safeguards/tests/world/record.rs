@@ -62,8 +62,10 @@ impl World<'_> {
             times_run: 0,
             is_paused: false,
             is_canceled: false,
+            is_forced: false,
             may_be_paused: false,
             may_be_canceled: false,
+            overrides_window: false,
             is_unread: true,
         };
         work.target = work.parameter("target").to_owned();
@@ -87,11 +89,16 @@ impl World<'_> {
         let server = &work.context.server;
         let situations = [
             ("ran", true),
+            ("ran after a policy's approval", work.policy_approval.is_some() || root.policy_approval.is_some()),
+            ("ran after waiting for a window", work.window_wait.is_some() || root.window_wait.is_some()),
             ("ran after an approval", is_gated),
             ("ran in a re-run", root.continues().is_some()),
             ("ran with edited input", is_edited),
             ("ran with edited input after an approval", is_edited && is_gated),
             ("ran as an item", work.task().is_some_and(|(_, item)| item.is_some())),
+            ("ran as cleanup", self.cleanup_of(work).is_some()),
+            ("ran as cleanup after a cancellation", self.cleanup_of(work).is_some() && root.is_canceled),
+            ("ran in a batch", self.task_of(work).is_some_and(|task| task.batch.is_some())),
             ("ran nested", work.depth > 1),
             ("ran in Mistral", server.mistral.is_present()),
             ("ran in a chain", server.chain.is_present()),

@@ -6,7 +6,7 @@ use std::ops::Deref;
 use model::{Execution, Id, Status, Timestamp};
 use serde_json::Value;
 
-use crate::scenario::User;
+use crate::scenario::{POLICY_ROUTE, User};
 
 pub struct Work {
     /// As of its latest status.
@@ -30,10 +30,14 @@ pub struct Work {
     pub is_paused: bool,
     /// A user has canceled it.
     pub is_canceled: bool,
+    /// A user has forced its cancellation.
+    pub is_forced: bool,
     /// A user has asked to pause it at some time, with or without effect.
     pub may_be_paused: bool,
     /// A bulk cancellation has selected it.
     pub may_be_canceled: bool,
+    /// An administrator has exempted it, and its tasks, from windows.
+    pub overrides_window: bool,
     /// It has changed since users last read it.
     pub is_unread: bool,
 }
@@ -61,6 +65,10 @@ impl Work {
 
     pub fn is_unfinished(&self) -> bool {
         !self.status.is_completed()
+    }
+
+    pub fn is_policy_approval(&self) -> bool {
+        self.parameter("route") == POLICY_ROUTE
     }
 
     pub fn is_question(&self) -> bool {

@@ -21,6 +21,7 @@ pub(super) const TABLE: &[Entry] = &[
     ("function succeeded", |c| c.evaluator.scope.current_is(|status| status == "succeeded").map(YaqlValue::Bool)),
     ("function failed", |c| c.evaluator.scope.current_is(is_failure).map(YaqlValue::Bool)),
     ("function completed", |c| c.evaluator.scope.current_is(is_completed).map(YaqlValue::Bool)),
+    ("function outcome", |c| c.evaluator.copy(&c.evaluator.scope.answer(&Lookup::Outcome)?)),
     ("function task_status taskId:any? route:int?=null", task_status),
     // Earlier releases accepted Python's name of the parameter.
     ("function task_status task_id:any? route:int?=null", task_status),
@@ -40,6 +41,10 @@ pub(super) const TABLE: &[Entry] = &[
         };
         let default = c.take_given(2).map(|value| to_json(c, value)).transpose()?;
         c.evaluator.copy(&c.evaluator.scope.key(&key, decrypt, default)?)
+    }),
+    ("function callback_url name:string", |c| {
+        let lookup = Lookup::CallbackUrl(python_str::to_str(&c.take(0)));
+        c.evaluator.copy(&c.evaluator.scope.answer(&lookup)?)
     }),
     ("function json value:any?", |c| match c.take(0) {
         YaqlValue::Text(text) => parse_json(c, &text),

@@ -100,6 +100,8 @@ json_struct! {
         task_id: String = "task_id",
         task_route: u64 = "task_route",
         item_id: u64 = "item_id",
+        /// Orquesta: `on_failure` or `finally` for a cleanup task.
+        cleanup: String = "cleanup",
         /// Mistral: the name of the workflow that the execution runs, or else of the one that it belongs to.
         workflow_name: String = "workflow_name",
         /// Mistral: the workflow that the execution runs.
@@ -131,9 +133,19 @@ json_struct! {
 }
 
 json_struct! {
-    /// The effects of policies on earlier executions of a request.
+    /// The state of the policies that apply to an execution.
     pub struct PolicyStates {
         retry: Box<RetryState> = "retry",
+        window_override: Box<WindowOverride> = "window_override",
+        ..rest: OtherMembers,
+    }
+}
+
+json_struct! {
+    /// A user's decision to start an execution although its window may be closed.
+    pub struct WindowOverride {
+        user: String = "user",
+        reason: String = "reason",
         ..rest: OtherMembers,
     }
 }
@@ -193,6 +205,15 @@ impl ExecutionContext {
     /// Returns the user whose datastore keys templates read: `key_user`, else `api_user`, else `user`.
     pub fn datastore_user(&self) -> Option<&str> {
         [&self.server.key_user, &self.api_user, &self.user].into_iter().find_map(|user| user.as_deref())
+    }
+
+    pub fn window_override(&self) -> Option<&WindowOverride> {
+        self.server.policies.get()?.window_override.as_deref()
+    }
+
+    pub fn set_window_override(&mut self, decision: WindowOverride) {
+        let others = self.server.policies.as_deref().cloned().unwrap_or_default();
+        self.server.policies.set(PolicyStates { window_override: Field::new(decision), ..others });
     }
 
     /// Makes the execution a part of a trace.

@@ -9,7 +9,7 @@ use serde_json::Value;
 use workflow::orquesta::spec::{Misread, misread_pairs, split_pairs};
 use workflow::orquesta::{Assignment, COMMANDS, Definition, Document, Graph, LoadError, Task, inspect};
 
-use super::{Workflow, inquiries};
+use super::{Workflow, after_fail, inquiries, jinja_names, waits};
 use crate::file_schemas;
 use crate::lint::calls::Call;
 use crate::lint::code::{self, Notation};
@@ -59,6 +59,11 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
             findings.warning(Code::UnreachableTask, place.clone(), message);
         }
         check_task(&written["tasks"][name], task, &place, findings);
+        if graph.node_of(name).is_some_and(|id| graph.get(id).section.is_none()) {
+            code::each_template(&written["tasks"][name], &place, &mut |text: &str, place: &Place| {
+                check_outcome(text, place, findings)
+            });
+        }
         if let Some(action) = &task.action {
             let locals =
                 task.with.iter().map(|with| (code::ITEM.to_owned(), with.expression.as_str().into())).collect();
@@ -69,7 +74,9 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
         let mut visit = |text: &str, place: &Place| check_names(text, definition, place, findings);
         code::each_template(&written[section], &file.at(section), &mut visit);
     }
+    after_fail::check(definition, file, findings);
     inquiries::check(written, definition, file, findings);
+    waits::check(definition, file, findings);
     let pair = |assignment: &Assignment| (assignment.name.clone(), assignment.value.clone());
     let published = definition.tasks.values().flat_map(|task| &task.next).flat_map(|next| &next.publish);
     let assignments = definition.inputs.iter().chain(&definition.vars).chain(published).map(pair).collect();
@@ -93,6 +100,15 @@ fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findin
                 "The condition is text, so it is always true. Write all of it in one <% %> or {{ }}, on one line.";
             findings.warning(Code::ConstantCondition, place.at("when"), message);
         }
+    }
+}
+
+/// Reports `outcome()` in a text of a main task.
+fn check_outcome(text: &str, place: &Place, findings: &mut Findings) {
+    static CALL: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"[^.[:word:]]outcome\(\)"));
+    if code::tags(text).any(|tag| CALL.is_match(&code::without_strings(tag.as_str()))) {
+        let message = "outcome() has no value here. Name this task, or one that leads to it, in on_failure or finally.";
+        findings.error(Code::InvalidExpression, place.word("outcome"), message);
     }
 }
 
@@ -121,6 +137,7 @@ fn check_names(text: &str, definition: &Definition, place: &Place, findings: &mu
     static CALL: LazyLock<Regex> =
         LazyLock::new(|| code::pattern(r"([.|$]\s*|\b(?:is|is +not|filter) +)?([[:word:]]+)\("));
     static FUNCTIONS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| expr::workflow::function_names().collect());
+    jinja_names::check(text, "ctx()", place, findings);
     let may_define_functions = ["def(", "macro ", "set "].iter().any(|word| text.contains(word));
     for tag in code::tags(text).map(|tag| tag.as_str()).filter(|tag| !tag.contains('\n')) {
         for name in named_tasks(tag).filter(|name| !definition.tasks.contains_key(*name)) {

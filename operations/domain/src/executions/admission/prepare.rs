@@ -16,10 +16,11 @@ use super::live_parameters::live_parameters;
 use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
 use crate::cluster::pools;
 use crate::executions::authorship::author_of_action;
-use crate::executions::{approval, draft, secrets, set_error};
+use crate::executions::{approval, draft, secrets, set_error, waits};
 use crate::secrets::external_secrets::DeferredDefaults;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
+use crate::services::catalog::durations::convert_durations;
 use crate::{DomainError, Feature, Result, Services};
 
 pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) -> Result<AdmittedExecution> {
@@ -63,6 +64,12 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     if services.settings.evaluate_untrusted_text {
         request.untrusted = UntrustedText::default();
     }
+    if request.action == "core.http"
+        && request.parameters.get("body").is_some_and(|body| body.is_object() || body.is_array())
+    {
+        services.require(Feature::JSON_BODIES)?;
+    }
+    convert_durations(&mut request.parameters, &plan.action, &plan.runner);
     inquiry_settings::remove_empty_literals(&plan, &mut request);
     let uncast = inquiry_settings::uncast_parameter(&plan, &request.parameters);
     let pool_vars = if request.pool.is_template() { request.vars.clone() } else { Object::new() };
@@ -79,6 +86,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         Ok(parameters) => (parameters, None),
         Err(ParamError::Invalid(text)) => (std::mem::take(&mut request.parameters), Some(text)),
         Err(ParamError::Cast { parameter, text }) => {
+            let text = inquiry_settings::expected_form(&plan, &parameter).unwrap_or(text);
             return Err(DomainError::InvalidField { field: parameter, text: mask(text) });
         }
     };
@@ -91,10 +99,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
             check_parameters(&plan, &parameters, &parameters).map_err(|error| change_text(error, with_cause))?;
         }
     } else {
-        if !plan.action.enabled {
-            let text = format!("Unable to execute. Action \"{}\" is disabled.", request.action);
-            return Err(DomainError::Invalid(text));
-        }
+        check_enabled(&plan)?;
         match request.origin {
             Origin::Retry => {}
             Origin::Rerun { is_validated: false } => plan.check_durations(&parameters)?,
@@ -149,6 +154,13 @@ fn change_text(error: DomainError, change: impl FnOnce(String) -> String) -> Dom
         DomainError::InvalidField { field, text } => DomainError::InvalidField { field, text: change(text) },
         other => other,
     }
+}
+
+pub fn check_enabled(plan: &Plan) -> Result<()> {
+    if plan.action.enabled {
+        return Ok(());
+    }
+    Err(DomainError::Invalid(format!("Unable to execute. Action \"{}\" is disabled.", plan.action.reference)))
 }
 
 /// Checks the rendered parameters against the schemas, and that the given ones override nothing immutable.
@@ -218,9 +230,13 @@ fn build(
         permits: Vec::new(),
         waits_for: Vec::new(),
         secret_wait: None,
+        wait: None,
         task_input: request.task_input,
         continuation: request.continuation.filter(|_| plan.is_workflow() || plan.runner.name == approval::RUNNER),
         awaited_approvals: Vec::new(),
+        policy_approval: None,
+        window_wait: None,
+        cancel_mode: model::execution::CancelMode::default(),
         workflow_revisions: model::WorkflowRevisions::default(),
         external: None,
         released_at: None,
@@ -237,11 +253,12 @@ fn build(
         // The transition from requested to failed is always allowed.
         let _ = execution.transition_to(Status::Failed, now);
     }
+    waits::admit(services, plan, &mut execution)?;
     let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
     secrets::protect(services, &mut execution, schemas, &request.secrets)?;
     secrets::add_placeholders(services, &mut execution, &request.placeholders)?;
     let mut snapshots = vec![action_snapshot, plan.runner_snapshot.clone()];
     snapshots.extend(request.snapshots);
     let failure = failure.map(|text| Masker::new(&request.secrets).mask_text(&text));
-    Ok(AdmittedExecution { execution, snapshots, failure, approvals: Vec::new() })
+    Ok(AdmittedExecution { execution, snapshots, failure, warning: request.warning, approvals: Vec::new() })
 }

@@ -12,8 +12,7 @@ use serde_json::Value;
 use super::super::machines::{task, workflow};
 use super::index::{self, Delta, Index};
 use crate::orquesta::{
-    Assignment, Context, Contexts, Definition, Document, ErrorEntry, Graph, Identity, Items, StagedTask, State, Status,
-    VERSION,
+    Assignment, Context, Contexts, Definition, Document, ErrorEntry, Graph, Identity, Items, State, Status, VERSION,
 };
 
 /// Definition and graph of a workflow, which don't change while it runs.
@@ -69,20 +68,19 @@ impl Conductor {
         let untrusted = UntrustedData { variables: untrusted, ..UntrustedData::default() };
         let state = State { version: VERSION, untrusted, ..State::default() };
         let mut conductor = Self { index: Index::default(), program, identity, state };
-        match conductor.initial_context(parent, inputs, env) {
-            Ok(initial) => {
-                conductor.state.contexts = Contexts::new(initial);
-                conductor.state.routes.push(Vec::new());
-                for start in conductor.program.clone().graph.starts() {
-                    conductor.stage((*start, 0), 0, BTreeMap::new(), true);
-                }
+        let (initial, failures) = conductor.initial_context(parent, inputs, env);
+        if failures.is_empty() || conductor.is_cleanup_pending() {
+            conductor.state.contexts = Contexts::new(initial);
+            conductor.state.routes.push(Vec::new());
+        }
+        if failures.is_empty() {
+            for start in conductor.program.clone().graph.starts() {
+                conductor.stage((*start, 0), 0, BTreeMap::new(), true);
             }
-            Err(failures) => {
-                for failure in failures {
-                    conductor.log(ErrorEntry::new(failure.to_string()));
-                }
-                conductor.state.status = Status::Failed;
-            }
+        }
+        for failure in failures {
+            conductor.log(ErrorEntry::new(failure.to_string()));
+            conductor.state.status = Status::Failed;
         }
         conductor
     }
@@ -119,13 +117,14 @@ impl Conductor {
         self.state.status
     }
 
-    /// Returns `true` if `input` and `vars` could be evaluated. Otherwise no task runs and no output can be rendered.
+    /// Returns `true` if `input` and `vars` could be evaluated, or if a cleanup runs with a part of them. Otherwise no task
+    /// runs and no output can be rendered.
     pub const fn has_begun(&self) -> bool {
         !self.state.routes.is_empty()
     }
 
-    /// Returns the initial context, or all errors of its evaluation.
-    fn initial_context(&mut self, parent: Object, given: &Object, env: Env<'_>) -> Result<Context, Vec<EvalError>> {
+    /// Returns the initial context, and all errors of its evaluation.
+    fn initial_context(&mut self, parent: Object, given: &Object, env: Env<'_>) -> (Context, Vec<EvalError>) {
         let mut context = Context::from(parent);
         let mut failures = Vec::new();
         let program = self.program.clone();
@@ -145,7 +144,7 @@ impl Conductor {
                 Err(failure) => failures.push(failure),
             }
         }
-        if failures.is_empty() { Ok(context) } else { Err(failures) }
+        (context, failures)
     }
 
     /// Returns the new value of a variable, and records if it is untrusted.
@@ -181,7 +180,7 @@ impl Conductor {
     }
 
     pub(super) fn has_ready(&self) -> bool {
-        self.state.staged.values().any(StagedTask::is_schedulable)
+        self.state.current_staged().any(|(_, staged)| staged.is_schedulable())
     }
 
     /// Returns `true` if no task is active, ready, paused or pending.
@@ -202,6 +201,7 @@ impl Conductor {
 
     /// Adds an entry to the error log, unless the log contains an equal one.
     pub(super) fn log(&mut self, entry: ErrorEntry) {
+        let entry = ErrorEntry { cleanup: self.section(), ..entry };
         if self.index.logged.insert(entry.fingerprint()) || !self.state.errors.contains(&entry) {
             self.state.errors.push(entry);
         }

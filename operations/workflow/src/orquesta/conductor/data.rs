@@ -9,6 +9,8 @@ use model::resource::Object;
 use serde_json::{Value, json};
 
 use super::base::{ConductError, Conductor, Env, Result};
+use super::outcome::Outcome;
+use crate::orquesta::spec::quantities::Expected;
 use crate::orquesta::{Context, ErrorEntry, Status, TaskState};
 
 /// Changes data before expressions can read them.
@@ -32,6 +34,14 @@ impl Conductor {
             before.map(|(_, seq)| seq)
         })?;
         Some((found, self.state.tasks.get(found as usize)?))
+    }
+
+    /// Like [`Self::find_task`], for expressions. The cleanup follows all routes, and doesn't see its earlier runs.
+    fn visible_task(&self, task: &str, route: u32) -> Option<(u32, &TaskState)> {
+        if self.section_of(task) >= self.section() {
+            return self.find_task(task, route);
+        }
+        (0..).zip(&self.state.tasks).filter(|(_, found)| *found.id == *task && !found.is_superseded).last()
     }
 
     /// Returns the value of `task().result`. For a with-items task it includes the status of each item.
@@ -77,6 +87,10 @@ impl Conductor {
             return;
         }
         let Ok(mut ctx) = self.terminal_context() else { return };
+        if self.has_cleanup() || self.state.status == Status::Timeout {
+            let published = self.published_variables();
+            ctx = Context::clone(&self.state.contexts.merged(published));
+        }
         let mut output = Context::default();
         for entry in &program.definition.output {
             match evaluate_traced(&entry.value, &self.scope(&ctx, None, env)) {
@@ -123,6 +137,9 @@ impl Conductor {
         let current =
             instance.map(|instance| CurrentTask { id: &instance.id, route: instance.route, result: result.as_ref() });
         let mut masked = self.clone();
+        // This leaves `outcome()` without a value: its items and errors may derive from secrets.
+        masked.state.cleanup.sections.clear();
+        masked.state.status = Status::Unset;
         for task in &mut masked.state.tasks {
             task.result = task.result.take().map(|result| Arc::new(mask(Value::clone(&result))));
         }
@@ -133,16 +150,24 @@ impl Conductor {
 
 impl Tasks for Conductor {
     fn untrusted(&self) -> Option<&UntrustedData> {
-        Some(&self.state.untrusted).filter(|untrusted| !untrusted.is_empty())
+        Some(&self.state.untrusted).filter(|untrusted| !untrusted.is_empty() || self.has_cleanup())
+    }
+
+    fn has_cleanup(&self) -> bool {
+        !self.program.definition.cleanup.is_empty()
+    }
+
+    fn outcome(&self) -> Option<Value> {
+        Outcome::new(self).filter(|_| self.has_cleanup()).map(|outcome| json!(outcome))
     }
 
     fn status(&self, task: &str, route: u32) -> Option<String> {
-        let (_, task) = self.find_task(task, route)?;
+        let (_, task) = self.visible_task(task, route)?;
         (task.status != Status::Unset).then(|| task.status.to_string())
     }
 
     fn record(&self, task: &str, route: u32) -> Option<Value> {
-        let (seq, task) = self.find_task(task, route)?;
+        let (seq, task) = self.visible_task(task, route)?;
         Some(json!({
             "task_execution_id": self.identity.task_execution(seq),
             "workflow_execution_id": self.identity.id,
@@ -174,6 +199,18 @@ impl KeySource for PastKeys {
 /// Evaluates a condition. Its value counts as true or false as in Python.
 pub(super) fn is_true(condition: &str, scope: &Scope<'_>) -> Result<bool, EvalError> {
     Ok(pycompat::is_truthy(&evaluate(&Value::String(condition.to_owned()), scope)?))
+}
+
+/// Evaluates an optional field, and reads its value. Null counts as absent.
+pub(super) fn quantity<T>(
+    field: &str,
+    written: Option<&Value>,
+    scope: &Scope<'_>,
+    read: fn(&Value) -> Result<T, Expected>,
+) -> Result<Option<T>, EvalError> {
+    let value = written.map(|written| evaluate(written, scope)).transpose()?.filter(|value| !value.is_null());
+    let invalid = |expected| EvalError { class: "ValueError", message: format!("{field} must be {expected}.") };
+    value.as_ref().map(read).transpose().map_err(invalid)
 }
 
 #[cfg(test)]

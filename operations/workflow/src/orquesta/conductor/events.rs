@@ -11,6 +11,7 @@ use super::super::machines::workflow::{self, TasksSummary};
 use super::base::{ConductError, Conductor, Env, Result};
 use super::data;
 use super::index::{self, TaskRoute};
+use crate::orquesta::spec::quantities;
 use crate::orquesta::{ErrorEntry, NodeId, RetryState, Status, TaskState};
 
 /// `seq` of the instance that an event was about, and the engine commands that follow from it.
@@ -92,11 +93,20 @@ impl Conductor {
     }
 
     /// Processes one event. Returns the engine commands that follow from it, in order.
-    fn one_event(&mut self, place: TaskRoute, event: TaskEvent, env: Env<'_>) -> Result<Outcome> {
+    fn one_event(&mut self, place: TaskRoute, mut event: TaskEvent, env: Env<'_>) -> Result<Outcome> {
         let seq = match self.instance_for(place, &event, env)? {
             Some(seq) => seq,
             None => return Ok((self.index.latest(place).unwrap_or_default(), Vec::new())),
         };
+        self.set_task_deadline(place, seq);
+        let has_timed_out = self.state.tasks[seq as usize].has_timed_out;
+        if let TaskEvent::Action { status, .. } | TaskEvent::Item { status, .. } = &mut event
+            && has_timed_out
+            && *status == Status::Canceled
+        {
+            // The timeout has canceled the execution, and must not cancel the workflow with it.
+            *status = Status::Timeout;
+        }
         let others = self.note_staged(place, &event);
         let failure = match &event {
             TaskEvent::Action { status, result } | TaskEvent::Item { status, result, .. } => match status {
@@ -116,7 +126,7 @@ impl Conductor {
             seq,
             match event {
                 TaskEvent::Action { status, .. } => task::Event::Action(status, None),
-                TaskEvent::Item { status, .. } => task::Event::Action(status, others),
+                TaskEvent::Item { status, .. } => self.item_event(place, status, others),
                 TaskEvent::Command(command) => task::Event::Command(command),
             },
         );
@@ -125,12 +135,19 @@ impl Conductor {
         }
         if to.is_completed() {
             self.complete(place, seq, event, env.now);
-            if self.state.status.is_active() && self.wants_retry(seq, env)? {
+            let is_met =
+                self.meets_until(place, seq, env).inspect_err(|_| self.set_task_status(seq, Status::Failed))?;
+            if self.state.status.is_active() && !has_timed_out && self.wants_retry(seq, is_met, env)? {
                 return self.one_event(place, TaskEvent::Command(Command::Retry), env);
+            }
+            if is_met == Some(false) {
+                self.fail_polling(seq);
             }
         }
         let mut commands = Vec::new();
-        if to.is_completed() && from != to {
+        // A re-run repeats what the workflow's timeout has stopped, so no failure branch may be staged for it.
+        let is_stopped = self.state.status == Status::Timeout && self.state.tasks[seq as usize].status.is_abended();
+        if to.is_completed() && from != to && !is_stopped {
             commands = self.follow_transitions(place, seq, env);
         }
         self.tell_workflow(place, seq);
@@ -221,8 +238,10 @@ impl Conductor {
             TaskEvent::Command(_) => None,
         };
         let statuses = items.map(|items| items.statuses().to_vec());
+        let item_values = staged.and_then(|staged| staged.item_values.clone());
         let instance = &mut self.state.tasks[seq as usize];
         instance.result = result;
+        instance.item_values = item_values;
         instance.items = statuses;
         instance.ended = Some(now);
         self.index.unstored.tasks.insert(seq);
@@ -238,18 +257,41 @@ impl Conductor {
         }
     }
 
+    /// Evaluates `retry.until` after an attempt that has succeeded.
+    fn meets_until(&self, place: TaskRoute, seq: u32, env: Env<'_>) -> Result<Option<bool>> {
+        let instance = &self.state.tasks[seq as usize];
+        let until = self.program.graph.get(place.0).retry.as_ref().and_then(|retry| retry.until.as_deref());
+        until.filter(|_| instance.status == Status::Succeeded).map(|until| self.holds(until, instance, env)).transpose()
+    }
+
+    fn fail_polling(&mut self, seq: u32) {
+        self.set_task_status(seq, Status::Failed);
+        let instance = &self.state.tasks[seq as usize];
+        let attempt = instance.retry.as_ref().map_or(0, |retry| retry.tally) + 1;
+        let entry = ErrorEntry::new(format!("retry.until was still false after attempt {attempt}."));
+        self.log(ErrorEntry { result: instance.result.clone(), ..entry.of_task(&instance.id, Some(instance.route)) });
+    }
+
     /// Returns `true` if the instance must be retried. Without `when`, only failures are retried.
-    fn wants_retry(&self, seq: u32, env: Env<'_>) -> Result<bool> {
+    fn wants_retry(&self, seq: u32, meets_until: Option<bool>, env: Env<'_>) -> Result<bool> {
         let instance = &self.state.tasks[seq as usize];
         if !matches!(instance.status, Status::Succeeded | Status::Failed) {
             return Ok(false);
         }
         let Some(retry) = instance.retry.as_ref().filter(|retry| retry.tally < retry.count) else { return Ok(false) };
-        let Some(when) = &retry.when else { return Ok(instance.status.is_abended()) };
+        match (meets_until, &retry.when) {
+            (Some(is_met), _) => Ok(!is_met),
+            (None, Some(when)) => self.holds(when, instance, env),
+            (None, None) => Ok(instance.status.is_abended()),
+        }
+    }
+
+    /// Evaluates a condition with the result of an instance.
+    fn holds(&self, condition: &str, instance: &TaskState, env: Env<'_>) -> Result<bool> {
         let ctx = self.state.contexts.merged(instance.ctx_in);
         let result = instance.result.as_deref();
         let task = CurrentTask { id: &instance.id, route: instance.route, result };
-        Ok(data::is_true(when, &self.scope(&ctx, Some(task), env))?)
+        Ok(data::is_true(condition, &self.scope(&ctx, Some(task), env))?)
     }
 
     /// Stages an instance again, with the same contexts.
@@ -262,6 +304,7 @@ impl Conductor {
             delay = retry.delay.unwrap_or_default();
         }
         instance.ended = None;
+        instance.item_values = None;
         let (ctx_in, prev) = (instance.ctx_in, instance.prev.clone());
         let number = self.stage(place, ctx_in, prev, true);
         if let Some(staged) = self.state.staged.get_mut(&number) {
@@ -275,14 +318,14 @@ impl Conductor {
         let Some(retry) = &node.retry else { return Ok(None) };
         let ctx = self.state.contexts.merged(ctx_in);
         let scope = self.scope(&ctx, Some(CurrentTask { id: &node.name, route: place.1, result: None }), env);
-        let whole = |what: &'static str, value: &Value| -> Result<i64> {
+        let whole = |what: &'static str, value: &Value, read: fn(&Value) -> Option<i64>| -> Result<i64> {
             let value = evaluate(value, &scope)?;
-            value.as_i64().ok_or_else(|| ConductError::RetryNotAnInteger { what, task: node.name.to_string() })
+            read(&value).ok_or_else(|| ConductError::RetryNotAnInteger { what, task: node.name.to_string() })
         };
         Ok(Some(RetryState {
             when: retry.when.clone(),
-            count: whole("count", &retry.count)?,
-            delay: retry.delay.as_ref().map(|delay| whole("delay", delay)).transpose()?,
+            count: whole("count", &retry.count, Value::as_i64)?,
+            delay: retry.delay.as_ref().map(|delay| whole("delay", delay, quantities::delay)).transpose()?,
             tally: 0,
         }))
     }
@@ -331,7 +374,7 @@ impl Conductor {
 
     /// Fails the workflow if joins are still waiting when it completes, because they can't be reached any more.
     pub(super) fn find_unreachable_joins(&mut self) {
-        let waiting = self.state.staged.values().filter(|staged| !staged.ready);
+        let waiting = self.state.current_staged().map(|(_, staged)| staged).filter(|staged| !staged.ready);
         for (id, route) in waiting.map(|staged| (staged.id.clone(), staged.route)).collect::<Vec<_>>() {
             let message = format!(
                 "UnreachableJoinError: The join task|route \"{id}|{route}\" is partially satisfied but unreachable."

@@ -4,9 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use model::Timestamp;
+
 use super::super::machines::task::OtherItems;
 use super::base::{ConductError, Result};
 use super::schedule::ActionRequest;
+use crate::orquesta::spec::quantities::Batches;
 use crate::orquesta::{Context, ErrorEntry, Graph, Items, NodeId, State, Status, StatusCounts, TaskState};
 
 pub(super) type TaskRoute = (NodeId, u32);
@@ -18,12 +21,16 @@ pub(super) struct RenderedItems {
     pub delay: Option<i64>,
     pub actions: Vec<ActionRequest>,
     pub concurrency: Option<i64>,
+    pub batches: Option<Batches>,
+    pub max_failures: Option<usize>,
 }
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Index {
     /// Latest instance of each task in each route.
     latest: BTreeMap<TaskRoute, u32>,
+    /// `seq` of the first instance of the current section. Earlier ones don't count for the workflow's status.
+    first_task: u32,
     /// Statuses of the latest instances.
     tally: StatusCounts,
     /// Latest instances that are active.
@@ -35,6 +42,10 @@ pub(super) struct Index {
     pub logged: HashSet<u64>,
     /// Rendered with-items tasks, by number of the staged task.
     pub rendered: HashMap<u64, Arc<RenderedItems>>,
+    /// Deadlines that requested tasks get when they start.
+    pub task_deadlines: HashMap<TaskRoute, Timestamp>,
+    /// Deadlines for which the caller has no timer yet.
+    pub new_deadlines: BTreeSet<Timestamp>,
     /// Parts of the state that aren't stored yet.
     pub unstored: Delta,
 }
@@ -61,21 +72,35 @@ impl Index {
             index.unstored.items.extend((0..).zip(items).map(|(item, _)| (*number, item)));
         }
         index.logged = state.errors.iter().map(ErrorEntry::fingerprint).collect();
+        index.enter_section(state);
         Ok(index)
+    }
+
+    /// Counts the statuses of the current section's instances, and no others.
+    pub fn enter_section(&mut self, state: &State) {
+        self.first_task = state.cleanup.sections.last().map_or(0, |run| run.first_task);
+        self.tally = StatusCounts::default();
+        self.active.clear();
+        for seq in self.instances().collect::<Vec<_>>() {
+            self.count(seq, &state.tasks[seq as usize]);
+        }
+    }
+
+    fn count(&mut self, seq: u32, task: &TaskState) {
+        if !task.is_superseded {
+            self.tally.add(task.status);
+        }
+        if task.status.is_active() {
+            self.active.insert(seq);
+        }
     }
 
     /// Makes a new instance the latest one of its task and route.
     pub fn begin(&mut self, graph: &Graph, place: TaskRoute, seq: u32, tasks: &[TaskState]) {
-        let status = tasks[seq as usize].status;
         if let Some(before) = self.latest.insert(place, seq) {
             self.discount(graph, place, before, &tasks[before as usize]);
         }
-        if !tasks[seq as usize].is_superseded {
-            self.tally.add(status);
-        }
-        if status.is_active() {
-            self.active.insert(seq);
-        }
+        self.count(seq, &tasks[seq as usize]);
         self.unstored.tasks.insert(seq);
     }
 
@@ -84,7 +109,9 @@ impl Index {
         if task.is_superseded {
             return;
         }
-        self.tally.remove(task.status);
+        if seq >= self.first_task {
+            self.tally.remove(task.status);
+        }
         self.active.remove(&seq);
         for (join, edges) in &graph.get(place.0).joins {
             if fires(graph, task, place.0, edges)
@@ -114,9 +141,9 @@ impl Index {
         self.latest.range((node, 0)..(node, route)).rev().map(|((_, route), seq)| (*route, *seq))
     }
 
-    /// Returns the latest instances of all tasks and routes.
+    /// Returns the latest instances of the current section's tasks, in all routes.
     pub fn instances(&self) -> impl Iterator<Item = u32> + '_ {
-        self.latest.values().copied()
+        self.latest.values().copied().filter(|seq| *seq >= self.first_task)
     }
 
     /// Returns the latest instances that are active.

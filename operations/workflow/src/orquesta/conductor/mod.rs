@@ -5,9 +5,13 @@
 //! conductor, fetch the key, load the last stored state and repeat the call.
 
 mod base;
+mod batches;
+mod cleanup;
 mod data;
+mod deadlines;
 mod events;
 mod index;
+mod outcome;
 mod rerun;
 mod schedule;
 #[cfg(test)]
@@ -16,6 +20,7 @@ mod transitions;
 mod waits;
 
 pub use base::{ConductError, Conductor, Env, Program};
+pub use deadlines::Expired;
 pub use events::TaskEvent;
 pub use index::Delta;
 pub use rerun::TaskRerun;

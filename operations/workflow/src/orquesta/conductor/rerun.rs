@@ -21,17 +21,23 @@ impl Conductor {
     /// Re-runs the given tasks, or by default all failed tasks that ended the workflow. Canceled tasks run again
     /// too. A task that follows another of these runs only if that leads to it again. The workflow's status becomes
     /// `resuming`. Fails if the workflow hasn't completed, or if a task has no instance.
+    ///
+    /// Of tasks in several sections, only those of the first count, because later sections of the cleanup run anew.
     pub fn rerun(&mut self, requests: Option<&[TaskRerun]>) -> Result<()> {
         if !self.state.status.is_completed() {
             return Err(ConductError::NotRerunnable);
         }
-        let mut chosen = match requests.filter(|requests| !requests.is_empty()) {
-            Some(requests) => self.requested(requests)?,
-            None => self.abended(),
-        };
+        let requests = requests.filter(|requests| !requests.is_empty());
+        let requested = requests.map(|requests| self.requested(requests)).transpose()?;
+        let section = requests.into_iter().flatten().map(|request| self.section_of(&request.task)).min().flatten();
+        self.reopen(section);
+        self.reset_deadlines();
+        let mut chosen = requested.unwrap_or_else(|| self.abended());
+        chosen.retain(|seq, _| self.section_of(&self.state.tasks[*seq as usize].id) == section);
         for seq in self.index.instances() {
             let task = &self.state.tasks[seq as usize];
-            if task.status == Status::Canceled && !task.is_superseded {
+            let has_timed_out = task.has_timed_out && task.status.is_abended() && task.next.is_empty();
+            if (task.status == Status::Canceled || has_timed_out) && !task.is_superseded {
                 chosen.entry(seq).or_insert(false);
             }
         }
@@ -89,7 +95,9 @@ impl Conductor {
         let mut chosen = BTreeMap::new();
         let mut unknown = Vec::new();
         for request in requests {
-            let node = self.program.graph.node_of(&request.task);
+            let has_begun = |section| self.state.cleanup.sections.iter().any(|run| run.section == section);
+            let is_reopenable = self.section_of(&request.task).is_none_or(has_begun);
+            let node = self.program.graph.node_of(&request.task).filter(|_| is_reopenable);
             match node.and_then(|node| self.index.latest((node, request.route))) {
                 Some(seq) => {
                     chosen.insert(seq, request.reset_items);
@@ -138,7 +146,7 @@ impl Conductor {
     }
 
     /// Withdraws what instances have led to: tasks that are staged, and their share in joins.
-    fn supersede(&mut self, seqs: &BTreeSet<u32>) {
+    pub(super) fn supersede(&mut self, seqs: &BTreeSet<u32>) {
         let program = self.program.clone();
         for &seq in seqs {
             let task = &mut self.state.tasks[seq as usize];
@@ -177,7 +185,7 @@ impl Conductor {
         sources
     }
 
-    /// Stages a canceled with-items task with the items as they ended.
+    /// Stages a with-items task that was canceled, or has tolerated failures, with the items as they ended.
     fn restore_items(&mut self, place: TaskRoute, task: &TaskState, statuses: &[Status]) {
         let number = self.stage(place, task.ctx_in, task.prev.clone(), true);
         let mut items = Items::new(statuses.len());
@@ -190,6 +198,7 @@ impl Conductor {
         }
         if let Some(staged) = self.state.staged.get_mut(&number) {
             staged.items = Some(items);
+            staged.item_values.clone_from(&task.item_values);
         }
     }
 
@@ -200,7 +209,8 @@ impl Conductor {
         let task = self.state.tasks[seq as usize].clone();
         let Some(node) = self.program.graph.node_of(&task.id) else { return };
         let place = (node, task.route);
-        if task.status == Status::Canceled
+        let has_failed_items = task.items.iter().flatten().any(|status| status.is_abended());
+        if (task.status == Status::Canceled || (task.status == Status::Succeeded && has_failed_items))
             && !reset_items
             && self.index.staged(place).is_none()
             && let Some(statuses) = &task.items
@@ -240,8 +250,13 @@ impl Conductor {
     }
 
     fn forget_errors(&mut self, task: &Arc<str>) {
+        let section = self.section();
+        self.retain_errors(|error| error.task_id.as_ref() != Some(task) || error.cleanup != section);
+    }
+
+    pub(super) fn retain_errors(&mut self, keep: impl FnMut(&ErrorEntry) -> bool) {
         let before = self.state.errors.len();
-        self.state.errors.retain(|error| error.task_id.as_ref() != Some(task));
+        self.state.errors.retain(keep);
         if self.state.errors.len() != before {
             self.index.unstored.errors = 0;
             self.index.logged = self.state.errors.iter().map(ErrorEntry::fingerprint).collect();

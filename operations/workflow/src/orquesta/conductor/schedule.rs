@@ -11,7 +11,10 @@ use pycompat::type_name;
 use serde_json::Value;
 
 use super::base::{Conductor, Env};
+use super::batches;
+use super::data::quantity;
 use super::index::RenderedItems;
+use crate::orquesta::spec::quantities::{self, Batches, ItemCount};
 use crate::orquesta::{Context, ErrorEntry, Items, StagedTask, Status, Task, WithItems};
 
 type Result<T, E = EvalError> = std::result::Result<T, E>;
@@ -47,20 +50,24 @@ pub struct ActionRequest {
 
 impl Conductor {
     /// Returns the tasks that may run now, by name and route. They stay staged until an event reports that they run. If
-    /// a task can't be rendered, all such errors are logged, the workflow fails, and nothing is returned.
+    /// a task can't be rendered, all such errors are logged, the workflow fails, and no main task is returned.
     pub fn next_tasks(&mut self, env: Env<'_>) -> Vec<TaskRequest> {
         let schedulable = self.state.status.is_schedulable();
         if !schedulable && self.state.status != Status::Failed {
             return Vec::new();
         }
+        if schedulable && let Err(failure) = self.set_workflow_deadline(env) {
+            self.fail_with(ErrorEntry::new(failure.to_string()));
+            return Vec::new();
+        }
         let mut requests = Vec::new();
         let mut faulty = false;
-        let ready = self.state.staged.iter().filter(|(_, staged)| staged.is_schedulable());
+        let ready = self.state.current_staged().filter(|(_, staged)| staged.is_schedulable());
         let ready = ready.filter(|(_, staged)| schedulable || staged.run_on_fail);
         let mut ready: Vec<_> = ready.map(|(number, staged)| (staged.id.clone(), staged.route, *number)).collect();
         ready.sort();
         for (id, route, number) in ready {
-            match self.render(number, env) {
+            match self.request(number, env) {
                 Ok(request) => requests.extend(request),
                 Err(failure) => {
                     faulty = true;
@@ -70,17 +77,26 @@ impl Conductor {
         }
         if faulty {
             self.fail();
-            requests.clear();
+            // One cleanup task doesn't keep the others from starting.
+            if self.section().is_none() {
+                requests.clear();
+            }
         }
         requests
     }
 
     /// Returns `true` if a task that has begun could start another item.
     pub fn has_free_slot(&mut self, env: Env<'_>) -> bool {
-        let begun = self.state.staged.iter().filter(|(_, staged)| staged.is_schedulable() && staged.items.is_some());
+        let begun = self.state.current_staged().filter(|(_, staged)| staged.is_schedulable() && staged.items.is_some());
         let begun: Vec<u64> = begun.map(|(number, _)| *number).collect();
         // An error is reported when the item is scheduled.
         begun.into_iter().any(|number| !matches!(self.render(number, env), Ok(None)))
+    }
+
+    fn request(&mut self, number: u64, env: Env<'_>) -> Result<Option<TaskRequest>> {
+        let Some(request) = self.render(number, env)? else { return Ok(None) };
+        self.prepare_task_deadline(&request, env)?;
+        Ok(Some(request))
     }
 
     fn render(&mut self, number: u64, env: Env<'_>) -> Result<Option<TaskRequest>> {
@@ -88,6 +104,11 @@ impl Conductor {
         let staged = &self.state.staged[&number];
         let Some(task) = program.definition.tasks.get(&*staged.id) else { return Ok(None) };
         if let Some(with) = &task.with {
+            let has_timed_out =
+                program.graph.node_of(&staged.id).is_some_and(|node| self.has_timed_out((node, staged.route)));
+            if has_timed_out || batches::has_too_many_failures(staged) {
+                return Ok(None);
+            }
             return self.render_with(number, task, with, env);
         }
         let ctx = self.state.contexts.merged(staged.ctx_in);
@@ -123,7 +144,8 @@ impl Conductor {
             }
         };
         let Some(staged) = self.state.staged.get_mut(&number) else { return Ok(None) };
-        if staged.items.is_none() {
+        if staged.items.is_none() || staged.max_failures != rendered.max_failures {
+            staged.max_failures = rendered.max_failures;
             self.index.unstored.staged.insert(number);
         }
         let items = staged.items.get_or_insert_with(|| Items::new(rendered.actions.len()));
@@ -134,6 +156,7 @@ impl Conductor {
                 usize::try_from(concurrency).unwrap_or(usize::MAX).saturating_sub(taken as usize)
             }
         };
+        let limit = rendered.batches.as_ref().map_or(limit, |sizes| batches::startable_items(sizes, items, limit));
         let chosen = items.pending_items(limit);
         if chosen.is_empty() && !items.is_empty() {
             return Ok(None);
@@ -165,13 +188,24 @@ impl Conductor {
         let delay = delay_of(task, staged, &scope)?;
         let list = evaluate_list(&Value::String(with.expression.clone()), &scope)?
             .ok_or_else(|| type_error(format!("The value of \"{}\" is not type of list.", with.expression)))?;
-        let concurrency = concurrency_of(with, &scope)?;
         if list.is_untrusted {
             self.distrust_task(&id);
         }
+        if self.is_cleanup_pending()
+            && let Some(staged) = self.state.staged.get_mut(&number).filter(|staged| staged.item_values.is_none())
+        {
+            staged.item_values = Some(list.value.as_slice().into());
+            self.index.unstored.staged.insert(number);
+        }
+        // The items that run must be those that `outcome()` names, even if the list has changed since.
+        let values = self.state.staged[&number].item_values.as_deref().unwrap_or(&list.value);
         let scope = self.scope(&ctx, current, env);
-        let mut actions = Vec::with_capacity(list.value.len());
-        for (number, element) in (0..).zip(&list.value) {
+        let concurrency = concurrency_of(with, &scope)?;
+        let batches = quantity("batch", with.batch.as_ref(), &scope, Batches::read)?;
+        let max_failures = quantity("max_failures", with.max_failures.as_ref(), &scope, ItemCount::read)?;
+        let max_failures = max_failures.map(|count| count.of(values.len())).or(batches.is_some().then_some(0));
+        let mut actions = Vec::with_capacity(values.len());
+        for (number, element) in (0..).zip(values) {
             let item = item_of(&with.names, element);
             let scope = Scope { item: Some(&item), ..scope };
             let action = action_of(task, &scope)?;
@@ -185,7 +219,7 @@ impl Conductor {
                 pool: pool_of(task, &scope)?,
             });
         }
-        Ok(RenderedItems { ctx: ctx.clone(), delay, actions, concurrency })
+        Ok(RenderedItems { ctx: ctx.clone(), delay, actions, concurrency, batches, max_failures })
     }
 }
 
@@ -219,7 +253,7 @@ fn delay_of(task: &Task, staged: &StagedTask, scope: &Scope<'_>) -> Result<Optio
     }
     let Some(delay) = &task.delay else { return Ok(None) };
     let delay = evaluate(delay, scope)?;
-    match delay.as_i64() {
+    match quantities::delay(&delay) {
         Some(0) => Ok(None),
         Some(delay) => Ok(Some(delay)),
         None => Err(type_error("The value of task delay is not type of integer.")),

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::expressions::each_property;
 use super::fault::{self, FaultCause, InspectionFault, SpecLocation};
-use crate::orquesta::{Assignment, Definition, Graph, NodeId, Transition};
+use crate::orquesta::{Assignment, CleanupSection, Definition, Graph, NodeId, Transition};
 
 /// Maximum number of steps along paths of the graph. Faults beyond this limit are found when expressions are evaluated.
 const MAX_STEPS: usize = 50_000;
@@ -26,17 +26,15 @@ pub fn faults(definition: &Definition, graph: &Graph, given: &[&str]) -> Vec<Ins
     }
     check.section("input", &definition.inputs, &mut assigned);
     check.section("vars", &definition.vars, &mut assigned);
-    let begin: Names = Arc::new(assigned.clone());
-    let reaching = reaching(definition, graph, &begin, &mut check);
-    check.ways(definition, graph, &begin, &reaching);
-    for node in graph.nodes() {
-        if let Some(task) = definition.tasks.get(&*node.name) {
-            for publication in task.next.iter().flat_map(|next| &next.publish) {
-                assigned.grow_and_insert(check.number(&publication.name));
-            }
-        }
+    if let Some(timeout) = &definition.timeout {
+        check.look(&fault::section("timeout"), timeout, &assigned);
     }
-    check.section("output", &definition.output, &mut assigned);
+    check.tasks(definition, graph, None, &mut assigned);
+    // The output is first evaluated before the cleanup.
+    check.section("output", &definition.output, &mut assigned.clone());
+    for section in definition.cleanup.keys() {
+        check.tasks(definition, graph, Some(*section), &mut assigned);
+    }
     check.faults
 }
 
@@ -63,6 +61,26 @@ impl Check {
             }
         }
         after
+    }
+
+    /// Checks the main tasks or those of a section, and adds the variables that they may publish.
+    fn tasks(
+        &mut self,
+        definition: &Definition,
+        graph: &Graph,
+        section: Option<CleanupSection>,
+        assigned: &mut FixedBitSet,
+    ) {
+        let begin: Names = Arc::new(assigned.clone());
+        let reaching = reaching(definition, graph, &begin, self);
+        let starts = section.map_or(graph.starts(), |section| graph.cleanup_starts(section));
+        self.ways(definition, graph, starts, &begin, &reaching);
+        let nodes = graph.nodes().iter().filter(|node| node.section == section);
+        for task in nodes.filter_map(|node| definition.tasks.get(&*node.name)) {
+            for publication in task.next.iter().flat_map(|next| &next.publish) {
+                assigned.grow_and_insert(self.number(&publication.name));
+            }
+        }
     }
 
     fn section(&mut self, name: &str, entries: &[Assignment], assigned: &mut FixedBitSet) {
@@ -122,8 +140,8 @@ impl Check {
     /// Checks tasks along the paths through the graph, breadth first. A join sees the variables of all paths to it.
     ///
     /// As in StackStorm, paths that reach a task after it was checked are ignored, although it may fail on them.
-    fn ways(&mut self, definition: &Definition, graph: &Graph, begin: &Names, reaching: &[Names]) {
-        let mut queue: VecDeque<(NodeId, Names)> = graph.starts().iter().map(|id| (*id, begin.clone())).collect();
+    fn ways(&mut self, definition: &Definition, graph: &Graph, starts: &[NodeId], begin: &Names, reaching: &[Names]) {
+        let mut queue: VecDeque<(NodeId, Names)> = starts.iter().map(|id| (*id, begin.clone())).collect();
         // Variables with which each task was checked. More variables can't cause more faults.
         let mut seen: HashMap<NodeId, Vec<Names>> = HashMap::new();
         let mut steps = 0;

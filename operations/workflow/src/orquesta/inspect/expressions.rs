@@ -22,6 +22,9 @@ pub fn faults(definition: &Definition) -> Vec<InspectionFault> {
             look(&fault::section(name), &entry.value);
         }
     }
+    if let Some(timeout) = &definition.timeout {
+        look(&fault::section("timeout"), timeout);
+    }
     for (name, task) in &definition.tasks {
         each_property(name, task, &mut look);
         for (at, transition) in task.next.iter().enumerate() {
@@ -45,15 +48,28 @@ pub fn faults(definition: &Definition) -> Vec<InspectionFault> {
     found
 }
 
-/// Calls `look` for each value that is evaluated before a task runs.
+/// Calls `look` for each value that is evaluated with the variables that a task starts with.
 pub fn each_property(name: &str, task: &Task, look: &mut impl FnMut(&SpecLocation, &Value)) {
     if let Some(delay) = &task.delay {
         look(&fault::property(name, "delay"), delay);
     }
+    if let Some(timeout) = &task.timeout {
+        look(&fault::property(name, "timeout"), timeout);
+    }
+    if let Some(until) = task.retry.as_ref().and_then(|retry| retry.until.as_deref()) {
+        look(&fault::property(name, "retry.until"), &until.into());
+    }
     if let Some(with) = &task.with {
         look(&fault::property(name, "with.items"), &Value::String(with.items.clone()));
-        if let Some(concurrency) = &with.concurrency {
-            look(&fault::property(name, "with.concurrency"), concurrency);
+        let limits = [
+            ("with.concurrency", &with.concurrency),
+            ("with.batch", &with.batch),
+            ("with.max_failures", &with.max_failures),
+        ];
+        for (path, value) in limits {
+            if let Some(value) = value {
+                look(&fault::property(name, path), value);
+            }
         }
     }
     if let Some(pool) = &task.pool {

@@ -30,7 +30,7 @@ pub fn unreachable(graph: &Graph) -> BTreeSet<NodeId> {
 fn ways(graph: &Graph) -> Vec<Way> {
     let mut found = Vec::new();
     let mut reached = vec![false; graph.nodes().len()];
-    let mut queue: VecDeque<NodeId> = graph.starts().iter().copied().collect();
+    let mut queue: VecDeque<NodeId> = graph.roots().collect();
     while let Some(from) = queue.pop_front() {
         if std::mem::replace(&mut reached[from as usize], true) {
             continue;
@@ -56,7 +56,7 @@ fn splits(graph: &Graph, ways: &[Way], count: usize) -> Vec<FixedBitSet> {
     }
     let mut found = vec![FixedBitSet::with_capacity(count); nodes];
     let mut numbers = 0..count;
-    let mut ready: Vec<usize> = graph.starts().iter().map(|start| *start as usize).collect();
+    let mut ready: Vec<usize> = graph.roots().map(|root| root as usize).filter(|root| missing[*root] == 0).collect();
     while let Some(from) = ready.pop() {
         let mut splits = std::mem::take(&mut found[from]);
         let node = &graph.nodes()[from];

@@ -1,5 +1,7 @@
 //! Inspection, which finds all faults of a definition that can be known before it runs.
 
+mod cleanup;
+mod constants;
 mod context;
 mod expressions;
 mod fault;
@@ -23,6 +25,8 @@ pub fn inspect(document: &Document, given: &[&str]) -> Vec<InspectionFault> {
         ("context", context::faults(&definition, &graph, given)),
         ("expression", expressions::faults(&definition)),
         ("semantic", semantics::faults(&definition, &graph)),
+        ("semantic", cleanup::faults(&definition, &graph)),
+        ("semantic", constants::faults(&definition)),
         ("syntax", schema::faults(document)),
     ];
     let mut faults = Vec::new();

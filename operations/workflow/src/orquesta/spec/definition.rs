@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use model::resource::Object;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::load::Document;
+use super::quantities;
 
 /// Workflow definition. Malformed parts are left out, because the inspection reports them.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -15,6 +17,30 @@ pub struct Definition {
     pub output: Vec<Assignment>,
     /// By name, in byte order.
     pub tasks: BTreeMap<String, Task>,
+    pub timeout: Option<Value>,
+    /// Names of the first tasks of each section that the workflow has.
+    pub cleanup: BTreeMap<CleanupSection, Vec<String>>,
+    pub cleanup_timeout: Option<Value>,
+}
+
+/// Group of tasks that run after the main tasks, in the order in which the groups run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CleanupSection {
+    OnFailure,
+    Finally,
+}
+
+impl CleanupSection {
+    pub const ALL: [Self; 2] = [Self::OnFailure, Self::Finally];
+
+    /// Returns the section's key in a definition.
+    pub const fn key(self) -> &'static str {
+        match self {
+            Self::OnFailure => "on_failure",
+            Self::Finally => "finally",
+        }
+    }
 }
 
 /// Name with a value, which may contain expressions.
@@ -37,6 +63,7 @@ pub struct Task {
     pub join: Option<Join>,
     pub pool: Option<Value>,
     pub delay: Option<Value>,
+    pub timeout: Option<Value>,
     pub retry: Option<Retry>,
     pub next: Vec<Transition>,
 }
@@ -51,6 +78,8 @@ pub struct WithItems {
     /// Expression without the names.
     pub expression: String,
     pub concurrency: Option<Value>,
+    pub batch: Option<Value>,
+    pub max_failures: Option<Value>,
 }
 
 /// Number of preceding tasks that a task waits for.
@@ -63,6 +92,8 @@ pub enum Join {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Retry {
     pub when: Option<String>,
+    /// Condition without which an attempt that has succeeded doesn't count.
+    pub until: Option<String>,
     pub count: Value,
     pub delay: Option<Value>,
 }
@@ -90,11 +121,34 @@ impl Definition {
                 .flatten()
                 .filter_map(|(name, task)| Some((name.clone(), Task::read(task.as_object()?))))
                 .collect(),
+            timeout: given(root, "timeout"),
+            cleanup: CleanupSection::ALL
+                .into_iter()
+                .filter_map(|section| Some((section, model::texts(Some(root.get(section.key())?)))))
+                .collect(),
+            cleanup_timeout: given(root, "cleanup_timeout"),
         }
+    }
+
+    /// Returns `true` if the definition uses cleanup, timeouts, batches, polling or delays with units.
+    pub fn has_extensions(&self) -> bool {
+        self.timeout.is_some() || !self.cleanup.is_empty() || self.tasks.values().any(Task::has_extensions)
     }
 }
 
+fn given(fields: &Object, key: &str) -> Option<Value> {
+    fields.get(key).filter(|value| !value.is_null()).cloned()
+}
+
 impl Task {
+    fn has_extensions(&self) -> bool {
+        let mut delays = self.delay.iter().chain(self.retry.iter().flat_map(|retry| &retry.delay));
+        self.timeout.is_some()
+            || self.with.as_ref().is_some_and(|with| with.batch.is_some() || with.max_failures.is_some())
+            || self.retry.as_ref().is_some_and(|retry| retry.until.is_some())
+            || delays.any(|delay| delay.is_string() && quantities::delay(delay).is_some())
+    }
+
     fn read(task: &Object) -> Self {
         let text = |key: &str| task.get(key).and_then(Value::as_str).map(str::to_owned);
         Self {
@@ -106,12 +160,14 @@ impl Task {
                 Some(count) => count.as_u64().map(Join::Count),
                 None => None,
             },
-            pool: task.get("pool").filter(|pool| !pool.is_null()).cloned(),
-            delay: task.get("delay").filter(|delay| !delay.is_null()).cloned(),
+            pool: given(task, "pool"),
+            delay: given(task, "delay"),
+            timeout: given(task, "timeout"),
             retry: task.get("retry").and_then(Value::as_object).map(|retry| Retry {
                 when: retry.get("when").and_then(Value::as_str).map(str::to_owned),
+                until: retry.get("until").and_then(Value::as_str).map(str::to_owned),
                 count: retry.get("count").cloned().unwrap_or(Value::Null),
-                delay: retry.get("delay").filter(|delay| !delay.is_null()).cloned(),
+                delay: given(retry, "delay"),
             }),
             next: match task.get("next") {
                 Some(Value::Array(transitions)) => transitions.iter().map(Transition::read).collect(),
@@ -124,7 +180,7 @@ impl Task {
 impl WithItems {
     fn read(with: &Object) -> Option<Self> {
         let items = with.get("items")?.as_str()?.to_owned();
-        let concurrency = with.get("concurrency").filter(|concurrency| !concurrency.is_null()).cloned();
+        let concurrency = given(with, "concurrency");
         let trimmed = items.trim();
         // Names may precede the expression.
         let begins = trimmed.find("<%").into_iter().chain(trimmed.find("{{")).min().unwrap_or(0);
@@ -135,6 +191,8 @@ impl WithItems {
             names: names.split([',', ' ', '\t']).filter(|name| !name.is_empty()).map(str::to_owned).collect(),
             expression: expression.to_owned(),
             concurrency,
+            batch: given(with, "batch"),
+            max_failures: given(with, "max_failures"),
             items,
         })
     }

@@ -6,8 +6,9 @@
 mod definition;
 mod inline;
 mod load;
+pub(crate) mod quantities;
 
-pub use definition::{Assignment, Definition, Join, Retry, Task, Transition, WithItems};
+pub use definition::{Assignment, CleanupSection, Definition, Join, Retry, Task, Transition, WithItems};
 pub use inline::{Misread, Pair, misread_pairs, split_action, split_pairs};
 pub use load::{Document, LoadError};
 

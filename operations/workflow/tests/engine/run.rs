@@ -1,0 +1,130 @@
+//! One workflow, driven step by step. Its clock is set by the test, and every step loads the stored state.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::{Clock, Id, Timestamp};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use workflow::engine::message::{self, Rerun, TaskRerun};
+use workflow::engine::{ChildExecutionRequest, ControlOperation, Engine, Options, view};
+use workflow::orquesta::{Status, inspect};
+use workflow_state::{Message, WorkflowState};
+
+use super::world::{World, begin, id, now};
+use crate::support::sqlite::Database;
+
+#[derive(Debug)]
+struct ManualClock(Mutex<Timestamp>);
+
+impl Clock for ManualClock {
+    fn now(&self) -> Timestamp {
+        *self.0.lock()
+    }
+}
+
+pub struct Run {
+    _database: Database,
+    state: Arc<dyn WorkflowState>,
+    world: Arc<World>,
+    clock: Arc<ManualClock>,
+    ended: BTreeSet<Id>,
+    requests: u32,
+}
+
+/// Returns the task's name, followed by the number of the item.
+fn label(order: &ChildExecutionRequest) -> String {
+    format!("{}{}", order.task, order.item.map(|item| item.to_string()).unwrap_or_default())
+}
+
+impl Run {
+    pub async fn start(definition: &str) -> Self {
+        let (database, begin) = (Database::new(), begin(definition, json!({})));
+        assert_eq!(inspect(&begin.document, &[]), []);
+        let state: Arc<dyn WorkflowState> = database.state().await;
+        let clock = Arc::new(ManualClock(Mutex::new(now())));
+        let run =
+            Self { _database: database, state, world: Arc::default(), clock, ended: BTreeSet::new(), requests: 0 };
+        run.engine().begin(begin).await.unwrap();
+        run
+    }
+
+    fn engine(&self) -> Engine {
+        Engine::new(self.state.clone(), self.world.clone(), self.clock.clone(), Options::default())
+    }
+
+    fn orders(&self) -> Vec<ChildExecutionRequest> {
+        let mut open: Vec<_> =
+            self.world.orders.lock().values().filter(|order| !self.ended.contains(&order.id)).cloned().collect();
+        open.sort_by_key(label);
+        open
+    }
+
+    pub fn order(&self, name: &str) -> ChildExecutionRequest {
+        let order = self.orders().into_iter().find(|order| label(order) == name);
+        order.unwrap_or_else(|| panic!("{name} isn't among [{}]: {:?}", self.active(), self.world.reports.lock()))
+    }
+
+    /// Returns the labels of the executions that haven't ended.
+    pub fn active(&self) -> String {
+        self.orders().iter().map(label).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the labels of those among them that the workflow has canceled.
+    pub fn canceled(&self) -> String {
+        let mut requests = self.world.control_requests.lock().clone();
+        requests.retain(|request| request.operation == ControlOperation::Cancel);
+        let is_canceled =
+            |order: &&ChildExecutionRequest| requests.iter().any(|request| request.executions.contains(&order.id));
+        self.orders().iter().filter(is_canceled).map(label).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Reports a status of executions, whose labels are separated by spaces.
+    pub async fn set(&mut self, names: &str, status: Status) {
+        for name in names.split_whitespace() {
+            self.set_result(name, status, json!(name)).await;
+        }
+    }
+
+    pub async fn set_result(&mut self, name: &str, status: Status, result: Value) {
+        let execution = self.order(name).id;
+        self.ended.extend(status.is_completed().then_some(execution));
+        self.send(|_, at| message::status(execution, 1, status, Some(&result), at)).await;
+    }
+
+    pub async fn send(&mut self, message: impl FnOnce(Id, Timestamp) -> Message) {
+        self.requests += 1;
+        let message = message(Id::of_content(&self.requests.to_be_bytes()), self.clock.now());
+        self.engine().deliver(id(1), &message).await.unwrap();
+        self.pass(0).await;
+    }
+
+    pub async fn control(&mut self, operation: ControlOperation) {
+        self.send(|request, at| message::control(request, operation, at)).await;
+    }
+
+    pub async fn rerun(&mut self, task: &str) {
+        let tasks = Some(vec![TaskRerun { task: task.to_owned(), route: 0, reset_items: false }]);
+        self.send(|execution, at| message::rerun(execution, Rerun { tasks, ..Rerun::default() }, at)).await;
+    }
+
+    pub async fn pass(&self, seconds: u64) {
+        let later = self.clock.now().saturating_add(Duration::from_secs(seconds));
+        *self.clock.0.lock() = later;
+        while self.engine().process_one().await.unwrap() {}
+    }
+
+    pub fn status(&self) -> Status {
+        self.world.reports.lock().last().unwrap().status
+    }
+
+    pub fn result(&self) -> Value {
+        json!(self.world.reports.lock().last().unwrap().result)
+    }
+
+    pub async fn view(&self) -> Value {
+        let head = self.state.head(id(1)).await.unwrap().unwrap();
+        json!(view::workflow_view(&*self.state, &head).await.unwrap())
+    }
+}
