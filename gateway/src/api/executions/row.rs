@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
-use domain::executions::approval;
 use domain::executions::view::{self, ViewOptions};
+use domain::executions::{approval, fault};
 use domain::{DomainError, Services};
 use model::{Execution, Object, Versioned};
 use serde_json::Value;
 
-use super::fault;
 use crate::http::{List, RequestContext, Response, Result, View};
 
 /// Number of parameters that are shown, and the maximum length of each in characters.

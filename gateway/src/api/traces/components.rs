@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use api::traces::{Trace, TraceCause, TraceCauseKind, TraceComponent};
-use domain::executions::post_run::{ACTION_TRIGGER, NOTIFY_TRIGGER};
+use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use model::execution::trace::uid_of;
 use model::{Execution, Id, Key, Resource, RuleEnforcement, TriggerInstance, Versioned};
 use serde_json::Value;
@@ -61,7 +61,9 @@ fn of_execution(row: &Execution) -> TraceComponent {
 
 fn of_instance(row: &TriggerInstance) -> TraceComponent {
     let caused_by = match row.payload.get("execution_id") {
-        Some(Value::String(id)) if row.trigger == ACTION_TRIGGER || row.trigger == NOTIFY_TRIGGER => {
+        Some(Value::String(id))
+            if [ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER].contains(&row.trigger.as_str()) =>
+        {
             TraceCause::new(TraceCauseKind::ActionExecution, id.clone())
         }
         _ => TraceCause::default(),

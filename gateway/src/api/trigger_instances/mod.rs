@@ -10,7 +10,7 @@ use api::trigger_instances::{
 };
 use auth::Permission;
 use domain::Services;
-use domain::executions::post_run::{ACTION_TRIGGER, NOTIFY_TRIGGER};
+use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use domain::triggers::{NewTriggerInstance, dispatch, mask_credentials};
 use model::{Id, Key, Object, Trigger, TriggerInstance, Versioned};
 use serde_json::Value;
@@ -35,7 +35,8 @@ const LIST: ListSpec = ListSpec {
 
 /// Triggers whose payloads contain data of a user: parameters and results of executions, values of keys. Trigger
 /// instances don't name that user, so under isolation only administrators see these.
-const OF_SOMEBODY: [&str; 6] = [
+const OF_SOMEBODY: [&str; 7] = [
+    FAILURE_TRIGGER,
     ACTION_TRIGGER,
     NOTIFY_TRIGGER,
     "core.st2.key_value_pair.create",
@@ -50,7 +51,7 @@ fn hidden_triggers(ctx: &RequestContext) -> &'static [&'static str] {
         &OF_SOMEBODY
     } else if visibility::is_filtered(ctx) {
         // No index says which action they are about.
-        &[ACTION_TRIGGER, NOTIFY_TRIGGER]
+        &[ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER]
     } else {
         &[]
     }

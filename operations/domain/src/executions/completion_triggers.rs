@@ -1,4 +1,4 @@
-//! Trigger instances that report the completion of an execution: notifications, and the action trigger.
+//! Trigger instances that report the completion of an execution: notifications, the action and the failure trigger.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::rights::limited;
 use crate::datastore::DatastoreCaller;
-use crate::executions::view;
+use crate::executions::{fault, view};
 use crate::rendering::render_for;
 use crate::triggers::pending_instance;
 use crate::{DomainError, Result, Services};
@@ -16,6 +16,10 @@ use crate::{DomainError, Result, Services};
 pub const ACTION_TRIGGER: &str = "core.st2.generic.actiontrigger";
 /// Trigger that is dispatched for the notifications in an action's `notify`.
 pub const NOTIFY_TRIGGER: &str = "core.st2.generic.notifytrigger";
+/// Trigger that is dispatched once for each run that has failed for good.
+pub const FAILURE_TRIGGER: &str = "core.st2.execution.failed";
+
+const MAX_CAUSE_CHARS: usize = 500;
 
 const DEFAULT_ROUTE: &str = "notify.default";
 
@@ -51,6 +55,40 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
     });
     let id = follower_id("action-trigger", execution, &[execution.status.as_str()]);
     Ok(Some(instance(services, execution, id, ACTION_TRIGGER, payload)))
+}
+
+/// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried.
+pub(super) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
+    // An alert that fails must not cause another one.
+    let is_alert = execution
+        .cause
+        .as_ref()
+        .is_some_and(|cause| FAILURE_TRIGGER.strip_prefix("core.") == Some(cause.trigger_type_name.as_str()));
+    let is_failed_run = status.is_failed() && execution.parent.is_none() && !is_alert;
+    Ok(is_failed_run && !services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty())
+}
+
+/// Returns the instance of the failure trigger for an execution that isn't retried.
+pub(super) async fn failure_trigger(services: &Services, execution: &Execution) -> Result<Option<TriggerInstance>> {
+    if !reports_failure(services, execution, execution.status).await? {
+        return Ok(None);
+    }
+    let result = match execution.result_size {
+        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?,
+        _ => Value::Null,
+    };
+    let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+    let payload = json!({
+        "execution_id": execution.id,
+        "status": execution.status,
+        "pack": execution.context.pack.as_deref(),
+        "action_ref": execution.action,
+        "task": result["errors"][0]["task_id"].as_str().filter(|_| execution.action_is_workflow).unwrap_or_default(),
+        "cause": format!("{cause:.MAX_CAUSE_CHARS$}"),
+        "user": execution.user(),
+        "web_url": view::web_url(services, execution.id),
+    });
+    Ok(Some(instance(services, execution, follower_id("failure-trigger", execution, &[]), FAILURE_TRIGGER, payload)))
 }
 
 /// Derives the id of a document that follows from an execution's completion, so that storing it again changes nothing.

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::StoredExecution;
 use super::claim::begin_attempt;
+use super::completion_triggers::reports_failure;
 use super::hold::require_startable;
 use super::post_run::needs_post_run;
 use super::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
@@ -41,6 +42,7 @@ pub async fn finish_masking(
     let needs_post_run = needs_post_run(services, claimed).await?;
     let (result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
     let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
+    let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
     let finished = update_known(services, claimed, |execution, now| {
         require_attempt(execution, claimed)?;
         let canceled = execution.status == Status::Canceling;
@@ -75,7 +77,8 @@ pub async fn claim_and_finish(
     (status, result): (Status, Value),
 ) -> Result<StoredExecution> {
     require_startable(services, execution).await?;
-    let needs_post_run = needs_post_run(services, execution).await?;
+    let needs_post_run =
+        needs_post_run(services, execution).await? || reports_failure(services, execution, status).await?;
     update_known(services, execution, |execution, now| {
         begin_attempt(execution, &claim, &runner_info, now)?;
         advance(execution, status, now)?;

@@ -8,6 +8,7 @@ use serde_json::{Number, Value};
 use store::{Condition, Query, StoreExt};
 
 use super::cancel::{is_below_stopped_workflow, root_of};
+use super::completion_triggers::reports_failure;
 use super::post_run::needs_post_run;
 use super::secrets::store_texts;
 use super::update::{advance, require_attempt, set_result, update};
@@ -246,7 +247,7 @@ pub async fn complete(
     status: Status,
     answer: Option<(Value, &str)>,
 ) -> Result<StoredExecution> {
-    let needs_post_run = needs_post_run(services, inquiry).await?;
+    let needs_post_run = needs_post_run(services, inquiry).await? || reports_failure(services, inquiry, status).await?;
     update(services, inquiry.id, |execution, now| {
         if execution.status != Status::Pending || (answer.is_some() && is_overdue(execution, now)) {
             return Err(DomainError::Superseded(format!("{} is not waiting for a response", execution.id)));

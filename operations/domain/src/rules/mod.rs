@@ -151,6 +151,9 @@ pub fn check_criteria(rule: &Rule) -> Result<()> {
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
     crate::cluster::pools::require_support(services, input.rule.action.pool.is_some())?;
+    if input.trigger_type == crate::executions::post_run::FAILURE_TRIGGER {
+        services.require(Feature::FAILURE_TRIGGER)?;
+    }
     if !input.rule.flow.is_empty() {
         services.require(Feature::FLOW_CONTROL)?;
     }

@@ -8,6 +8,9 @@ const MAX_DEPTH: usize = 10;
 /// Message of workflows for tasks whose own result says more.
 const SEE_RESULT: &str = "Execution failed. See result for details";
 
+/// Start of an error of the remote runners. Its first line names the hosts, and the rest is JSON.
+const NO_HOST_REACHED: &str = "Unable to connect to any one of the hosts";
+
 /// Returns the line of a failed execution's result that says best what went wrong; `None` if the result doesn't tell.
 pub fn line(result: &Value) -> Option<String> {
     line_below(result, 0)
@@ -20,10 +23,18 @@ fn line_below(result: &Value, depth: usize) -> Option<String> {
     if let Some(text) = result.as_str() {
         return last_line(text);
     }
+    // The results of a task's items.
+    if let Some(items) = result.as_array() {
+        let mut unsuccessful = items.iter().filter(|item| item["succeeded"] != true && item["exit_code"] != 0);
+        return unsuccessful.find_map(|item| line_below(item, depth + 1));
+    }
     of_workflow(result, depth).or_else(|| of_action(result)).or_else(|| of_hosts(result, depth))
 }
 
 fn last_line(text: &str) -> Option<String> {
+    if text.starts_with(NO_HOST_REACHED) {
+        return text.lines().next().map(str::to_owned);
+    }
     text.lines().rev().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
 }
 
@@ -64,8 +75,13 @@ fn of_action(result: &Value) -> Option<String> {
 
 /// Remote actions have a result for each host.
 fn of_hosts(result: &Value, depth: usize) -> Option<String> {
-    let failed = result.as_object()?.values().find(|host| host.get("failed") == Some(&Value::Bool(true)))?;
-    line_below(failed, depth + 1)
+    let mut failed = result.as_object()?.iter().filter(|(_, outcome)| outcome["failed"] == true);
+    let (host, outcome) = failed.next()?;
+    let line = line_below(outcome, depth + 1)?;
+    Some(match failed.count() {
+        0 => format!("{host}: {line}"),
+        others => format!("{host} and {others} more: {line}"),
+    })
 }
 
 #[cfg(test)]
@@ -86,7 +102,7 @@ mod tests {
         ]});
         for (result, expected) in [
             (nested, Some("no")),
-            (chain, Some("full")),
+            (chain, Some("web1: full")),
             (
                 json!({"errors": [{"message": "Unable to resolve key 'x'", "result": {"stderr": "y"}}]}),
                 Some("Unable to resolve key 'x'"),
