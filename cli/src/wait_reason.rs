@@ -5,21 +5,34 @@ use serde_json::Value;
 
 use crate::context::Context;
 use crate::output::{execution, value};
-use crate::terminal::{print_advice, print_line_to_stderr, shows_advice};
+use crate::terminal::{print_advice, print_line_to_stderr};
 
-/// Says on standard error if an execution waits because its pool has no runner. Persons also learn of policies.
+/// Says on standard error if an execution waits for a window, an approval, a pool without runners or the workflow database.
+/// People at a terminal also learn of concurrency policies.
 pub async fn explain(context: &Context, document: &Value) {
     let status = execution::status(document);
     let may_lack_runner = document.get("pool").is_some() && ["requested", "scheduled", "delayed"].contains(&status);
-    if !(may_lack_runner || status == "delayed" && shows_advice()) {
+    let may_lack_database = status == "running" && document["liveaction"]["action_is_workflow"] == true;
+    if !(may_lack_runner || may_lack_database || status == "delayed") {
         return;
     }
     // A user may run an action without being permitted to view its executions.
     let id = value::text(document, "id").to_owned();
     let Ok(wait) = context.client.call(GetExecutionWait { id }).await else { return };
-    if let (Some(WaitReason::NoRunner), Some(message)) = (wait.reason, wait.message) {
+    if let (Some(_), Some(message)) = (&wait.window, &wait.message) {
+        print_line_to_stderr(&format!("{message} The execution starts then."));
+    }
+    if let Some(approval) = wait.inquiry.filter(|_| status == "delayed") {
+        print_line_to_stderr(&format!("Waiting for approval. To see the question, run: st2 inquiry get {approval}"));
+    }
+    if let (Some(WaitReason::NoRunner | WaitReason::WorkflowState), Some(message)) = (wait.reason, wait.message) {
         let deadline = wait.until.map(|until| format!(" The execution fails at {until} unless one returns."));
         print_line_to_stderr(&format!("{message}{}", deadline.unwrap_or_default()));
+    }
+    match (wait.reason, wait.until) {
+        (Some(WaitReason::Time), Some(end)) => print_advice(&format!("Waiting until {end}.")),
+        (Some(WaitReason::Signal), Some(end)) => print_advice(&format!("Waiting for a signal. Times out at {end}.")),
+        _ => {}
     }
     for policy in wait.policies {
         if let Some(name) = policy.reference {

@@ -34,6 +34,7 @@ const FINAL_FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct LiveOutput {
     pending: Arc<Mutex<Pending>>,
+    secrets: Arc<Mutex<SecretTexts>>,
     /// Wakes the task; `None` if there is none, so that output is discarded.
     wake: Option<mpsc::Sender<()>>,
     /// Number of bytes that the task has stored. Closed if there is none.
@@ -64,7 +65,7 @@ impl LiveOutput {
         execution: &Arc<Versioned<Execution>>,
         secrets: &Arc<Mutex<SecretTexts>>,
     ) -> Self {
-        let mut live = Self::none();
+        let mut live = Self { secrets: secrets.clone(), ..Self::none() };
         if services.settings.stream_output {
             let (wake, woken) = mpsc::channel(1);
             let (progress, stored) = watch::channel(0);
@@ -87,6 +88,7 @@ impl LiveOutput {
     pub fn none() -> Self {
         Self {
             pending: Arc::default(),
+            secrets: Arc::default(),
             wake: None,
             stored: watch::channel(0).1,
             waiting: Mutex::default(),
@@ -100,6 +102,11 @@ impl LiveOutput {
         let streamed = self.pending.lock().streamed;
         // Without the task, output is discarded.
         let _ = self.stored.clone().wait_for(|stored| streamed.saturating_sub(*stored) < MAX_PENDING_BYTES).await;
+    }
+
+    /// Returns a masker of the secrets that are known so far.
+    pub(crate) fn masker(&self) -> Masker {
+        Masker::new(&self.secrets.lock())
     }
 
     pub fn push(&self, kind: OutputType, bytes: &[u8]) {
@@ -164,17 +171,18 @@ struct OutputWriter {
     position: OutputPosition,
 }
 
-struct TextStream {
+/// Decodes and masks output that arrives in pieces.
+pub(crate) struct TextStream {
     decoder: Decoder,
     masked: MaskedStream,
 }
 
 impl TextStream {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { decoder: UTF_8.new_decoder_without_bom_handling(), masked: MaskedStream::default() }
     }
 
-    fn text(&mut self, bytes: &[u8], masker: &Masker, is_last: bool) -> String {
+    pub(crate) fn text(&mut self, bytes: &[u8], masker: &Masker, is_last: bool) -> String {
         self.masked.push(masker, &decode(&mut self.decoder, bytes, is_last), is_last)
     }
 }

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod calendars;
 mod clock;
 mod common;
 mod dead_letters;
@@ -17,6 +18,7 @@ mod permit_costs;
 mod permits;
 mod postrun;
 mod recovery;
+mod recovery_deciders;
 mod rule_trials;
 mod rules;
 mod schedule;

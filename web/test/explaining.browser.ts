@@ -204,3 +204,17 @@ it("requests nothing that is missing for a user without saved settings", async (
   expect(missing).toEqual([]);
   await context.close();
 });
+
+it("says when a window opens, and overrides it with a reason", async () => {
+  await createWorkflow(api, "acme.frozen", "orquesta", "version: 1.0\ntasks:\n  go: {action: core.noop}\n");
+  const policy = { name: "frozen", pack: "acme", resource_ref: "acme.frozen", policy_type: "action.window" };
+  const parameters = { timezone: "UTC", except: [{ from: "2000-01-01", to: "2090-06-15" }] };
+  await call(api, "POST", "/policies", { ...policy, parameters });
+  const { id } = await start(api, "acme.frozen", {});
+  const { context, page } = await visit(browser, `/executions/${id}`, signedIn);
+  await page.getByRole("heading", { name: /^Starts on .*2090/ }).waitFor();
+  await page.getByLabel("Reason for the override").fill("Outage");
+  await page.getByRole("button", { name: "Override window" }).click();
+  expect((await finished(api, id)).status).toBe("succeeded");
+  await context.close();
+});

@@ -25,6 +25,7 @@ struct Notes {
     user: Option<String>,
     resource: Option<String>,
     version: Option<String>,
+    override_reason: Option<String>,
     is_deferred: bool,
     reads_secrets: bool,
 }
@@ -72,6 +73,11 @@ impl AuditedCall {
         self.notes.lock().version = Some(shorten(version));
     }
 
+    /// Notes that the request overrides a window.
+    pub fn set_override_reason(&self, reason: &str) {
+        self.notes.lock().override_reason = Some(shorten(reason));
+    }
+
     /// Notes that the request only starts an execution, which records its own outcome.
     pub fn defer_outcome(&self) {
         self.notes.lock().is_deferred = true;
@@ -110,6 +116,7 @@ impl AuditedCall {
             // Anybody can make up names.
             resource: notes.resource.clone().filter(|_| notes.user.is_some()),
             version: notes.version.clone(),
+            override_reason: notes.override_reason.clone(),
             status: status.as_u16(),
         })
     }

@@ -141,6 +141,7 @@ mod tests {
             resource_type: "action".to_owned(),
             resource: Some("core.local".to_owned()),
             version: None,
+            override_reason: None,
             status: 201,
         };
         let timestamp = Timestamp::from_micros(1_700_000_000_000_000);

@@ -82,6 +82,10 @@ impl UserRights for Access {
         Ok(self.grants(user).await?.can_on(Permission::ActionModify, &Target::action(action)))
     }
 
+    async fn can_override_window(&self, user: &str, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.can_on(Permission::ActionOverrideWindow, &Target::action(action)))
+    }
+
     async fn can_use_pool(&self, user: &str, pool: &model::PoolName) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
     }

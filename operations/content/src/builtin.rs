@@ -55,9 +55,12 @@ mod tests {
     #[test]
     fn the_lists_can_be_read() {
         let now = Timestamp::from_micros(0);
-        assert_eq!(trigger_types(now).len(), 14);
+        assert_eq!(trigger_types(now).len(), 15);
         let policies: Vec<String> = policy_types().into_iter().map(|found| found.reference).collect();
-        assert_eq!(policies, ["action.concurrency", "action.concurrency.attr", "action.retry"]);
+        assert_eq!(
+            policies,
+            ["action.concurrency", "action.concurrency.attr", "action.retry", "action.window", "action.approval"]
+        );
         assert!(policy_type_parameters("action.retry").is_some_and(|p| p.contains_key("max_retry_count")));
     }
 }

@@ -129,6 +129,7 @@ async fn rows_are_as_recorded() {
         let mut trigger_type = trigger_type.clone();
         if let Some(Value::Object(parameters)) = trigger_type.parameters_schema.get_mut("properties") {
             parameters.remove("catch_up");
+            parameters.remove("crontab");
         }
         if trigger_type.name == "st2.generic.inquiry"
             && let Some(Value::Object(payload)) = trigger_type.payload_schema.get_mut("properties")

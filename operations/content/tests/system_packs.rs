@@ -488,7 +488,7 @@ impl ClusterNodes for MixedNodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        feature != Feature::MISTRAL
+        ![Feature::MISTRAL, Feature::START_POLICIES, Feature::CRONTAB, Feature::FAILURE_TRIGGER].contains(&feature)
     }
 }
 
@@ -505,6 +505,32 @@ async fn upgrade_delays_only_mistral_workflows() {
     {
         let found = bench.services.catalog.action(action).await.unwrap();
         assert_eq!(found.is_some(), is_registered, "{action}");
+    }
+}
+
+#[tokio::test]
+async fn upgrade_refuses_policies_and_triggers_that_older_nodes_ignore() {
+    let mut bench = Bench::bootstrapped().await;
+    let upgraded = bench.services.clone();
+    let parts = Parts::single_node(upgraded.store.clone(), upgraded.settings.clone(), Rbac::Off);
+    let mixed = Services::new(Parts { nodes: Some(Arc::new(MixedNodes)), ..parts });
+    let policy = |rest: &str| ("policies/a.yaml", format!("{{name: a, resource_ref: core.noop, policy_type: {rest}}}"));
+    let rule =
+        |rest: &str| ("rules/a.yaml", format!("{{name: a, action: {{ref: core.noop}}, trigger: {{type: {rest}}}}}"));
+    for (pack, (file, text)) in [
+        ("window", policy("action.window, parameters: {timezone: UTC, except: [2027-01-01]}")),
+        ("approval", policy("action.approval")),
+        ("crontab", rule("core.st2.CronTimer, parameters: {crontab: '@daily'}")),
+        ("failures", rule("core.st2.execution.failed")),
+    ] {
+        bench.pack(pack, &[(file, text.as_str())]);
+        for (services, expected) in [(&mixed, 0), (&upgraded, 1)] {
+            bench.services = services.clone();
+            let error = bench.register(&[pack]).await.err();
+            let (store, query) = (&services.store, Query::eq("pack", pack));
+            let policies = store.count_all::<model::Policy>(&query).await.unwrap();
+            assert_eq!(policies + store.count_all::<model::Rule>(&query).await.unwrap(), expected, "{pack}: {error:?}");
+        }
     }
 }
 

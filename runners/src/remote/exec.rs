@@ -11,8 +11,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::command::Line;
 use super::connect::Connection;
+use super::host_log::HostLog;
 use super::outcome::{CommandEnd, HostOutcome};
-use crate::live_output::LiveOutput;
 use crate::process::{Capture, CaptureBudget};
 use crate::shell::args::quote;
 
@@ -53,7 +53,7 @@ pub struct HostSession<'a> {
 
 impl HostSession<'_> {
     /// Runs a command line and reads its output, some of which may follow the exit status.
-    pub async fn execute(&self, line: &Line, live: Option<&LiveOutput>) -> HostOutcome {
+    pub async fn execute(&self, line: &Line, live: Option<HostLog<'_>>) -> HostOutcome {
         let limits = self.limits;
         let deadline = limits.deadline.unwrap_or_else(|| Instant::now() + limits.timeout);
         let opened = tokio::select! {
@@ -109,7 +109,7 @@ struct RunningCommand<'a> {
     code: Option<i32>,
     /// The host refused to run the command.
     is_refused: bool,
-    live: Option<&'a LiveOutput>,
+    live: Option<HostLog<'a>>,
 }
 
 impl RunningCommand<'_> {
@@ -122,6 +122,9 @@ impl RunningCommand<'_> {
         };
         if end.is_some() {
             self.kill().await;
+        }
+        if let Some(live) = self.live.take() {
+            live.finish();
         }
         let unknown = if self.is_refused { "The host refused to run the command." } else { "The connection was lost." };
         let end = end.or(self.code.map(CommandEnd::Exited)).unwrap_or_else(|| self.session.lost(unknown));
@@ -158,7 +161,7 @@ impl RunningCommand<'_> {
 
     /// Waits until live output has room.
     async fn room(&self) {
-        if let Some(live) = self.live {
+        if let Some(live) = &self.live {
             live.room().await;
         }
     }
@@ -185,7 +188,7 @@ impl RunningCommand<'_> {
     fn output(&mut self, kind: OutputType, data: &[u8]) {
         let kept = if kind == OutputType::Stderr { &mut self.stderr } else { &mut self.stdout };
         kept.push(data);
-        if let Some(live) = self.live {
+        if let Some(live) = &mut self.live {
             live.push(kind, data);
         }
     }

@@ -11,6 +11,7 @@ use super::command::Command;
 use super::connect::Connection;
 use super::exec::{ExecLimits, HostSession};
 use super::host_keys::HostKeys;
+use super::host_log::HostLog;
 use super::outcome::{CommandEnd, HostOutcome, ending, unreachable};
 use super::plan::{Destination, Route};
 use super::upload::Upload;
@@ -39,10 +40,14 @@ pub async fn on_hosts(run: &mut Attempt<'_>, hosts: Vec<Destination>, task: Host
         stderr: CaptureBudget::shared(options.output_limit, hosts.len()),
         stop: CancellationToken::new(),
     };
-    // Live output is only streamed for a single host, since the output of several would be mixed up.
-    let live = (hosts.len() == 1).then_some(&run.live);
-    let runner =
-        HostRunner { task: &task, limits: &limits, keys: &run.host.host_keys, connect: ssh.connect_timeout.0, live };
+    let runner = HostRunner {
+        task: &task,
+        limits: &limits,
+        keys: &run.host.host_keys,
+        connect: ssh.connect_timeout.0,
+        live: &run.live,
+        labels_output: hosts.len() > 1,
+    };
     let outcomes =
         hosts.into_iter().enumerate().map(|(at, host)| async move { (at, host.key.clone(), runner.run(host).await) });
     let concurrency = if task.parallel { ssh.max_parallel.max(1) } else { 1 };
@@ -73,7 +78,8 @@ struct HostRunner<'a> {
     limits: &'a ExecLimits,
     keys: &'a HostKeys,
     connect: Duration,
-    live: Option<&'a LiveOutput>,
+    live: &'a LiveOutput,
+    labels_output: bool,
 }
 
 impl HostRunner<'_> {
@@ -100,9 +106,10 @@ impl HostRunner<'_> {
 
     async fn execute(&self, session: HostSession<'_>) -> HostOutcome {
         let line = self.task.command.line(rand::random());
-        let Some(file) = &line.file else { return session.execute(&line, self.live).await };
+        let log = Some(HostLog::new(self.live, self.labels_output.then_some(session.host)));
+        let Some(file) = &line.file else { return session.execute(&line, log).await };
         let outcome = match session.write_private(file).await {
-            Ok(()) => session.execute(&line, self.live).await,
+            Ok(()) => session.execute(&line, log).await,
             Err(outcome) => outcome,
         };
         session.remove(&file.path).await;

@@ -12,6 +12,7 @@ pub mod encrypted_pem;
 pub mod exec;
 pub mod fan_out;
 pub mod host_keys;
+pub mod host_log;
 pub mod known_hosts;
 pub mod options;
 pub mod outcome;

@@ -72,3 +72,23 @@ async fn at_the_same_time_if_the_action_says_so() {
     let (status, result) = bed.run("core.together", json!({"hosts": hosts.join(","), "cmd": cmd})).await;
     assert_eq!(status, Status::Succeeded, "{result}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lines_of_listed_hosts_are_labeled_and_masked() {
+    let Some(sshd) = Sshd::listening("0.0.0.0") else { return };
+    let bed = crate::remote::bed(&sshd, |_| {}).await;
+    bed.add_action("core.show", "remote-shell-cmd", "", json!({"key": {"type": "string", "secret": true}})).await;
+    let hosts = json!([1, 2].map(|n| format!("127.0.0.{n}:{}", sshd.port)));
+    // Jinja passes a list as text.
+    for hosts in [json!(hosts.to_string()), hosts] {
+        let cmd = "printf be; echo gun; echo upper-half; echo lower-half; printf end >&2";
+        let id =
+            bed.request("core.show", json!({"hosts": hosts, "cmd": cmd, "key": "upper-half\nlower-half"})).await.id;
+        assert_eq!(bed.completed(id).await.status, Status::Succeeded);
+        let output = bed.output(id).await;
+        for label in ["[127.0.0.1] ", "[127.0.0.2] "] {
+            let lines: Vec<&str> = output.lines().filter_map(|line| line.strip_prefix(label)).collect();
+            assert_eq!(lines, ["begun", "********", "end"], "{output}");
+        }
+    }
+}

@@ -1,4 +1,4 @@
-//! The execution scheduler: from requested to the run queue, with delays and concurrency policies.
+//! The execution scheduler: from requested to the run queue, with delays, windows and concurrency policies.
 //!
 //! [`domain::executions::next_step`] decides what an execution needs; one that needs nothing is passed on without a
 //! write. One task handles all executions; its slow steps (calls of the coordinator, writes) run beside it and come back
@@ -19,6 +19,7 @@ mod policy_changes;
 mod recent_grants;
 mod turns;
 mod waiter_cache;
+mod windows;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -26,11 +27,11 @@ use std::sync::Arc;
 use bus::{Delivery, Event, Queue, Subscription, SubscriptionItem, Topic};
 use coordinator::GrantStream;
 use domain::executions::permits::ReconcileReport;
-use domain::executions::{NextStep, delay, enqueue_for_run, hold, next_step};
+use domain::executions::{NextStep, delay, enqueue_for_run, hold, next_step, waits};
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};
-use tokio::sync::mpsc;
+use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -76,6 +77,8 @@ struct SchedulerState {
     services: Arc<Services>,
     settings: ScheduleSettings,
     delays: DueQueue,
+    /// Limits the waits that begin or end at a time. Thousands may be due together.
+    wait_reviews: Arc<Semaphore>,
     /// Executions that need permits.
     waiters: HashMap<Id, Waiter>,
     cache: WaiterCache,
@@ -83,6 +86,8 @@ struct SchedulerState {
     turns: Turns,
     /// `true` if executions wait that are not in `waiters`, because there were too many or the store failed.
     has_missing_waiters: bool,
+    /// `true` if an execution has waited for a window since policies last changed.
+    has_window_waits: bool,
     /// `true` if grants of the coordinator may have been missed.
     has_lost_grants: bool,
     /// Time of the next check of the waiters, unless one is under way.
@@ -128,11 +133,13 @@ impl SchedulerState {
     fn new(services: Arc<Services>, settings: ScheduleSettings) -> Self {
         let mut state = Self {
             delays: DueQueue::new(settings.max_delayed),
+            wait_reviews: Arc::new(Semaphore::new(DUE_PAGE)),
             waiters: HashMap::new(),
             cache: WaiterCache::default(),
             recent_grants: RecentGrants::new(settings.grant_grace_period, MAX_RECENT_GRANTS),
             turns: Turns::default(),
             has_missing_waiters: false,
+            has_window_waits: false,
             has_lost_grants: false,
             check_at: Instant::now(),
             is_checking: false,
@@ -197,6 +204,9 @@ impl SchedulerState {
             NextStep::Delay(until) if execution.status == Status::Delayed => self.delays.push(execution.id, until),
             NextStep::Delay(until) => self.delay(execution, until),
             NextStep::ReviewHold => self.review_hold(execution),
+            NextStep::ReviewWait => self.review_wait(execution).await,
+            NextStep::AwaitWindow(opens_at) => self.await_window(&execution, opens_at),
+            NextStep::ReviewWindow => self.review_window(execution),
             NextStep::AcquirePermits(limits) => {
                 if !limits.is_empty() {
                     self.count_running(&execution.action).await?;
@@ -228,6 +238,23 @@ impl SchedulerState {
                 tracing::warn!(execution = %execution.id, %error, "can't check the pause of its workflow; left to recovery");
             }
             StepOutcome::Nothing
+        });
+    }
+
+    async fn review_wait(&mut self, execution: Stored) {
+        let (services, id) = (self.services.clone(), execution.id);
+        let slot = self.wait_reviews.clone().acquire_owned().await;
+        self.tasks.spawn(async move {
+            let reviewed = waits::review(&services, execution).await;
+            drop(slot);
+            match reviewed {
+                Ok(wait) if !wait.status.is_completed() => StepOutcome::Reschedule(wait),
+                Ok(_) | Err(DomainError::Superseded(_)) => StepOutcome::Nothing,
+                Err(error) => {
+                    tracing::warn!(execution = %id, %error, "can't begin or end the wait; left to recovery");
+                    StepOutcome::Nothing
+                }
+            }
         });
     }
 

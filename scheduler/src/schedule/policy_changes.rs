@@ -17,7 +17,7 @@ use crate::queue::DEPENDENCY_RETRY_DELAY;
 
 impl SchedulerState {
     pub(super) fn on_policy_change(&mut self) {
-        if self.has_missing_waiters {
+        if std::mem::take(&mut self.has_window_waits) || self.has_missing_waiters {
             return self.start_over();
         }
         self.forget_policies();

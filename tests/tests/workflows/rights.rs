@@ -9,12 +9,13 @@ use serde_json::{Value, json};
 
 use crate::workflows::bed::{Bed, TEST_TIMEOUT, text, workflow_action};
 
-/// Ana may do anything with the actions and rules of `default`, run two others, and read one key.
+/// Ana may do anything with the actions and rules of `default`, run two others, override one window, and read one key.
 const ROLE: &str = "
 name: author
 permission_grants:
   - {resource_uid: 'pack:default', permission_types: [action_all, rule_all]}
   - {resource_uid: 'pack:older', permission_types: [action_execute, action_view]}
+  - {resource_uid: 'action:default:urgent', permission_types: [action_override_window]}
   - {resource_uid: 'action:core:echo', permission_types: [action_execute]}
   - {resource_uid: 'key_value_pair:st2kv.system:hers', permission_types: [key_value_pair_view]}
 ";

@@ -31,6 +31,7 @@ const VERBS: Record<string, string> = {
   all: "manage",
   config: "configure",
   execute: "run",
+  override_window: "override the windows of",
   help: "view help for",
   match: "use",
   modify: "modify",

@@ -245,8 +245,18 @@ export async function cancelExecution(id: string): Promise<void> {
   if ("faultstring" in answer) throw new Error(answer.faultstring);
 }
 
+/** Cancels a workflow without its cleanup. */
+export async function forceCancel(id: string): Promise<void> {
+  await request("PUT /api/v1/executions/{id}", { path: { id }, body: { status: "canceled", force: true } });
+}
+
 export async function changeStatus(id: string, status: "pausing" | "resuming"): Promise<void> {
   await request("PUT /api/v1/executions/{id}", { path: { id }, body: { status } });
+}
+
+/** Lets an execution start although its window is closed. */
+export async function overrideWindow(id: string, reason: string): Promise<void> {
+  await request("POST /api/v1/executions/{id}/override_window", { path: { id }, body: { reason } });
 }
 
 export interface Rerun {

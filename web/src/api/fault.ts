@@ -10,6 +10,8 @@ export interface Fault {
   exitCode: number | null;
   /** Tasks, hosts or items through which the result leads to the fault. */
   path: string[];
+  /** The hosts on which a remote action failed. The other fields describe the first. */
+  hosts?: string[];
   /** Set if the workflow failed in one of these, not in an action. */
   origin?: "transition" | "fail command";
 }
@@ -19,6 +21,9 @@ const MAX_DEPTH = 10;
 
 /** StackStorm's text for tasks whose own result says more. */
 const SEE_RESULT = /^Execution failed\. See result for details/;
+
+/** An error of the remote runners. Its first line names the hosts, and the rest is JSON. */
+const NO_HOST_REACHED = /^Unable to connect to any one of the hosts.*/;
 
 type Fields = Record<string, unknown>;
 
@@ -44,7 +49,9 @@ function below(name: unknown, inner: Fault): Fault {
 
 /** Workflows have a list of errors, action chains a list of tasks. */
 function faultOfWorkflow(result: Fields, depth: number): Fault | null {
-  const errors = Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
+  const all = Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
+  // A failed cleanup doesn't hide the failure that led to it.
+  const errors = all.every(error => error.cleanup) ? all : all.filter(error => !error.cleanup);
   // Errors of the workflow itself always end it, whereas the failures of tasks may have been handled.
   for (const error of errors) {
     const message = text(error.message);
@@ -76,6 +83,8 @@ function faultOfAction(result: Fields): Fault | null {
   const error = text(result.error) ?? text(result.message);
   const stderr = text(result.stderr);
   const detail = text(result.traceback) ?? stderr;
+  const unreachable = error?.match(NO_HOST_REACHED)?.[0];
+  if (unreachable) return { summary: unreachable, detail: error, exitCode, path: [] };
   if (error)
     return { summary: lastLine(error), detail: detail === error ? null : detail, exitCode, path: [] };
   if (stderr) return { summary: lastLine(stderr), detail: stderr, exitCode, path: [] };
@@ -99,7 +108,8 @@ function faultOfAction(result: Fields): Fault | null {
 
 /** Remote actions have a result for each host. */
 function faultOfHosts(result: Fields, depth: number): Fault | null {
-  const failed = Object.entries(result).find(([, host]) => isFields(host) && host.failed === true);
-  const inner = failed && faultOf(failed[1], depth + 1);
-  return inner ? below(failed[0], inner) : null;
+  const failed = Object.entries(result).filter(([, host]) => isFields(host) && host.failed === true);
+  const [first] = failed;
+  const inner = first && faultOf(first[1], depth + 1);
+  return inner ? { ...below(first[0], inner), hosts: failed.map(([name]) => name) } : null;
 }

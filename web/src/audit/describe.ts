@@ -13,6 +13,7 @@ const WORDS: Record<string, string> = {
   "POST /cluster/transfer": "transferred cluster leadership",
   "POST /executions": "ran",
   "POST /executions/bulk": "started bulk operation",
+  "POST /executions/{id}/override_window": "released",
   "POST /executions/{id}/re_run": "re-ran",
   "POST /packs/install": "installed packs",
   "POST /packs/register": "registered packs",

@@ -11,6 +11,7 @@ import { groupOf, isFailed } from "../status/status.ts";
 import { exact } from "../time/format.ts";
 import { Lasting, Time } from "../time/Time.tsx";
 import { useZone } from "../time/zone.ts";
+import { ClosedWindow } from "./ClosedWindow.tsx";
 import { changedParameters } from "./changes.ts";
 import { DefinitionChange } from "./Definition.tsx";
 import { Obstacle } from "./Obstacle.tsx";
@@ -19,6 +20,7 @@ import { executionQuery, findLastSuccess } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
 import { useItems } from "./timeline/useItems.ts";
 import { useFault } from "./useFault.ts";
+import { isCoreWait, WaitNotice } from "./WaitNotice.tsx";
 
 interface Props {
   raw: RawExecution;
@@ -168,6 +170,19 @@ function Start({ raw, row }: { raw: RawExecution; row: Row }): ReactNode {
   const { isOlder } = useSession();
   const due = row.started + (raw.delay ?? 0);
   const { data } = useWait(row);
+  if (data?.window && data.until) return <ClosedWindow row={row} policy={data.window} until={data.until} />;
+  if (data?.inquiry) {
+    return (
+      <h2>
+        It can't start until it is{" "}
+        <Link to="/executions/$id" params={{ id: data.inquiry }}>
+          approved
+        </Link>
+        .
+      </h2>
+    );
+  }
+  if (data && isCoreWait(data)) return <WaitNotice row={row} wait={data} />;
   if (due > Date.now()) return <h2>Scheduled to start at {exact(due, zone)}.</h2>;
   if (data?.message) return <Obstacle wait={data} />;
   const policies = data?.policies ?? [];
@@ -192,10 +207,21 @@ function useWait(row: Row) {
 /** Explains a running workflow whose task can't start. Ordinary short waits show nothing. */
 function BlockedTask({ row }: { row: Row }): ReactNode {
   const { data } = useWait(row);
+  if (data && isCoreWait(data)) {
+    return (
+      <section className="cause" data-group="waiting" aria-label="Reason">
+        <WaitNotice row={row} wait={data} />
+      </section>
+    );
+  }
   if (!data?.message) return null;
   return (
     <section className="cause" data-group="waiting" aria-label="Reason">
-      <Obstacle wait={data} task={row.task?.name ?? row.action} />
+      {data.window && data.until ? (
+        <ClosedWindow key={row.id} row={row} policy={data.window} until={data.until} />
+      ) : (
+        <Obstacle wait={data} task={row.task?.name ?? row.action} />
+      )}
     </section>
   );
 }

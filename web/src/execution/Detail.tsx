@@ -16,6 +16,7 @@ import { useKeys } from "../ui/keys.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { DefinitionView } from "./Definition.tsx";
 import { EndedBy } from "./EndedBy.tsx";
+import { HostTable } from "./HostTable.tsx";
 import { LogView } from "./log/LogView.tsx";
 import { useLog } from "./log/useLog.ts";
 import { executionQuery, resultQuery } from "./queries.ts";
@@ -108,6 +109,7 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
           ))}
         </nav>
       </header>
+      {(view === "log" || view === "result") && <HostTable raw={raw} />}
       {view === "log" && <LogView log={log} marked={search.line} />}
       {view === "result" && <Result raw={raw} task={row.task?.name} />}
       {view === "input" && (

@@ -42,5 +42,11 @@ export function useFault(row: Row): ShownFault {
 function outcomeOf(row: Row, fault: Fault | null): string {
   if (fault?.origin === "transition") return "failed in a transition";
   const verb = { timeout: "timed out", abandoned: "was abandoned" }[row.status as string] ?? "failed";
-  return fault?.exitCode ? `${verb} with exit code ${fault.exitCode}` : verb;
+  // For a workflow, the host is part of the task's path.
+  const [host, ...others] = row.isWorkflow ? [] : (fault?.hosts ?? []);
+  const place = host ? ` on ${host}` : "";
+  const code = fault?.exitCode ? ` with exit code ${fault.exitCode}` : "";
+  const more =
+    others.length > 0 ? `, and on ${others.length} more ${others.length === 1 ? "host" : "hosts"}` : "";
+  return verb + place + code + more;
 }

@@ -24,7 +24,7 @@ export function ActionPolicies({ action }: { action: string }): ReactNode {
       ))}
       {canCreate && (
         <Link to="/policies/new" search={{ action }}>
-          Add a concurrency or retry policy
+          Add a policy
         </Link>
       )}
     </section>

@@ -51,7 +51,7 @@ export function PoliciesPage(): ReactNode {
               Clear search
             </Link>
           ) : (
-            <p>Policies limit an action's concurrency or retry its failed executions.</p>
+            <p>Policies limit an action's concurrency, keep it to a window, require approval, or retry it.</p>
           )}
           {!text && canCreate && (
             <Link className="button primary" to="/policies/new">

@@ -1,4 +1,5 @@
 import type { Policy } from "../api/policies.ts";
+import { isFields } from "../ui/values.ts";
 
 const WORDS: Record<string, string> = { failure: "failure", timeout: "timeout" };
 
@@ -20,7 +21,28 @@ export function describePolicy({
       const after = delay ? `, after ${delay} s` : "";
       return `Up to ${max_retry_count} ${max_retry_count === 1 ? "retry" : "retries"} on ${WORDS[String(retry_on)] ?? retry_on}${after}`;
     }
+    case "action.window": {
+      const times = listOf(parameters.allow).map(describePeriod).join("; ") || "at any time";
+      const count = listOf(parameters.except).length;
+      const exceptions = count > 0 ? `, with ${count} ${count === 1 ? "exception" : "exceptions"}` : "";
+      return `Starts ${times} (${parameters.timezone})${exceptions}; otherwise ${action === "cancel" ? "canceled" : "delayed"}`;
+    }
+    case "action.approval": {
+      const users = listOf(parameters.users).join(" or ") || "anyone";
+      const roles = listOf(parameters.roles).join(" or ");
+      const second = parameters.allow_requester === false ? ", except the requester" : "";
+      return `Needs approval by ${users}${roles && ` with the role ${roles}`}${second}`;
+    }
     default:
       return policy_type;
   }
+}
+
+function listOf(value: unknown): unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function describePeriod(period: unknown): string {
+  if (!isFields(period)) return "";
+  return `${listOf(period.days).join(", ") || "daily"} ${period.from ?? "00:00"}–${period.to ?? "24:00"}`;
 }

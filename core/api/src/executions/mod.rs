@@ -37,6 +37,8 @@ endpoints! {
     CancelExecution { id }: Api DELETE "/executions/{id}", query: SecretsQuery => UpdateOutcome;
     RerunExecution { id }: Api POST "/executions/{id}/re_run", query: SecretsQuery, body: RerunOptions => Execution,
         status: CREATED;
+    OverrideExecutionWindow { id }: Api POST "/executions/{id}/override_window", body: WindowOverrideRequest
+        => Execution;
 
     GetExecutionAttribute { id, attribute }: Api GET "/executions/{id}/attribute/{attribute}", query: SecretsQuery
         => Value;

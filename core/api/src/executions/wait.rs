@@ -20,7 +20,7 @@ pub type Waits = BTreeMap<String, Wait>;
 pub struct Wait {
     /// Null if the execution is running or completed.
     pub reason: Option<WaitReason>,
-    /// Explanation of an outage.
+    /// Explanation of an outage or a closed window.
     pub message: Option<String>,
     /// Number of earlier executions that also wait for a runner of its pool.
     pub ahead: Option<u64>,
@@ -28,9 +28,12 @@ pub struct Wait {
     pub inquiry: Option<Id>,
     /// The execution's pool; null for the default pool.
     pub pool: Option<String>,
-    /// The earliest start of a delayed execution, or the time at which one fails whose pool has no runner.
+    /// The earliest start of a delayed execution, the end of a wait, or the time at which one fails whose pool has no runner.
     pub until: Option<Timestamp>,
     pub paused_by: Option<String>,
+    /// Ref of the policy whose window opens at `until`. The reason is then `start_time`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub window: Option<String>,
     /// The concurrency policies whose permits the execution waits for.
     pub policies: Vec<PolicyWait>,
 }
@@ -46,6 +49,8 @@ pub enum WaitReason {
     Pause,
     Tasks,
     OutsideSystem,
+    Time,
+    Signal,
     NoMajority,
     Coordinator,
     WorkflowState,

@@ -7,6 +7,7 @@
 mod cast;
 mod fragments;
 mod graph;
+mod hosts;
 
 use std::collections::BTreeSet;
 
@@ -19,8 +20,9 @@ use crate::jinja::engine::compile;
 use graph::{Graph, is_immutable};
 
 pub use crate::error::ParamError;
-pub use cast::{CastError, cast};
+pub use cast::{CastError, cast, is_null_marker};
 pub use graph::has_template;
+pub use hosts::join_hosts;
 
 /// Parameters of an execution, split for the runner as in StackStorm.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -179,7 +181,7 @@ fn resolve(
 fn cast_parameter(name: &str, value: Value, [action, runner]: Schemas<'_>) -> Result<Value, ParamError> {
     let schema = runner.get(name).or_else(|| action.get(name));
     let kind = schema.and_then(|schema| schema.get("type")).and_then(Value::as_str);
-    cast(value, kind).map_err(|reason| {
+    cast(join_hosts(name, value, runner), kind).map_err(|reason| {
         let text = format!("{reason} (parameter \"{name}\" of type {})", kind.unwrap_or("string"));
         ParamError::Cast { parameter: name.to_owned(), text }
     })

@@ -29,7 +29,7 @@ named_enum! {
     }
 }
 
-/// Description of an audited request. It never contains bodies, queries or credentials.
+/// Description of an audited request. It never contains whole bodies, queries or credentials.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct AuditedRequest {
     pub event: AuditEvent,
@@ -48,6 +48,9 @@ pub struct AuditedRequest {
     /// Version of the pack that the entry is about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+    /// The reason that the caller gave for overriding a window.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub override_reason: Option<String>,
     /// HTTP status of the response.
     pub status: u16,
 }

@@ -2,6 +2,7 @@
 
 pub mod backoff;
 pub mod config_duration;
+pub mod window;
 
 use std::fmt;
 use std::str::FromStr;

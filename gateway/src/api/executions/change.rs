@@ -9,7 +9,7 @@ use model::{ExecutionContext, Object, WorkflowLanguage};
 use serde_json::Value;
 
 use super::super::{pools, traces};
-use super::{find, show};
+use super::{find, prefer};
 use crate::http::duration::checked_millis;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
@@ -83,6 +83,9 @@ pub(crate) async fn start(
     pools::require_use(ctx, body.pool.as_deref())?;
     traces::require(ctx, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
+    if let Some(reason) = &body.override_window {
+        context.set_window_override(super::window_override::authorize(ctx, &body.action, "override_window", reason)?);
+    }
     let request = Call {
         requester: requester(ctx),
         context,
@@ -94,9 +97,10 @@ pub(crate) async fn start(
         draft,
         ..Call::new(&user, &body.action, body.parameters.unwrap_or_default())
     };
+    let wait = prefer::wait_limit(ctx)?;
     let execution = executions::request(ctx.services(), request).await?;
     tracing::debug!(execution = %execution.id, action = execution.action, "requested");
-    Response::created(&show(ctx, &execution, secrets, true).await?)
+    prefer::respond(ctx, &execution, wait, secrets).await
 }
 
 /// Returns 400 unless the input names tasks that run again, each with an object.
@@ -146,11 +150,20 @@ impl Handler for RerunExecution {
         let user = ctx.user_of(body.user)?;
         let mut context = ExecutionContext::of_user(&user);
         settle_user(&ctx, &user, &mut context).await?;
+        if let Some(reason) = &body.override_window {
+            context.set_window_override(super::window_override::authorize(
+                &ctx,
+                &original.action,
+                "override_window",
+                reason,
+            )?);
+        }
         let delay = checked_millis("delay", body.delay)?;
         let options = RerunOptions { parameters, tasks, reset, input, delay, pool: body.pool, id: ctx.derived_id };
         let rerun = Rerun { original: &original, requester: requester(&ctx), context, options };
+        let wait = prefer::wait_limit(&ctx)?;
         let again = executions::request(ctx.services(), rerun).await?;
         tracing::debug!(execution = %again.id, original = %original.id, "re-run");
-        Response::created(&show(&ctx, &again, secrets, true).await?)
+        prefer::respond(&ctx, &again, wait, secrets).await
     }
 }

@@ -7,7 +7,6 @@ mod children;
 mod conditions;
 mod definition;
 mod exclusions;
-mod fault;
 mod field_filter;
 mod filter_values;
 mod histogram;
@@ -16,6 +15,7 @@ mod outage;
 mod output_lines;
 mod output_search;
 mod output_text;
+mod prefer;
 mod read;
 pub mod row;
 mod search;
@@ -24,6 +24,7 @@ pub mod stored_output;
 pub mod task_rows;
 pub mod visibility;
 mod wait;
+mod window_override;
 
 use api::executions as endpoints;
 use api::list::SecretsQuery;
@@ -57,6 +58,7 @@ pub fn routes() -> Vec<Route> {
         endpoints::ListExecutionChildren,
         endpoints::GetExecutionWait,
         endpoints::RerunExecution,
+        endpoints::OverrideExecutionWindow,
     ]
 }
 

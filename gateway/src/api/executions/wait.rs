@@ -76,7 +76,10 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
     let mut found = Vec::with_capacity(executions.len());
     for execution in executions {
         let mut policies = Vec::new();
-        for key in &execution.waits_for {
+        let window = execution.awaited_window(now).filter(|_| !execution.is_held);
+        let closed = window.map(|wait| format!("The window of policy {} opens on {}.", wait.policy, wait.local_time));
+        let keys = if window.is_some() { &[] } else { execution.waits_for.as_slice() };
+        for key in keys {
             let mut policy = match known.entry(key.as_str()) {
                 Entry::Occupied(known) => known.get().clone(),
                 Entry::Vacant(place) => place.insert(policy(ctx, key).await?).clone(),
@@ -95,6 +98,7 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         }
         let outage = match reason {
             Some(WaitReason::Response | WaitReason::Pause | WaitReason::StartTime) => None,
+            Some(WaitReason::Time | WaitReason::Signal) => None,
             _ if !is_active(execution) => None,
             _ => Outage::find(ctx.services(), &dependencies, execution).await?,
         };
@@ -103,18 +107,24 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         let until = if outage == Some(Outage::NoRunner) {
             let pool = pools::find(ctx.services(), &execution.pool).await?;
             pool.and_then(|pool| pools::deadline(ctx.services(), &pool, execution))
+        } else if matches!(reason, Some(WaitReason::Time | WaitReason::Signal)) {
+            Some(execution.earliest_start())
         } else {
             (reason == Some(WaitReason::StartTime)).then(|| execution.earliest_start())
         };
         let secret = execution.secret_wait.as_ref().filter(|_| reason == Some(WaitReason::Secret) && outage.is_none());
         found.push(Wait {
             reason: outage.map(Outage::reason).or(reason),
-            message: outage.map(|outage| outage.message(&execution.pool)).or_else(|| Some(secret?.reason.clone())),
+            message: outage
+                .map(|outage| outage.message(&execution.pool))
+                .or(closed)
+                .or_else(|| Some(secret?.reason.clone())),
             ahead,
             inquiry,
             pool: execution.pool.unless_default().map(str::to_owned),
             until: secret.map(|wait| wait.deadline).or(until),
             paused_by: paused_by.cloned(),
+            window: window.map(|wait| wait.policy.clone()),
             policies,
         });
     }
@@ -126,6 +136,9 @@ fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {
         Status::Pending => Some(WaitReason::Response),
         Status::Paused => Some(WaitReason::Pause),
         Status::Delayed if execution.is_held => Some(WaitReason::Pause),
+        Status::Delayed if execution.awaited_signal().is_some() => Some(WaitReason::Signal),
+        Status::Delayed if execution.wait.is_some() => Some(WaitReason::Time),
+        Status::Delayed if execution.awaited_window(now).is_some() => Some(WaitReason::StartTime),
         Status::Delayed | Status::Requested if !execution.waits_for.is_empty() => Some(WaitReason::Policy),
         Status::Delayed if execution.secret_wait.is_some() => Some(WaitReason::Secret),
         Status::Delayed | Status::Requested if execution.earliest_start() > now => Some(WaitReason::StartTime),

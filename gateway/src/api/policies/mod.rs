@@ -5,6 +5,7 @@ mod types;
 
 use api::Empty;
 use api::definitions::PolicyDefinition;
+use api::file_schemas::FileKind;
 use api::policies::{
     CreatePolicy, DeletePolicy, GetPolicy, GetPolicyPermits, GetPolicyType, ListPolicies, ListPolicyTypes, Policy,
     UpdatePolicy,
@@ -16,6 +17,7 @@ use model::Versioned;
 use store::Order;
 
 use super::refuse_system_pack;
+use crate::api::definition_warnings::with_warnings;
 use crate::auth::authorization;
 use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
 use crate::routes::routes_of;
@@ -67,7 +69,8 @@ impl Handler for CreatePolicy {
         require_action(&ctx, &policy.resource_ref)?;
         SavedContent::from_policy(&policy).record_author(ctx.services(), &ctx.identity.user).await?;
         ctx.insert(&policy).await?;
-        Response::created(&policy)
+        let response = Response::created(&policy)?;
+        Ok(with_warnings(response, &ctx, FileKind::Policy, &policy.pack).await)
     }
 }
 
@@ -92,7 +95,8 @@ impl Handler for UpdatePolicy {
             SavedContent::from_policy(&doc).record_author(ctx.services(), &ctx.identity.user).await?;
         }
         let policy = ctx.update(Versioned { rev: old.rev, doc }).await?;
-        Response::versioned(&policy.doc, &policy)
+        let response = Response::versioned(&policy.doc, &policy)?;
+        Ok(with_warnings(response, &ctx, FileKind::Policy, &policy.pack).await)
     }
 }
 
@@ -117,5 +121,6 @@ pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
 fn parse(ctx: &RequestContext, definition: &PolicyDefinition, default_pack: &str) -> Result<Policy> {
     let policy = checks::policy(&definition.0, default_pack, ctx.services().now())?;
     refuse_system_pack(&policy.pack)?;
+    domain::executions::admission::require_enforceable(ctx.services(), &policy)?;
     Ok(policy)
 }

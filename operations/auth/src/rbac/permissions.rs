@@ -61,6 +61,7 @@ permissions! {
         ActionModify = "action_modify",
         ActionDelete = "action_delete",
         ActionExecute = "action_execute",
+        ActionOverrideWindow = "action_override_window",
         ActionAll = "action_all",
     }
     "action_alias" {
@@ -242,6 +243,8 @@ impl Permission {
     pub fn implied_by(self) -> Vec<Self> {
         match self {
             Self::ExecutionView => return vec![Self::ActionView, Self::ActionAll],
+            // Windows also bind those who own an action.
+            Self::ActionOverrideWindow => return vec![self],
             Self::ExecutionAll => return vec![Self::ActionAll],
             Self::ExecutionRerun
             | Self::ExecutionStop
@@ -268,6 +271,7 @@ impl Permission {
         let (verb, name) = (self.verb().replace('_', " "), self.kind().replace('_', " "));
         match verb.as_str() {
             "list" => format!("List every {name}."),
+            "override window" => format!("Start one {name} outside its window."),
             "all" => format!("Everything that can be done with one {name}."),
             verb if self.is_global() => format!("{}: {verb}.", capital(&name)),
             verb => format!("{} one {name}.", capital(verb)),

@@ -1,36 +1,35 @@
-//! The steps of a run. Each change of its status is one batch with the writes that belong to it:
-//!
-//! * `applying`: the journal, and the settings that packs depend on. Then the packs are activated.
-//! * `committed`: roles, removals of settings, and the record of the manifest. What follows is only ever repeated.
-//! * `rolling_back`: the previous settings. Then the previous packs are restored.
+//! The steps of a run. Nothing changes while it is `planning`. One batch makes it `committed`, with its packs, settings,
+//! journal and the record of its manifest. What follows is only ever repeated.
 //!
 //! An error that is returned from here leaves the run active, so that the worker takes it up again.
 
 use api::Endpoint;
 use api::apply::{ApplyInput, ApplyManifest};
 use api::packs::UninstallPacks;
+use domain::storage::lease::Lease;
 use domain::{DomainError, Result, Services};
 use futures::future::BoxFuture;
-use model::pack::apply::{ApplyStatus, Journal, ManagedKind};
-use model::{AppliedManifest, ApplyRun, AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id, PackDeployment};
+use model::pack::apply::{ApplyStatus, Journal, PackStep};
+use model::{AppliedManifest, ApplyRun, AuditEntry, AuditEvent, AuditOutcome, AuditedRequest, Id};
 use serde_json::Value;
-use store::{Batch, Query, StoreExt};
+use store::{Batch, StoreExt};
 use tokio_util::sync::CancellationToken;
 
-use super::lease::Lease;
 use super::plan::{self, Prepared};
-use super::rollback::{self, StepState};
-use super::{MAX_QUEUE_TIME, settings};
+use super::{MAX_QUEUE_TIME, legacy_runs, settings};
 use crate::install::audit::{self, AuditedPack};
+use crate::install::change::{self, Committer, NewRevision};
+use crate::install::nodes::sync;
 use crate::install::{InstallContext, InstallError, installer, proxies};
 use crate::registration::config_sync;
 use crate::registration::switches;
+use crate::revisions::activation;
 
 const INTERRUPTED: &str = "The run was interrupted, because its node stopped or lost its connection to the store.";
 
 pub struct Transaction<'a> {
     pub context: &'a InstallContext,
-    pub lease: &'a Lease<'a>,
+    pub lease: &'a Lease<'a, ApplyRun>,
     pub stop: &'a CancellationToken,
 }
 
@@ -49,21 +48,21 @@ impl Transaction<'_> {
                 error = failure.to_string();
             }
             loop {
-                let ApplyRun { status, journal, .. } = self.lease.run().await;
+                let ApplyRun { status, journal, .. } = self.lease.document().await;
                 match (status, journal) {
                     _ if status.is_completed() => return Ok(()),
                     (_, None) => self.complete(Some(format!("{error}\nNothing was changed.")), Vec::new()).await?,
                     (ApplyStatus::Committed, Some(journal)) => self.finish(&journal).await?,
-                    (ApplyStatus::RollingBack, Some(journal)) => self.restore_packs(&journal).await?,
-                    (_, Some(journal)) => self.decide(&journal, &error).await?,
+                    (ApplyStatus::RollingBack, Some(journal)) => self.roll_back_legacy(&journal).await?,
+                    (_, Some(journal)) => self.decide_legacy(journal).await?,
                 }
             }
         })
     }
 
-    /// Plans the run, and takes it as far as its commit or the beginning of its rollback.
+    /// Plans the run, and commits it.
     async fn start(&self, request: Value) -> Result<()> {
-        let (services, run) = (self.services(), self.lease.run().await);
+        let (services, run) = (self.services(), self.lease.document().await);
         if run.created_at.saturating_add(MAX_QUEUE_TIME) < services.now() {
             return Err(DomainError::Superseded("The run has expired in the queue.".to_owned()));
         }
@@ -76,19 +75,18 @@ impl Transaction<'_> {
         if run.dry_run {
             return self.complete(None, Vec::new()).await;
         }
-        let (batch, stored) = (settings::forward(services, &journal.early).await?, Box::new(journal.clone()));
-        self.lease.commit(batch, |run| (run.status, run.journal) = (ApplyStatus::Applying, Some(stored))).await?;
-        settings::publish(services, &journal.early);
-        if staged.is_empty() {
-            return self.commit(&journal, Vec::new()).await;
-        }
-        match installer::activate(&context, staged, &request, self.stop).await {
-            Ok(installed) => self.commit(&journal, installed.warnings).await,
-            Err(InstallError::Stopped) => self.abort(&journal, INTERRUPTED, &[]).await,
-            // The installation has undone its changes. If it couldn't, its error is of this kind.
-            Err(error @ InstallError::Refused(_)) => self.abort(&journal, &error.to_string(), ANY_STATE).await,
-            Err(error) => self.abort(&journal, &error.to_string(), &[]).await,
-        }
+        let changes = [journal.early.as_slice(), &journal.late].concat();
+        let (writes, committer) = (settings::forward(services, &changes).await?, RunCommitter(self, &journal));
+        let warnings = if staged.is_empty() {
+            committer.commit(writes, &[]).await.map(|()| Vec::new())?
+        } else {
+            match installer::activate(&context, staged, &request, writes, &committer, self.stop).await {
+                Err(InstallError::Stopped) => return Err(DomainError::Superseded(INTERRUPTED.to_owned())),
+                installed => installed?.warnings,
+            }
+        };
+        settings::dispatch_key_triggers(services, &journal).await;
+        Ok(self.lease.commit(Batch::new(), |run| add_warnings(run, warnings)).await?)
     }
 
     /// Publishes the plan, and builds the virtualenvs. Changes nothing that others use.
@@ -106,61 +104,27 @@ impl Transaction<'_> {
         Ok(prepared)
     }
 
-    /// Commits an interrupted run if its packs are registered, and aborts it otherwise.
-    async fn decide(&self, journal: &Journal, error: &str) -> Result<()> {
-        let mut states = Vec::new();
-        for step in &journal.packs {
-            states.push(rollback::state_of(self.services(), step).await?);
-        }
-        // No pack is marked as active before all are registered.
-        if !states.is_empty() && !states.contains(&StepState::Active) {
-            return self.abort(journal, error, ANY_STATE).await;
-        }
-        for step in &journal.packs {
-            rollback::keep_previous_revision(self.services(), step).await?;
-        }
-        match self.commit(journal, Vec::new()).await {
-            Err(error) if !is_transient(&error) => self.abort(journal, &error.to_string(), ANY_STATE).await,
-            outcome => outcome,
-        }
-    }
-
-    async fn commit(&self, journal: &Journal, warnings: Vec<String>) -> Result<()> {
-        let services = self.services();
-        let mut batch = settings::forward(services, &journal.late).await?;
-        let mut record = journal.record.clone();
-        for step in &journal.packs {
-            let query = Query::eq("pack", step.pack.as_str());
-            let Some(mut deployment) = services.store.find_first::<PackDeployment>(&query).await? else { continue };
-            for pack in record.resources.iter_mut().filter(|one| one.kind == ManagedKind::Pack && one.name == step.pack)
-            {
-                pack.document = Some(deployment.id);
+    /// Completes the change of a pack, if the run was interrupted before that.
+    async fn resume(&self, journal: &Journal, step: &PackStep) -> Result<()> {
+        let deployment = activation::desired_deployment(self.services(), &step.pack).await?;
+        if let Some(entry) = deployment.filter(|now| now.content == step.content).and_then(|now| now.registering) {
+            // Files come before resources. The regular check reports a failure, and tries again.
+            for step in &journal.packs {
+                drop(sync::ensure_deployed(self.context, &step.pack).await);
             }
-            // Otherwise the pack would be registered again, which enables what operators have disabled.
-            if deployment.content == step.content && deployment.doc.registering.take().is_some() {
-                batch.update(&deployment);
-            }
+            Box::pin(change::resume(self.services(), entry.since)).await?;
+            settings::dispatch_key_triggers(self.services(), journal).await;
         }
-        let stored = services.store.read::<AppliedManifest>(record.id).await?;
-        if stored.as_ref().is_none_or(|stored| stored.doc != record) {
-            batch.put(stored.as_ref(), &record);
-        }
-        let commit = |run: &mut ApplyRun| {
-            run.status = ApplyStatus::Committed;
-            add_warnings(run, warnings);
-        };
-        self.lease.commit(batch, commit).await?;
-        settings::dispatch_key_triggers(services, &journal.early).await;
-        settings::dispatch_key_triggers(services, &journal.late).await;
         Ok(())
     }
 
     async fn finish(&self, journal: &Journal) -> Result<()> {
-        let (services, user) = (self.services(), self.lease.run().await.user);
-        // Nodes have waited for the commit before they write the early settings to their files.
-        settings::publish(services, &journal.early);
-        settings::publish(services, &journal.late);
+        let (services, user) = (self.services(), self.lease.document().await.user);
+        settings::publish(services, journal);
         let mut problems = Vec::new();
+        for step in &journal.packs {
+            problems.extend(permanent(&format!("pack {}", step.pack), self.resume(journal, step).await)?);
+        }
         for switch in &journal.switches {
             problems.extend(permanent(&switches::describe(switch), switches::set(services, switch).await)?);
         }
@@ -176,40 +140,35 @@ impl Transaction<'_> {
         self.complete((!problems.is_empty()).then_some(error), Vec::new()).await
     }
 
-    /// Restores the settings, and leaves the packs that are in one of these states in the journal.
-    async fn abort(&self, journal: &Journal, error: &str, states: &[StepState]) -> Result<()> {
-        let mut rest = Box::new(Journal { packs: Vec::new(), ..journal.clone() });
-        for step in &journal.packs {
-            if states.contains(&rollback::state_of(self.services(), step).await?) {
-                rest.packs.push(step.clone());
-            }
-        }
-        let abort = |run: &mut ApplyRun| {
-            (run.status, run.journal, run.error) = (ApplyStatus::RollingBack, Some(rest), Some(error.to_owned()));
+    /// Commits one of the [`legacy_runs`] if its packs are registered, and restores its settings otherwise.
+    async fn decide_legacy(&self, mut journal: Box<Journal>) -> Result<()> {
+        let committing = async {
+            let writes = legacy_runs::remaining_writes(self.services(), &mut journal).await?;
+            let writes = writes.ok_or_else(|| DomainError::Superseded(INTERRUPTED.to_owned()))?;
+            RunCommitter(self, &journal).commit(writes, &[]).await?;
+            settings::dispatch_key_triggers(self.services(), &journal).await;
+            Ok::<_, DomainError>(())
         };
-        self.lease.commit(settings::backward(self.services(), &journal.early).await?, abort).await
+        let error = match committing.await {
+            Err(error) if !is_transient(&error) => Some(error.to_string()),
+            outcome => return outcome,
+        };
+        let batch = settings::backward(self.services(), &journal.early).await?;
+        Ok(self.lease.commit(batch, |run| (run.status, run.error) = (ApplyStatus::RollingBack, error)).await?)
     }
 
-    async fn restore_packs(&self, journal: &Journal) -> Result<()> {
-        settings::publish(self.services(), &journal.early);
-        let (mut problems, mut skipped) = (Vec::new(), Vec::new());
-        for step in &journal.packs {
-            let restored = rollback::restore_files(self.context, step).await;
-            problems.extend(permanent(&format!("pack {}", step.pack), restored)?);
-        }
-        let registered = rollback::restore_resources(self.services(), &journal.packs).await;
-        problems.extend(permanent("registration", registered.map(|reasons| skipped = reasons))?);
-        let outcome = match problems.is_empty() {
-            true => "All changes were rolled back.".to_owned(),
-            false => format!("The rollback is incomplete:\n{}", problems.join("\n")),
-        };
-        let error = self.lease.run().await.error.unwrap_or_default();
+    async fn roll_back_legacy(&self, journal: &Journal) -> Result<()> {
+        settings::publish(self.services(), journal);
+        let (restored, mut skipped) = (legacy_runs::restore_packs(self.context, &journal.packs).await, Vec::new());
+        let problem = permanent("The rollback is incomplete", restored.map(|reasons| skipped = reasons))?;
+        let outcome = problem.as_deref().unwrap_or("All changes were rolled back.");
+        let error = self.lease.document().await.error.unwrap_or_default();
         self.complete(Some(format!("{error}\n{outcome}")), skipped).await
     }
 
     /// Records the outcome, and lets the next run start.
     async fn complete(&self, error: Option<String>, warnings: Vec<String>) -> Result<()> {
-        let (services, run) = (self.services(), self.lease.run().await);
+        let (services, run) = (self.services(), self.lease.document().await);
         let entry = (!run.dry_run).then(|| audit_entry(services, &run, error.is_none()));
         let mut batch = Batch::new();
         if let Some(entry) = &entry {
@@ -230,9 +189,26 @@ impl Transaction<'_> {
     }
 }
 
-/// States of the packs to restore if it isn't known what their installation has left. Even a pack with its previous
-/// revision may still have resources of the new one.
-const ANY_STATE: &[StepState] = &[StepState::Previous, StepState::Registering, StepState::Active];
+/// Commits a change under the lease of a run, with the run's journal and the record of its manifest.
+struct RunCommitter<'a>(&'a Transaction<'a>, &'a Journal);
+
+impl Committer for RunCommitter<'_> {
+    fn commit<'a>(&'a self, mut batch: Batch, revisions: &'a [NewRevision]) -> BoxFuture<'a, store::Result<()>> {
+        Box::pin(async move {
+            let Self(transaction, journal) = *self;
+            let mut record = journal.record.clone();
+            revisions.iter().for_each(|revision| settings::record_deployment(&mut record, &revision.deployment));
+            let stored = transaction.services().store.read::<AppliedManifest>(record.id).await?;
+            if stored.as_ref().is_none_or(|stored| stored.doc != record) {
+                batch.put(stored.as_ref(), &record);
+            }
+            let committed = (ApplyStatus::Committed, Some(Box::new(journal.clone())));
+            transaction.lease.commit(batch, |run| (run.status, run.journal) = committed).await?;
+            settings::publish(transaction.services(), journal);
+            Ok(())
+        })
+    }
+}
 
 fn add_warnings(run: &mut ApplyRun, warnings: Vec<String>) {
     if let Some(plan) = &mut run.plan {
@@ -264,6 +240,7 @@ fn audit_entry(services: &Services, run: &ApplyRun, has_succeeded: bool) -> Audi
         resource_type: "apply".to_owned(),
         resource: Some(run.name.clone()),
         version: None,
+        override_reason: None,
         status,
     };
     let timestamp = services.now();

@@ -8,6 +8,7 @@ use domain::access::token_permissions::PERMISSIONS;
 use domain::rules::RuleInput;
 use model::resource::to_object;
 use model::schema::{check_overrides, check_parameter_schemas, validate, validate_parameters};
+use model::time::window::Window;
 use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
 use serde_json::{Value, json};
 
@@ -35,7 +36,7 @@ pub(super) fn to_resource<T: Resource>(source: &Object, kind: &str, default_pack
     source.insert("uid".to_owned(), format!("{kind}:{pack}:{name}").into());
     source.insert("ref".to_owned(), format!("{pack}.{name}").into());
     source.insert("pack".to_owned(), pack.into());
-    serde_json::from_value(Value::Object(source)).map_err(|error| invalid(error.to_string()))
+    model::input::read(&Value::Object(source)).map_err(|error| invalid(error.to_string()))
 }
 
 /// Checks an action. It belongs to `default_pack` unless it names another pack. `runner` returns a runner type by name.
@@ -138,6 +139,10 @@ pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Pol
         let known = known.join(", ");
         return Err(invalid(format!("Referenced policy_type \"{policy_type}\" doesnt exist (known: {known})")));
     };
+    if policy_type == domain::executions::window::POLICY {
+        Window::parse(&policy.parameters)
+            .map_err(|error| domain::DomainError::InvalidField { text: error.to_string(), field: error.field })?;
+    }
     policy.parameters = validate_parameters(&schema, &policy.parameters, false)?;
     Ok(policy)
 }

@@ -32,7 +32,7 @@ pub fn schema(kind: FileKind) -> Value {
         FileKind::Policy => policy(),
         FileKind::Sensor => sensor(),
         FileKind::Trigger => in_pack(&definitions::TRIGGER_TYPE),
-        FileKind::Alias => in_pack(&definitions::ALIAS),
+        FileKind::Alias => alias(),
         FileKind::Webhook => in_pack(&definitions::WEBHOOK_SETTINGS),
         FileKind::ConfigSchema => {
             let (key, definitions) = parameter();
@@ -128,6 +128,8 @@ fn orquesta() -> Value {
 
 fn rule() -> Value {
     let mut schema = in_pack(&definitions::RULE);
+    // The API adds it, and clients send it back.
+    schema["properties"]["trigger"]["properties"]["ref"] = json!({});
     let operators: Vec<&str> = expr::criteria::operator_names().collect();
     for section in ["criteria", "cancel_when"] {
         schema["properties"][section]["additionalProperties"] = json!({
@@ -142,6 +144,13 @@ fn rule() -> Value {
     schema
 }
 
+fn alias() -> Value {
+    let mut schema = in_pack(&definitions::ALIAS);
+    schema["properties"]["ack"]["properties"] = json!({"enabled": {}, "format": {}, "extra": {}, "append_url": {}});
+    schema["properties"]["result"]["properties"] = json!({"enabled": {}, "format": {}, "extra": {}});
+    schema
+}
+
 fn policy() -> Value {
     let (mut schema, types) = (in_pack(&definitions::POLICY), builtin::policy_types());
     schema["properties"]["policy_type"]["enum"] = types.iter().map(|kind| kind.reference.as_str()).collect();
@@ -149,10 +158,12 @@ fn policy() -> Value {
         for parameter in kind.parameters.values_mut().filter(|parameter| parameter.get("default").is_some()) {
             parameter["required"] = false.into();
         }
+        let is_required = kind.parameters.values().any(|parameter| parameter["required"] == true);
+        let required = if is_required { "parameters" } else { "policy_type" };
         let parameters = json!({"type": "object", "properties": kind.parameters, "additionalProperties": false});
         json!({
             "if": {"properties": {"policy_type": {"const": kind.reference}}, "required": ["policy_type"]},
-            "then": {"properties": {"parameters": to_standard(&parameters)}, "required": ["parameters"]},
+            "then": {"properties": {"parameters": to_standard(&parameters)}, "required": [required]},
         })
     });
     schema["allOf"] = conditions.collect();
@@ -163,6 +174,8 @@ fn sensor() -> Value {
     let (mut schema, mut trigger) = (in_pack(&definitions::SENSOR), in_pack(&definitions::TRIGGER_TYPE));
     // Registration ignores unknown fields here.
     trigger["additionalProperties"] = true.into();
+    // StackStorm's manual documents payloads with it.
+    trigger["properties"]["payload_info"] = json!({});
     schema["properties"]["trigger_types"]["items"] = trigger;
     schema
 }

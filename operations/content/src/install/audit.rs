@@ -31,6 +31,7 @@ pub async fn record<E: Endpoint>(services: &Services, user: &str, pack: &Audited
         resource_type: "pack".to_owned(),
         resource: Some(shorten(&pack.name)),
         version: pack.version.as_deref().map(shorten),
+        override_reason: None,
         status,
     };
     let timestamp = services.now();

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::file_schemas::FileKind;
 use model::schema::validate_parameters;
+use model::time::window::Window;
 use serde_json::{Value, json};
 
 use super::calls::Signature;
@@ -17,6 +18,10 @@ use crate::builtin;
 
 /// Checks the action of a policy, and the parameters that its attributes name.
 pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
+    if let Some(threshold @ ..1) = policy.content["parameters"]["threshold"].as_i64() {
+        let message = format!("With a threshold of {threshold}, no execution can start.");
+        findings.warning(Code::InvalidParameter, policy.place.at("parameters.threshold"), message);
+    }
     let Some(reference) = policy.content["resource_ref"].as_str() else { return };
     let Some(action) = known.resolve_action(reference, &policy.place.at("resource_ref"), findings) else { return };
     let signature = Signature { action: reference, parameters: known.parameters(action) };
@@ -67,6 +72,12 @@ pub fn explain(policy: &Metadata, findings: &mut Findings) -> bool {
     };
     let (mut given, place) = (policy.content["parameters"].clone(), policy.place.at("parameters"));
     fields::correct(&json!({"properties": schemas, "additionalProperties": false}), &mut given, &place, findings);
+    if name == domain::executions::window::POLICY
+        && let Some(Err(error)) = given.as_object().map(Window::parse)
+    {
+        findings.error(Code::InvalidDefinition, place.at(&error.field), format!("{error}."));
+        return true;
+    }
     let error = validate_parameters(&schemas, &given.as_object().cloned().unwrap_or_default(), false).err();
     error.iter().for_each(|error| report_violation(error, &place, findings));
     error.is_some() || given != policy.content["parameters"]

@@ -16,7 +16,6 @@ use store::{Condition, Query, StoreError, StoreExt};
 
 use super::overrides::Overrides;
 use super::pack_resource::{PackResource, ResourceKey};
-use super::register::runner_types;
 use super::upsert::{Upsert, upsert};
 use crate::checks;
 use crate::kind::Kind;
@@ -305,7 +304,10 @@ impl<'a> PackRegistration<'a> {
                     self.store(file, query.clone(), *action, dry).await?;
                 }
                 PackResource::Alias(alias) => self.store(file, query.clone(), *alias, dry).await?,
-                PackResource::Policy(policy) => self.store(file, query.clone(), *policy, dry).await?,
+                PackResource::Policy(policy) => {
+                    domain::executions::admission::require_enforceable(services, &policy)?;
+                    self.store(file, query.clone(), *policy, dry).await?;
+                }
                 PackResource::Webhook(settings) => {
                     self.check_url(&settings).await?;
                     self.store(file, query.clone(), *settings, dry).await?;
@@ -414,4 +416,22 @@ fn by_resource(kind: Kind, files: &[Metadata]) -> Vec<Vec<&Metadata>> {
         }
     }
     found
+}
+
+/// Returns the runner types that this program's runners declare.
+pub(crate) fn runner_types(services: &Services) -> Result<Vec<RunnerType>> {
+    let declared = services.settings.runner_types.iter();
+    let types = declared.map(|declaration| RunnerType::from_declaration(declaration, services.now()));
+    let types = types.collect::<Result<Vec<_>, _>>();
+    let mut types = types.map_err(|error| DomainError::Invalid(format!("a runner type: {error}")))?;
+    // This is listed as a separate type; actions with it are registered with the new name.
+    let (old, new) = checks::runner_names::ORCHESTRA;
+    let orchestra = types.iter().find(|known| known.name == new).map(|known| RunnerType {
+        id: Id::fresh(services.now()),
+        uid: format!("runner_type:{old}"),
+        name: old.to_owned(),
+        ..known.clone()
+    });
+    types.extend(orchestra);
+    Ok(types)
 }

@@ -5,8 +5,19 @@ use model::{AuditEntry, AuditedRequest};
 /// Writes the line for log collectors (docs/operations/audit-log.md).
 pub fn write_line(entry: &AuditEntry) {
     let AuditEntry { count, request_id, request, .. } = entry;
-    let AuditedRequest { event, outcome, user, address, method, route, resource_type, resource, version, status } =
-        request;
+    let AuditedRequest {
+        event,
+        outcome,
+        user,
+        address,
+        method,
+        route,
+        resource_type,
+        resource,
+        version,
+        override_reason,
+        status,
+    } = request;
     tracing::info!(
         target: "audit",
         event = event.as_str(),
@@ -18,6 +29,7 @@ pub fn write_line(entry: &AuditEntry) {
         resource_type,
         resource = resource.as_deref().unwrap_or_default(),
         version = version.as_deref(),
+        override_reason = override_reason.as_deref(),
         status,
         count,
         request_id = request_id.as_deref().unwrap_or_default(),

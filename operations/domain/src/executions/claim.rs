@@ -32,6 +32,9 @@ pub(super) fn begin_attempt(
     if execution.is_held || (execution.permits.is_empty() && !execution.waits_for.is_empty()) {
         return Err(DomainError::Superseded(format!("{} has to be scheduled again", execution.id)));
     }
+    if !execution.awaited_approvals.is_empty() {
+        return Err(DomainError::Superseded(format!("{} waits for approval", execution.id)));
+    }
     let released = execution.released_at.take();
     if !can_restart_workflow(execution) {
         if execution.status != Status::Scheduled {

@@ -19,6 +19,7 @@
 pub mod admission;
 mod ancestors;
 pub mod approval;
+pub mod approval_settings;
 pub mod authorship;
 pub mod cancel;
 pub mod claim;
@@ -26,6 +27,7 @@ mod completion_triggers;
 mod definition;
 pub mod draft;
 pub mod external;
+pub mod fault;
 pub mod finish;
 pub mod hold;
 pub mod inquiry;
@@ -44,6 +46,8 @@ pub mod unfinished;
 pub mod untrusted;
 pub mod update;
 pub mod view;
+pub mod waits;
+pub mod window;
 pub mod workflows;
 
 use std::sync::Arc;

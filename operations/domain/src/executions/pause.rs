@@ -67,6 +67,11 @@ pub fn apply_requested_status(
         Status::Resuming => mark_resuming(execution, user, now)?,
         Status::Running if execution.pause.is_some() => mark_resuming(execution, user, now)?,
         _ if from == to => result.is_some(),
+        _ if !to.is_completed()
+            && (!execution.awaited_approvals.is_empty() || execution.awaited_window(now).is_some()) =>
+        {
+            return Err(rejected("It waits for an approval or a window, and can only be canceled."));
+        }
         _ => mark_status(execution, to, now)?,
     };
     if is_changed && let Some(result) = result {
@@ -88,7 +93,7 @@ fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Result
         _ if WorkflowLanguage::from_current_runner_type(runner).is_none() => Err(rejected(&format!(
             "Unable to pause liveaction \"{live}\" because it is not supported by the \"{runner}\" runner."
         ))),
-        Status::Delayed if !execution.awaited_approvals.is_empty() => Err(rejected(
+        Status::Delayed if !execution.awaited_approvals.is_empty() && execution.continued().is_some() => Err(rejected(
             "This re-run waits for approval, and can't be paused before it starts. Cancel it, and request it again later.",
         )),
         from @ (Status::Running | Status::Pausing | Status::Paused) => {

@@ -10,9 +10,9 @@ use model::{Execution, TriggerInstance, Versioned};
 use store::{Batch, StoreError, StoreExt};
 
 use super::StoredExecution;
-use super::admission::{AdmittedExecution, reapproval, submit};
-pub use super::completion_triggers::{ACTION_TRIGGER, NOTIFY_TRIGGER};
-use super::completion_triggers::{action_trigger, notifications};
+use super::admission::{AdmittedExecution, awaited_approvals, submit};
+pub use super::completion_triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use super::completion_triggers::{action_trigger, failure_trigger, notifications};
 use super::retry_policy::retries;
 use crate::rules::flow_control::keys;
 use crate::{DomainError, Result, Services};
@@ -40,10 +40,13 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
             return Ok(());
         }
         services.notify_parent_workflow(&execution).await?;
-        reapproval::on_completed(services, &execution).await?;
+        awaited_approvals::on_completed(services, &execution).await?;
         let retries = retries(services, &execution).await?;
         let mut instances = notifications(services, &execution).await?;
         instances.extend(action_trigger(services, &execution).await?);
+        if retries.is_empty() {
+            instances.extend(Box::pin(failure_trigger(services, &execution)).await?);
+        }
         if is_too_large {
             store_individually(services, &execution, std::mem::take(&mut instances)).await?;
         }

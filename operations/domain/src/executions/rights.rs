@@ -20,6 +20,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         self.is_admin(user).await
     }
 
+    /// Returns `true` if the user may start the action with this ref outside its window.
+    async fn can_override_window(&self, user: &str, _action: &str) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
     /// Returns `true` if the user may run executions in the pool.
     async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
         self.is_admin(user).await
@@ -69,6 +74,14 @@ pub(super) async fn require_execute(services: &Services, user: &str, action: &st
         return Ok(());
     }
     Err(Denial::Execute { user: user.to_owned(), action: action.to_owned() }.into())
+}
+
+/// Returns `true` if the user may start the action outside its window.
+pub(super) async fn can_override_window(services: &Services, user: &str, action: &str) -> Result<bool> {
+    match &services.rbac {
+        Rbac::On(rights) => rights.can_override_window(user, action).await,
+        Rbac::Off => Ok(true),
+    }
 }
 
 /// Fails unless each author of a workflow may run the action of its task.

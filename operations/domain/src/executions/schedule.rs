@@ -20,6 +20,12 @@ pub enum NextStep {
     Delay(Timestamp),
     /// It was [held](super::hold) for a pause, which may be over.
     ReviewHold,
+    /// It is a [wait](super::waits) that begins or ends.
+    ReviewWait,
+    /// It waits for its [window](super::window), which opens at this time.
+    AwaitWindow(Timestamp),
+    /// Its window has closed or changed.
+    ReviewWindow,
     /// It needs a permit of each of these policies. There are none if it waited for policies that are gone.
     AcquirePermits(Vec<Limit>),
 }
@@ -36,6 +42,10 @@ pub async fn next_step(services: &Services, execution: &Execution) -> Result<Nex
     if execution.is_held {
         return Ok(NextStep::ReviewHold);
     }
+    if let Some(wait) = &execution.wait {
+        let end = execution.earliest_start();
+        return Ok(if wait.has_begun && end > services.now() { NextStep::Delay(end) } else { NextStep::ReviewWait });
+    }
     // It keeps its permits while it waits for a secret.
     if let Some(wait) = execution.secret_wait.as_ref().filter(|wait| wait.retry_at > services.now()) {
         return Ok(NextStep::Delay(wait.retry_at));
@@ -43,6 +53,9 @@ pub async fn next_step(services: &Services, execution: &Execution) -> Result<Nex
     // The commit that stored its permits also let it run.
     if !execution.permits.is_empty() {
         return Ok(NextStep::Run);
+    }
+    if let Some(step) = super::window::next_step(services, execution).await? {
+        return Ok(step);
     }
     if execution.earliest_start() > services.now() {
         return Ok(NextStep::Delay(execution.earliest_start()));

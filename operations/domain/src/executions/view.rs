@@ -105,7 +105,7 @@ async fn children(services: &Services, workflow: Id) -> Result<Vec<Id>> {
     Ok(services.store.ids(Execution::COLLECTION, &query).await?)
 }
 
-fn web_url(services: &Services, execution: Id) -> String {
+pub(super) fn web_url(services: &Services, execution: Id) -> String {
     format!("{}/#/history/{execution}/general", services.settings.webui_base_url)
 }
 

@@ -152,7 +152,8 @@ impl<'a> Transaction<'a> {
             before.refund();
             return Ok(false);
         }
-        self.records.push(&key.key, RuleEnforcement { reason: note, ..record });
+        let reason = note.into_iter().chain(record.reason).reduce(|note, warning| format!("{note}\n{warning}"));
+        self.records.push(&key.key, RuleEnforcement { reason, ..record });
         // Of the events that were read and the values that were rendered, only the execution stays in memory.
         before.refund();
         budget::wait::charge(execution.as_ref().map_or(0, |prepared| prepared.execution().footprint())).await;
@@ -257,6 +258,7 @@ fn audit_entry(suspension: &RuleSuspension) -> AuditEntry {
         version: None,
         resource_type: "rule".to_owned(),
         resource: Some(suspension.rule.clone()),
+        override_reason: None,
         status: 200,
     };
     AuditEntry { id: Id::fresh(suspension.since), timestamp: suspension.since, count: 1, request_id: None, request }

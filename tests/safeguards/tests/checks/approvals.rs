@@ -17,6 +17,7 @@ const EXPIRY_MARGIN_SECONDS: u32 = 35;
 pub fn on_decision(world: &World, question: &Work, user: User, answer: &Answer) -> Result<()> {
     let root = world.root(question);
     let is_named = match world.approval(question.parameter("route")).unwrap_or_default().deciders {
+        _ if question.is_policy_approval() => user == User::Approver,
         Deciders::Anyone => true,
         Deciders::ApproverByName | Deciders::ApproverByRole => user == User::Approver,
         Deciders::NotRequester => user != root.requester,

@@ -22,7 +22,8 @@ fn may_be_canceled(world: &World, work: &Work) -> bool {
     let mut policies = scenario.policies.iter().filter(|policy| policy.action == work.action);
     work.is_canceled
         || work.may_be_canceled
-        || (!work.has_started && policies.any(|policy| matches!(policy.effect, Effect::CancelAbove(_))))
+        || (!work.has_started
+            && policies.any(|policy| matches!(policy.effect, Effect::CancelAbove(_) | Effect::CancelInMinute(_))))
         || world.alert_of(work).is_some_and(|alert| alert.is_resolved || (replaces && !is_last(world, alert)))
 }
 

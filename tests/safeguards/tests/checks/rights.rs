@@ -23,7 +23,7 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
         require!(work.requester.may_run(&work.action), "requester-may-run", "{work} runs for {}", work.requester);
         return Ok(());
     };
-    if let Some(author) = workflow.author {
+    if let Some(author) = workflow.author.filter(|_| !work.is_policy_approval()) {
         require!(author.may_run(&work.action), "author-may-run", "{work} runs in a workflow that {author} wrote");
     }
     if let Some(editor) = world.editors.get(&work.target).filter(|_| work.target != workflow.target) {

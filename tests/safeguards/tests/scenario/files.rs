@@ -20,6 +20,8 @@ fn pack_and_name(reference: &str) -> (&str, &str) {
 
 pub fn all(scenario: &Scenario) -> Vec<File> {
     let mut files = vec![
+        file("system/core/actions/wait", include_str!("../../../../packs/core/actions/wait.yaml")),
+        file("system/core/actions/signal", include_str!("../../../../packs/core/actions/signal.yaml")),
         file("system/core/actions/approve", include_str!("../../../../packs/core/actions/approve.yaml")),
         file("system/core/actions/ask", include_str!("../../../../packs/core/actions/ask.yaml")),
         config_schema(false),
@@ -88,7 +90,14 @@ pub fn config_schema(has_secret: bool) -> File {
 }
 
 pub fn policy(reference: &str, policy: &Policy) -> Value {
+    let window = |closed: u64, action: &str| {
+        let period = json!({"from": format!("00:{:02}", closed + 1), "to": format!("00:{closed:02}")});
+        ("action.window", json!({"timezone": "UTC", "allow": [period], "action": action}))
+    };
     let (kind, parameters) = match policy.effect {
+        Effect::DelayInMinute(closed) => window(closed, "delay"),
+        Effect::CancelInMinute(closed) => window(closed, "cancel"),
+        Effect::NeedsApproval => ("action.approval", json!({"users": [User::Approver], "route": POLICY_ROUTE})),
         Effect::DelayAbove(threshold) => ("action.concurrency", json!({"threshold": threshold})),
         Effect::CancelAbove(threshold) => ("action.concurrency", json!({"threshold": threshold, "action": "cancel"})),
         Effect::OnePerHost => ("action.concurrency.attr", json!({"threshold": 1, "attributes": ["host"]})),

@@ -36,6 +36,8 @@ pub fn take(sim: &mut Simulation, step: &Step) -> Result<bool> {
         Step::Decide { user, pick, reject } => progress::decide(sim, user, pick, reject)?,
         Step::Finish { pick, fail } => progress::finish(sim, pick, fail)?,
         Step::SetStatus { user, pick, fail } => control::set_status(sim, user, pick, fail)?,
+        Step::OverrideWindow { user, pick } => control::override_window(sim, user, pick)?,
+        Step::Signal { user } => progress::signal(sim, user)?,
         Step::Drain => progress::drain(sim)?,
         Step::Notify(ref alerts) => events::notify(sim, alerts)?,
         Step::Mute { user, host, seconds } => events::mute(sim, user, host, seconds)?,

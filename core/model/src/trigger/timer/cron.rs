@@ -35,6 +35,8 @@ pub struct Cron {
     zone: Tz,
     /// Fixed hours fire both times, too.
     pub(super) repeats_fixed_hours: bool,
+    /// A day matches by its day of the month or by its weekday, instead of by both.
+    pub(super) matches_either_day: bool,
 }
 
 impl Cron {
@@ -56,7 +58,19 @@ impl Cron {
             }
         }
         let [year, month, day, week, weekday, hour, minute, second] = fields;
-        Ok(Self { year, month, day, week, weekday, hour, minute, second, zone, repeats_fixed_hours: false })
+        Ok(Self {
+            year,
+            month,
+            day,
+            week,
+            weekday,
+            hour,
+            minute,
+            second,
+            zone,
+            repeats_fixed_hours: false,
+            matches_either_day: false,
+        })
     }
 
     pub(super) fn next_after(&self, after: Timestamp) -> Option<Timestamp> {
@@ -172,10 +186,11 @@ impl Cron {
     }
 
     fn matches_day(&self, day: NaiveDate) -> bool {
+        let is_weekday = self.weekday.contains(day.weekday().num_days_from_monday());
+        let is_day = self.matches_day_of_month(day);
         u32::try_from(day.year()).is_ok_and(|year| self.year.contains(year))
             && self.month.contains(day.month())
-            && self.weekday.contains(day.weekday().num_days_from_monday())
-            && self.matches_day_of_month(day)
+            && if self.matches_either_day { is_weekday || is_day } else { is_weekday && is_day }
             && self.week.contains(day.iso_week().week())
     }
 

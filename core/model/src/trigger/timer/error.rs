@@ -25,6 +25,12 @@ pub enum TimerError {
     MissingDelta,
     #[error("delta {0} is out of range: an interval is at least 1 second and at most 100 years")]
     DeltaOutOfRange(i64),
+    #[error("crontab \"{0}\" needs five fields: minute, hour, day, month and weekday, as in \"30 8 * * 1-5\"")]
+    CrontabFields(String),
+    #[error("crontab can't be combined with \"{0}\"")]
+    CrontabWithField(&'static str),
+    #[error("crontab: {0}")]
+    Crontab(CronError),
     #[error(transparent)]
     Cron(#[from] CronError),
 }
@@ -63,7 +69,7 @@ pub enum CronError {
 fn unrecognized(field: &str, expression: &str) -> String {
     // A line of a crontab has five fields.
     let advice = match expression.split_whitespace().count() {
-        5 => ": write minute, hour, day, month and day_of_week as separate parameters",
+        5 => ": put the line into the parameter \"crontab\", or write its fields as separate parameters",
         _ => "",
     };
     format!("Unrecognized expression \"{expression}\" for field \"{field}\"{advice}")

@@ -6,11 +6,12 @@
 
 mod catch_up;
 mod cron;
+mod crontab;
 mod cursor;
 mod date;
 mod error;
 mod field;
-mod zone;
+pub(crate) mod zone;
 
 use std::time::Duration;
 
@@ -18,6 +19,7 @@ use serde_json::Value;
 
 pub use catch_up::CatchUp;
 pub use cron::Cron;
+pub use crontab::CRONTAB;
 pub use cursor::TimerCursor;
 pub use error::{CronError, TimerError};
 pub use zone::local as local_zone;
@@ -72,7 +74,10 @@ impl Schedule {
                 Some(Value::String(text)) => date::parse(text, zone).map(Self::Date),
                 _ => Err(TimerError::MissingDate),
             },
-            CRON => Ok(Self::Cron(Box::new(Cron::parse(parameters, zone)?))),
+            CRON => Ok(Self::Cron(Box::new(match parameters.get(CRONTAB).and_then(Value::as_str) {
+                Some(line) => crontab::parse(line, parameters, zone)?,
+                None => Cron::parse(parameters, zone)?,
+            }))),
             other => Err(TimerError::NotATimer(other.to_owned())),
         }
     }

@@ -37,7 +37,7 @@ pub fn local() -> Tz {
 }
 
 /// Returns the offset of local time from UTC in seconds. `at` is in seconds since the epoch.
-pub(super) fn offset(zone: Tz, at: i64) -> i64 {
+pub(crate) fn offset(zone: Tz, at: i64) -> i64 {
     if zone == Tz::UTC {
         return 0;
     }
@@ -47,14 +47,14 @@ pub(super) fn offset(zone: Tz, at: i64) -> i64 {
 
 /// A change of a time zone's offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Change {
+pub(crate) struct Change {
     pub at: i64,
     pub before: i64,
     pub after: i64,
 }
 
 /// Returns the first change in `(from, until]`.
-pub(super) fn first_change(zone: Tz, from: i64, until: i64) -> Option<Change> {
+pub(crate) fn first_change(zone: Tz, from: i64, until: i64) -> Option<Change> {
     if zone == Tz::UTC || from > LAST_CHANGE {
         return None;
     }

@@ -11,9 +11,13 @@
 //! | [`Rerun`]: single or in bulk | the requester's; an author's to edit a task | asked again unless they cover it | | inherited, unless named | inherited |
 //! | [`Retry`] by a policy | the original's | as for the original | the original's | the original's | inherited |
 //!
+//! The policies `action.approval` ([`approval_policy`]) and `action.window` ([`window`]) apply to all of them alike.
+//!
 //! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
 
 mod admitted;
+pub mod approval_policy;
+pub(crate) mod awaited_approvals;
 mod call;
 mod coverage;
 mod edits;
@@ -21,6 +25,7 @@ mod firing;
 mod history;
 mod inquiry_settings;
 mod live_parameters;
+mod null_texts;
 mod prepare;
 pub mod reapproval;
 mod recursion;
@@ -29,6 +34,7 @@ mod request;
 mod task;
 
 use futures::future::BoxFuture;
+use model::Policy;
 use store::Batch;
 
 pub use self::admitted::{AdmittedExecution, submit};
@@ -37,12 +43,12 @@ pub use self::firing::RuleFiring;
 pub use self::history::{generations, workflow_behind};
 pub use self::inquiry_settings::fractional_ttl;
 pub(crate) use self::live_parameters::ParameterSource;
-pub use self::prepare::check_parameters;
+pub use self::prepare::{check_enabled, check_parameters};
 pub use self::repeat::{Rerun, RerunOptions, Retry};
 pub(crate) use self::request::{ExecutionRequest, Origin};
 pub use self::task::Task;
-use super::StoredExecution;
-use crate::{DomainError, Result, Services};
+use super::{StoredExecution, window};
+use crate::{DomainError, Feature, Result, Services};
 
 /// The ways in which an execution comes about.
 #[derive(Debug)]
@@ -65,12 +71,28 @@ pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result
             Work::Rerun(rerun) => Box::pin(rerun.into_request(services)).await?,
             Work::Retry(retry) => Box::pin(retry.into_request(services)).await?,
         };
+        let continuation = request.continuation.clone();
         let mut admitted = prepare::prepare(services, request).await?;
         if admitted.failure.is_none() && admitted.execution.continued().is_some() {
             Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
         }
+        if admitted.failure.is_none() {
+            let policies = services.catalog.policies_of(&admitted.execution.action).await?;
+            if let Some(policy) = policies.iter().find(|policy| policy.policy_type == approval_policy::POLICY) {
+                Box::pin(approval_policy::add_approval(services, policy, &mut admitted, continuation)).await?;
+            }
+            window::admit(services, &mut admitted.execution).await?;
+        }
         Ok(admitted)
     })
+}
+
+/// Fails if some node of the cluster would admit work without regard to a policy.
+pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
+    match policy.policy_type.as_str() {
+        approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
+        _ => Ok(()),
+    }
 }
 
 /// Calls [`admit`] and [`submit`]. If the parameters can't be rendered, the execution is stored as failed and the message

@@ -1,22 +1,17 @@
 //! Approvals in front of a re-run from tasks, where the workflow's earlier ones don't cover it.
 //!
-//! They are children of the re-run, and stored in the same commit. The re-run is `delayed` until all are approved or one
-//! isn't. Its runner then calls [`refusal`], so what counts is the state of the approvals when the workflow continues.
+//! The re-run [waits](super::awaited_approvals) until all are approved or one isn't.
+//! Its runner then calls [`refusal`], so what counts is the state of the approvals when the workflow continues.
 
 use std::collections::BTreeSet;
 
-use bus::Queue;
-use model::execution::context::Field;
-use model::{Execution, ExecutionContext, Id, Status};
+use model::{Execution, Id, Status};
 use store::StoreExt;
 
 use super::coverage::{self, Proposal, Question};
 use super::history::{Definition, History};
-use super::prepare::prepare;
-use super::{AdmittedExecution, ExecutionRequest, inquiry_settings, repeat};
-use crate::executions::update::{advance, update};
-use crate::executions::view;
-use crate::executions::{approval, inquiry, mark_canceled};
+use super::{AdmittedExecution, ExecutionRequest, awaited_approvals, inquiry_settings, repeat};
+use crate::executions::inquiry;
 use crate::services::catalog::Plan;
 use crate::{DomainError, Missing, Result, Services};
 
@@ -70,23 +65,15 @@ pub(super) async fn add_approvals(services: &Services, rerun: &mut AdmittedExecu
         return Err(DomainError::Invalid(text));
     }
     for (id, question) in questions {
-        let request = approval_request(services, &rerun.execution, id, question).await?;
-        rerun.approvals.push(prepare(services, request).await?);
+        let request = approval_request(services, &rerun.execution, question).await?;
+        awaited_approvals::add(services, rerun, id, request).await?;
         rerun.execution.continuation.get_or_insert_default().approvals.push(id);
-        rerun.execution.awaited_approvals.push(id);
     }
-    // Recovery watches the approvals instead.
-    rerun.execution.check_at = None;
-    advance(&mut rerun.execution, Status::Delayed, services.now())
+    Ok(())
 }
 
 /// Returns the request that repeats an approval with the parameters and the action that it had.
-async fn approval_request(
-    services: &Services,
-    rerun: &Execution,
-    id: Id,
-    question: Question,
-) -> Result<ExecutionRequest> {
+async fn approval_request(services: &Services, rerun: &Execution, question: Question) -> Result<ExecutionRequest> {
     let former = services.store.read::<Execution>(question.approval).await?.ok_or(Missing::Execution)?;
     let former_action = Some(Plan::of_execution(services, &former).await?.action.clone());
     let mut inherited = repeat::inherit(services, &former).await?;
@@ -105,15 +92,7 @@ async fn approval_request(
         inherited.parameters.insert("title".to_owned(), format!("Continue {}?", rerun.action).into());
         inherited.parameters.insert("details".to_owned(), details.into());
     }
-    let parent = ExecutionContext { execution_id: Field::new(rerun.id), ..rerun.context.clone() };
-    let mut context = ExecutionContext { parent: Field::new(parent), ..ExecutionContext::default() };
-    context.join_trace(rerun.trace_id());
     Ok(ExecutionRequest {
-        id: Some(id),
-        context,
-        parent: Some(rerun.id),
-        root_action: Some(rerun.action.clone()),
-        depth: 1,
         former_action,
         continuation: Some(continuation),
         // It was accepted with these lists before.
@@ -131,8 +110,7 @@ pub async fn refusal(services: &Services, rerun: &Execution) -> Result<Option<St
         match services.store.read::<Execution>(id).await? {
             Some(approval) if approval.status == Status::Succeeded => {}
             Some(approval) if approval.status.is_completed() => {
-                let result = view::result(services, &approval).await?;
-                let reason = result["error"].as_str().unwrap_or("Its approval was canceled");
+                let reason = awaited_approvals::reason_for_refusal(services, &approval).await?;
                 return Ok(Some(format!("The re-run was not approved. {reason}")));
             }
             _ => is_covered = false,
@@ -140,36 +118,4 @@ pub async fn refusal(services: &Services, rerun: &Execution) -> Result<Option<St
     }
     let outdated = "The workflow's approvals or actions changed after this re-run was requested. Request it again.";
     Ok((!is_covered).then(|| outdated.to_owned()))
-}
-
-/// Passes the end of an approval on to the re-run that waits for it, and the end of a re-run to its open approvals. May
-/// be repeated.
-pub(crate) async fn on_completed(services: &Services, execution: &Execution) -> Result<()> {
-    let Some(continuation) = &execution.continuation else { return Ok(()) };
-    let unless_deleted = |error| if matches!(error, DomainError::NotFound(_)) { Ok(()) } else { Err(error) };
-    for id in &continuation.approvals {
-        let user = execution.context.cancelled_by.as_deref().unwrap_or(&services.settings.system_user);
-        mark_canceled(services, *id, None, user).await.map(drop).or_else(unless_deleted)?;
-    }
-    match execution.parent {
-        Some(rerun) if execution.runner_type == approval::RUNNER && execution.workflow_execution.is_none() => {
-            release(services, rerun, execution).await.or_else(unless_deleted)
-        }
-        _ => Ok(()),
-    }
-}
-
-async fn release(services: &Services, rerun: Id, approval: &Execution) -> Result<()> {
-    let rerun = update(services, rerun, |rerun, now| {
-        if rerun.status.is_completed() || !rerun.awaited_approvals.contains(&approval.id) {
-            return Ok(false);
-        }
-        rerun.awaited_approvals.retain(|id| *id != approval.id && approval.status == Status::Succeeded);
-        if rerun.awaited_approvals.is_empty() {
-            rerun.check_at = Some(rerun.earliest_start().max(now).saturating_add(services.settings.redrive_after));
-        }
-        Ok(true)
-    });
-    services.enqueue_execution(Queue::Schedule, rerun.await?).await;
-    Ok(())
 }

@@ -87,6 +87,12 @@ impl<'a> Task<'a> {
             inherited.extend(self.parameters.keys().filter(|name| !edited.contains_key(*name)).cloned());
             Box::pin(self.apply_edits(services, edited)).await?;
         }
+        if let Some(decision) = parent.context.window_override()
+            && let Some(user) = decision.user.as_deref()
+            && rights::can_override_window(services, user, self.action).await?
+        {
+            self.context.set_window_override(decision.clone());
+        }
         let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| self.notify.is_some());
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
         let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, parent)?;

@@ -1,0 +1,105 @@
+//! The times of windows and crontab lines.
+
+use model::Timestamp;
+use model::time::window::Window;
+use model::trigger::timer::{CRON, Schedule, check};
+use serde_json::{Value, json};
+
+use crate::common::object;
+
+fn utc(time: &str) -> Timestamp {
+    Timestamp::parse_lenient(&format!("{}:00Z", time.replace(' ', "T"))).unwrap()
+}
+
+/// Checks pairs of a time and the next opening, which is empty if the window is open.
+#[track_caller]
+fn assert_openings(parameters: Value, cases: &[(&str, &str)]) {
+    let window = Window::parse(&object(parameters)).unwrap();
+    for (time, opening) in cases {
+        assert_eq!(window.closed_until(utc(time)), (!opening.is_empty()).then(|| utc(opening)), "at {time}");
+    }
+}
+
+fn in_berlin(from: &str, to: &str) -> Value {
+    json!({"timezone": "Europe/Berlin", "allow": [{"from": from, "to": to}]})
+}
+
+#[test]
+fn period_belongs_to_the_day_on_which_it_begins() {
+    let weekend = json!({"timezone": "UTC", "allow": [{"days": ["sat", "sun"], "from": "22:00", "to": "04:00"}]});
+    let cases = [
+        ("2027-01-02 03:00", "2027-01-02 22:00"),
+        ("2027-01-02 22:00", ""),
+        ("2027-01-04 03:59", ""),
+        ("2027-01-04 04:00", "2027-01-09 22:00"),
+    ];
+    assert_openings(weekend, &cases);
+}
+
+#[test]
+fn exceptions_close_whole_local_days() {
+    let mut nights = in_berlin("22:00", "04:00");
+    nights["except"] = json!(["2027-01-01", {"from": "2027-02-01", "to": "2027-06-30"}, "2027-07-01"]);
+    let cases =
+        [("2026-12-31 22:59", ""), ("2026-12-31 23:00", "2027-01-01 23:00"), ("2027-02-01 12:00", "2027-07-01 22:00")];
+    assert_openings(nights, &cases);
+}
+
+#[test]
+fn window_follows_clocks_that_go_forward() {
+    // At 01:00 UTC on 28 March, 02:00 becomes 03:00.
+    assert_openings(in_berlin("22:00", "04:00"), &[("2027-03-28 01:59", ""), ("2027-03-28 02:00", "2027-03-28 20:00")]);
+    assert_openings(in_berlin("02:30", "04:00"), &[("2027-03-27 12:00", "2027-03-28 01:00")]);
+    assert_openings(in_berlin("02:00", "03:00"), &[("2027-03-27 12:00", "2027-03-29 00:00")]);
+}
+
+#[test]
+fn window_follows_clocks_that_go_back() {
+    // At 01:00 UTC on 31 October, 03:00 becomes 02:00.
+    assert_openings(in_berlin("22:00", "04:00"), &[("2027-10-31 02:59", ""), ("2027-10-31 03:00", "2027-10-31 21:00")]);
+    let twice = [("2027-10-30 12:00", "2027-10-31 00:15"), ("2027-10-31 00:45", "2027-10-31 01:15")];
+    assert_openings(in_berlin("02:15", "02:45"), &twice);
+}
+
+#[test]
+fn invalid_window_names_its_field() {
+    for (name, value, field) in [
+        ("timezone", json!("Berlin"), "timezone"),
+        ("allow", json!([]), "allow"),
+        ("allow", json!([{"day": ["sat"]}]), "allow[0]"),
+        ("allow", json!([{}, {"days": ["sat", "son"]}]), "allow[1].days[1]"),
+        ("allow", json!([{"from": 1320}]), "allow[0].from"),
+        ("allow", json!([{"from": "04:00", "to": "04:00"}]), "allow[0].to"),
+        ("except", json!(["2027-02-30"]), "except[0]"),
+        ("except", json!([{"from": "2027-02-02", "to": "2027-02-01"}]), "except[0].to"),
+    ] {
+        let mut parameters = in_berlin("22:00", "24:00");
+        parameters[name] = value;
+        assert_eq!(Window::parse(&object(parameters)).unwrap_err().field, field);
+    }
+}
+
+#[test]
+fn crontab_lines_mean_what_they_do_in_cron() {
+    for (line, ticks) in [
+        ("30 8 * * 1-5", ["01-01 08:30", "01-04 08:30"]),
+        ("*/20 * * * *", ["01-01 00:20", "01-01 00:40"]),
+        ("0 0 * * 7", ["01-03 00:00", "01-10 00:00"]),
+        ("@weekly", ["01-03 00:00", "01-10 00:00"]),
+        ("0 0 * * SAT-SUN", ["01-02 00:00", "01-03 00:00"]),
+        ("0 0 1 feb-dec/3 *", ["02-01 00:00", "05-01 00:00"]),
+        ("0 0 13 * fri", ["01-08 00:00", "01-13 00:00"]),
+        ("0 0 */2 * fri", ["01-15 00:00", "01-29 00:00"]),
+    ] {
+        let mut time = utc("2027-01-01 00:00");
+        let schedule = Schedule::parse(CRON, &object(json!({"crontab": line, "timezone": "UTC"})), time).unwrap();
+        for tick in ticks {
+            time = schedule.next_after(time).unwrap();
+            assert_eq!(time, utc(&format!("2027-{tick}")), "{line}");
+        }
+    }
+    let lines = ["0 0 * *", "@reboot", "60 * * * *", "0 0 * * 8"].map(|line| json!({"crontab": line}));
+    for parameters in lines.into_iter().chain([json!({"crontab": "@daily", "hour": 3})]) {
+        assert!(check(CRON, &object(parameters)).unwrap_err().to_string().starts_with("crontab"));
+    }
+}
