@@ -14,7 +14,7 @@ mod zookeeper;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result};
 use bus::{Bus, LocalBus};
 use coordinator::{Coordinator, LocalCoordinator};
 use raft::RaftGroup;
@@ -91,15 +91,17 @@ pub async fn workflow(config: &Config, data: &DataDir, board: &StartupStatus) ->
         board.set("workflow", Ok(()));
         return Ok(Arc::new(state));
     }
+    let options = postgres_options(config)?;
+    let is_transient = |error: &OpenError| matches!(error, OpenError::State(_));
+    let opened = retry_until_ready(board, "workflow", is_transient, || PostgresState::open(options.clone()));
+    Ok(Arc::new(opened.await.with_context(|| config.section("workflow"))?))
+}
+
+pub fn postgres_options(config: &Config) -> Result<PostgresOptions> {
     let section = &config.workflow;
-    let mut url = config.located(read_url("workflow", &section.url, &section.url_file))?.reveal().to_owned();
-    if let Some(user) = &section.username {
-        let mut parsed = url::Url::parse(&url).map_err(|_| anyhow!("{}: not a URL", config.key("workflow.url")))?;
-        let refused = parsed.set_username(user).is_err();
-        ensure!(!refused, "{}: the URL can't contain a username", config.key("workflow.username"));
-        url = parsed.into();
-    }
-    let mut options = PostgresOptions::new(url);
+    let url = config.located(read_url("workflow", &section.url, &section.url_file))?;
+    let mut options = PostgresOptions::new(url.reveal());
+    options.username.clone_from(&section.username);
     let password = read_secret("workflow.password", &section.password, &section.password_file);
     options.password = config.located(password)?;
     options.schema = schema(&config.cluster.name);
@@ -110,14 +112,12 @@ pub async fn workflow(config: &Config, data: &DataDir, board: &StartupStatus) ->
     if section.tls.is_set() {
         options.tls.mode = Some("verify-full".to_owned());
     }
-    let is_transient = |error: &OpenError| matches!(error, OpenError::State(_));
-    let opened = retry_until_ready(board, "workflow", is_transient, || PostgresState::open(options.clone()));
-    Ok(Arc::new(opened.await.with_context(|| config.section("workflow"))?))
+    Ok(options)
 }
 
 #[cfg(not(all(feature = "mongodb", feature = "rabbitmq", feature = "redis", feature = "zookeeper")))]
 fn left_out(section: &str, feature: &str) -> anyhow::Error {
-    anyhow!("section [{section}]: this program was built without the feature `{feature}`")
+    anyhow::anyhow!("section [{section}]: this program was built without the feature `{feature}`")
 }
 
 /// Returns the cluster's schema name: letters, digits and _, not beginning with a digit.

@@ -4,6 +4,7 @@
 
 mod crash_points;
 mod postgres_contract;
+mod postgres_failover;
 mod postgres_faults;
 mod sqlite_contract;
 mod sqlite_faults;

@@ -13,7 +13,7 @@ use workflow_state::postgres::{FORMAT, PostgresOptions, PostgresState};
 use workflow_state::{OpenError, StateError, WorkflowState};
 
 /// Polls until `look` returns a value.
-async fn eventually<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
+pub async fn eventually<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
         if let Some(found) = look().await {
@@ -151,12 +151,12 @@ async fn a_server_that_is_not_there_is_unavailable() {
 }
 
 /// Starts a private server. The shared one shows that PostgreSQL is installed.
-fn private() -> Option<Postgres> {
+pub fn private() -> Option<Postgres> {
     servers::shared::address(servers::shared::POSTGRES).map(|_| Postgres::private().unwrap())
 }
 
 /// Suspends all processes of a server, like a machine that hangs, or resumes them.
-fn stop_or_go(server: &Postgres, signal: &str) {
+pub fn stop_or_go(server: &Postgres, signal: &str) {
     let pid = server.process.pid().unwrap().to_string();
     let signal = format!("-{signal}");
     let children = std::process::Command::new("pkill").args([&signal, "-P", &pid]).status().unwrap();
@@ -165,7 +165,7 @@ fn stop_or_go(server: &Postgres, signal: &str) {
 }
 
 /// Load that delivers and applies messages as fast as possible until it is stopped.
-struct Load {
+pub struct Load {
     stop: Arc<AtomicBool>,
     acknowledged: Arc<AtomicU64>,
     used: Arc<AtomicU64>,
@@ -173,7 +173,7 @@ struct Load {
 }
 
 impl Load {
-    fn start(state: &Arc<dyn WorkflowState>) -> Self {
+    pub fn start(state: &Arc<dyn WorkflowState>) -> Self {
         let (stop, acknowledged, used) =
             (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
         let mut tasks = Vec::new();
@@ -220,7 +220,7 @@ impl Load {
     }
 
     /// Waits until new messages have been delivered and applied.
-    async fn goes_on(&self) {
+    pub async fn goes_on(&self) {
         let (acknowledged, used) = (self.acknowledged.load(Ordering::Relaxed), self.used.load(Ordering::Relaxed));
         eventually("work doesn't go on", async || {
             let more = self.acknowledged.load(Ordering::Relaxed) > acknowledged + 20;
@@ -230,7 +230,7 @@ impl Load {
     }
 
     /// Stops the load and checks that every acknowledged message was applied exactly once or is still waiting.
-    async fn finish(self, state: &dyn WorkflowState) {
+    pub async fn finish(self, state: &dyn WorkflowState) {
         self.stop.store(true, Ordering::Relaxed);
         for task in self.tasks {
             task.await.unwrap();

@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 
 use crate::binaries::{self, Server};
 use crate::ports::free_port;
-use crate::process::{Process, private_dir};
+use crate::process::{Process, private_dir, wait_for};
 
 const START: Duration = Duration::from_secs(60);
 
@@ -44,6 +44,57 @@ impl Postgres {
         Ok(server)
     }
 
+    /// Starts a standby of this server.
+    pub fn start_standby(&self, dir: &Path) -> Result<Self> {
+        fs::create_dir_all(dir)?;
+        let mut standby = Self { process: Process::new("postgres", dir), port: free_port(), bind: self.bind.clone() };
+        standby.follow(self)?;
+        Ok(standby)
+    }
+
+    /// Replaces the data by a copy of that of `primary`, and starts as its standby.
+    pub fn follow(&mut self, primary: &Self) -> Result<()> {
+        self.stop_fast()?;
+        if self.data().exists() {
+            fs::remove_dir_all(self.data())?;
+        }
+        let mut copy = self.program("pg_basebackup")?;
+        copy.args(["-R", "--no-sync", "-c", "fast", "-h", "127.0.0.1", "-U", "squall", "-p"]);
+        let copied = copy.arg(primary.port.to_string()).arg("-D").arg(self.data()).output()?;
+        if !copied.status.success() {
+            bail!("pg_basebackup: {}", String::from_utf8_lossy(&copied.stderr));
+        }
+        self.start()?;
+        self.wait_until("EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')")
+    }
+
+    /// Makes this standby a primary.
+    pub fn promote(&self) -> Result<()> {
+        let promoted = self.program("pg_ctl")?.args(["promote", "-W", "-D"]).arg(self.data()).output()?;
+        if !promoted.status.success() {
+            bail!("pg_ctl: {}", String::from_utf8_lossy(&promoted.stderr));
+        }
+        self.wait_until("NOT pg_is_in_recovery()")
+    }
+
+    /// Changes a setting of the running server.
+    pub fn set(&self, name: &str, value: &str) -> Result<()> {
+        self.execute(&format!("ALTER SYSTEM SET {name} = '{value}'"))?;
+        self.execute("SELECT pg_reload_conf()")?;
+        self.wait_until(&format!("current_setting('{name}') = '{value}'"))
+    }
+
+    /// Waits until an SQL expression is true.
+    pub fn wait_until(&self, condition: &str) -> Result<()> {
+        wait_for(condition, START, || Ok(self.query(&format!("SELECT {condition}"))?.trim() == "t"))
+    }
+
+    /// Returns a URL that names all of these servers.
+    pub fn url_of<'a>(servers: impl IntoIterator<Item = &'a Self>) -> String {
+        let hosts = Vec::from_iter(servers.into_iter().map(|server| format!("{}:{}", server.bind, server.port)));
+        format!("postgres://squall@{}/squall", hosts.join(","))
+    }
+
     /// Returns a command for one of PostgreSQL's programs.
     fn program(&self, name: &str) -> Result<Command> {
         let debian: Vec<PathBuf> =
@@ -70,7 +121,9 @@ impl Postgres {
             let rule = "host all all samenet trust\n";
             fs::write(
                 self.data().join("pg_hba.conf"),
-                format!("local all all trust\nhost all all 127.0.0.1/32 trust\n{rule}"),
+                format!(
+                    "local all all trust\nhost all all 127.0.0.1/32 trust\nhost replication all 127.0.0.1/32 trust\n{rule}"
+                ),
             )?;
         }
         Ok(())
@@ -109,6 +162,6 @@ impl Postgres {
     }
 
     pub fn url(&self) -> String {
-        format!("postgres://squall@{}:{}/squall", self.bind, self.port)
+        Self::url_of([self])
     }
 }

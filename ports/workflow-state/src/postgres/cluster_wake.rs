@@ -53,10 +53,16 @@ impl ClusterWaker {
     }
 
     /// Receives notifications of the other nodes until the task is aborted.
-    pub async fn listen_for_peers(self: Arc<Self>, options: PgConnectOptions, channel: String, node: String) {
+    pub async fn listen_for_peers(self: Arc<Self>, pool: Arc<Pool>, channel: String, node: String) {
         let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
+        let mut primary = pool.hosts.primary.subscribe();
         loop {
-            match self.listen_once(&options, &channel, &node).await {
+            let host = primary.borrow_and_update().host;
+            let listened = tokio::select! {
+                listened = self.listen_once(&pool.hosts.all[host], &channel, &node) => listened,
+                _ = primary.changed() => Ok(()),
+            };
+            match listened {
                 // The connection worked for a while.
                 Ok(()) => backoff.reset(),
                 Err(error) => {

@@ -39,7 +39,7 @@ impl Export for PostgresExport {
     async fn next(&mut self) -> Result<Option<Rows>> {
         while let Some(query) = self.cursor.query() {
             let page = timeout_at(self.pool.deadline(), self.session.fetch(&query)).await;
-            if let Some(rows) = self.cursor.advance(page.map_err(|_| self.pool.timeout_error())??) {
+            if let Some(rows) = self.cursor.advance(page.map_err(|_| self.pool.time_out())??) {
                 return Ok(Some(rows));
             }
         }

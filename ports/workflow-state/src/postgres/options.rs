@@ -24,6 +24,8 @@ pub struct TlsOptions {
 #[derive(Clone)]
 pub struct PostgresOptions {
     url: String,
+    /// Replaces the user of the URL.
+    pub username: Option<String>,
     /// Replaces the password of the URL, so that it can be read from a file.
     pub password: Option<String>,
     /// Schema of the tables, created if missing. Clusters that share a database need one each.
@@ -43,10 +45,11 @@ pub struct PostgresOptions {
 }
 
 impl PostgresOptions {
-    /// Creates options for a URL such as `postgres://user:password@host:5432/database?sslmode=verify-full`.
+    /// Creates options for a URL such as `postgres://user:password@one:5432,two:5432/database?sslmode=verify-full`.
     pub fn new(url: impl Into<String>) -> Self {
         Self {
             url: url.into(),
+            username: None,
             password: None,
             schema: "squall".to_owned(),
             tls: TlsOptions::default(),
@@ -58,9 +61,8 @@ impl PostgresOptions {
         }
     }
 
-    /// Validates the options as far as possible without the server.
-    pub(super) fn connect_options(&self) -> Result<PgConnectOptions, OpenError> {
-        let config = |option, reason: &str| OpenError::Config { option, reason: reason.to_owned() };
+    /// Validates the options as far as possible without the server. Returns those for each host.
+    pub(super) fn connect_options(&self) -> Result<Vec<PgConnectOptions>, OpenError> {
         let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
         if self.schema.is_empty()
             || self.schema.len() > 48
@@ -73,8 +75,15 @@ impl PostgresOptions {
         if self.max_connections < 3 {
             return Err(config("max_connections", "must be at least 3"));
         }
+        super::url::split(&self.url)?.iter().map(|url| self.for_host(url)).collect()
+    }
+
+    fn for_host(&self, url: &str) -> Result<PgConnectOptions, OpenError> {
+        // As part of the URL, the user also selects the line of `.pgpass`.
+        let escaped = |user: &String| user.bytes().map(|byte| format!("%{byte:02x}")).collect::<String>();
+        let user = self.username.as_ref().map(|user| format!("user={}", escaped(user))).unwrap_or_default();
         // The parser's error is dropped, because it may quote the URL with its password.
-        let mut options = PgConnectOptions::from_str(&self.url).map_err(|_| {
+        let mut options = PgConnectOptions::from_str(&format!("{url}{user}")).map_err(|_| {
             config("url", "is not of the form postgres://user:password@host:port/database?option=value")
         })?;
         if let Some(password) = &self.password {
@@ -129,6 +138,10 @@ impl PostgresOptions {
     pub(super) fn channel(&self) -> String {
         format!("{}_workflow", self.schema)
     }
+}
+
+fn config(option: &'static str, reason: &str) -> OpenError {
+    OpenError::Config { option, reason: reason.to_owned() }
 }
 
 #[cfg(test)]

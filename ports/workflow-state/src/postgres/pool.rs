@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use model::Backoff;
 use parking_lot::Mutex;
-use sqlx::ConnectOptions as _;
-use sqlx::postgres::PgConnectOptions;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
+use super::hosts::Hosts;
 use super::session::PostgresSession;
+use super::{PostgresOptions, startup};
 use crate::sql::{Cause, Select, Session as _, SqlError, Statement, closed};
-use crate::{Result, StateError, Stats};
+use crate::{OpenError, Result, StateError, Stats};
 
 const INITIAL_BACKOFF: Duration = Duration::from_millis(5);
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
@@ -25,7 +25,8 @@ const MAX_IDLE_TIME: Duration = Duration::from_secs(300);
 
 #[derive(Debug)]
 pub(super) struct Pool {
-    options: PgConnectOptions,
+    pub hosts: Hosts,
+    schema: String,
     /// Statements that set up a new connection.
     setup: String,
     timeout: Duration,
@@ -36,10 +37,18 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    /// Creates a pool of at most `size` connections, which are opened on demand. Calls fail after `timeout`.
-    pub fn new(options: PgConnectOptions, setup: String, size: u32, timeout: Duration) -> Arc<Self> {
-        let free = Arc::new(Semaphore::new(size as usize));
-        Arc::new(Self { options, setup, timeout, size, free, idle: Mutex::default(), counters: Arc::default() })
+    /// Creates a pool whose connections are opened on demand.
+    pub fn new(options: &PostgresOptions) -> Result<Arc<Self>, OpenError> {
+        Ok(Arc::new(Self {
+            hosts: Hosts::new(options.connect_options()?),
+            schema: options.schema.clone(),
+            setup: options.session(),
+            timeout: options.timeout,
+            size: options.max_connections,
+            free: Arc::new(Semaphore::new(options.max_connections as usize)),
+            idle: Mutex::default(),
+            counters: Arc::default(),
+        }))
     }
 
     pub fn deadline(&self) -> Instant {
@@ -51,14 +60,28 @@ impl Pool {
         self.deadline() + Duration::from_micros(bytes as u64)
     }
 
-    pub fn timeout_error(&self) -> StateError {
+    /// Closes the idle connections after a failure of their server, so that the next call looks for the primary.
+    pub fn close_idle(&self) {
+        self.idle.lock().clear();
+    }
+
+    /// Leaves a server that hasn't answered in time, and returns the error for that.
+    pub fn time_out(&self) -> StateError {
+        self.close_idle();
         StateError::Unavailable(format!("PostgreSQL: no answer within {:?}", self.timeout))
     }
 
-    /// Opens a connection outside of the pool.
+    /// Opens a connection outside of the pool. Creates the tables if the server was replaced by an empty one.
     pub async fn connect(&self) -> Result<PostgresSession, SqlError> {
-        let connection = self.options.connect().await.map_err(SqlError::of_postgres)?;
-        let mut session = PostgresSession { connection, counters: Arc::clone(&self.counters) };
+        let mut session = self.open_session().await?;
+        Box::pin(startup::create_if_missing(&mut session, &self.schema)).await?;
+        Ok(session)
+    }
+
+    /// Opens a connection to the primary, which may lack the tables.
+    pub async fn open_session(&self) -> Result<PostgresSession, SqlError> {
+        let (host, connection) = Box::pin(self.hosts.connect()).await?;
+        let mut session = PostgresSession { host, connection, counters: Arc::clone(&self.counters) };
         session.run(&self.setup).await?;
         Ok(session)
     }
@@ -67,8 +90,9 @@ impl Pool {
     pub async fn take(self: &Arc<Self>) -> Result<PooledSession, SqlError> {
         let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| closed())?;
         let idle = {
+            let primary = self.hosts.primary.borrow().host;
             let mut idle = self.idle.lock();
-            idle.retain(|(_, since)| since.elapsed() < MAX_IDLE_TIME);
+            idle.retain(|(session, since)| session.host == primary && since.elapsed() < MAX_IDLE_TIME);
             idle.pop()
         };
         let session = match idle {
@@ -109,8 +133,11 @@ impl Pool {
         let mut last: Option<StateError> = None;
         loop {
             let SqlError { error, cause } = match timeout_at(deadline, attempt()).await {
-                // An earlier error is more informative than the timeout.
-                Err(_) => return Err(last.unwrap_or_else(|| self.timeout_error())),
+                Err(_) => {
+                    let late = self.time_out();
+                    // An earlier error is more informative.
+                    return Err(last.unwrap_or(late));
+                }
                 Ok(Ok(done)) => return Ok(done),
                 Ok(Err(error)) => error,
             };
@@ -119,8 +146,7 @@ impl Pool {
             }
             let mut delay = backoff.next_delay();
             if cause == Cause::ConnectionLost {
-                // The idle connections lead to the same server.
-                self.idle.lock().clear();
+                self.close_idle();
                 if last.is_none() {
                     // This connection may have died while it was idle.
                     delay = Duration::ZERO;

@@ -7,11 +7,14 @@ use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::query::Query;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Postgres};
 
+use super::warnings;
 use crate::Stats;
 use crate::sql::{Columns, Parameter, Select, Session, SqlError, Statement};
 
 #[derive(Debug)]
 pub(super) struct PostgresSession {
+    /// Position of the server in the URL.
+    pub host: usize,
     pub connection: PgConnection,
     pub counters: Arc<Mutex<Stats>>,
 }
@@ -21,7 +24,7 @@ impl PostgresSession {
     pub async fn first_row(&mut self, query: Query<'_, Postgres, PgArguments>) -> Result<Option<PgRow>, SqlError> {
         self.counters.lock().calls += 1;
         // All rows, because a statement outside of a transaction is committed only after the last one.
-        Ok(query.fetch_all(&mut self.connection).await.map_err(SqlError::of_postgres)?.into_iter().next())
+        Ok(warnings::deny(query.fetch_all(&mut self.connection)).await?.into_iter().next())
     }
 
     pub async fn close(self) {
@@ -34,20 +37,18 @@ impl PostgresSession {
 impl Session for PostgresSession {
     async fn execute(&mut self, statement: &Statement) -> Result<u64, SqlError> {
         self.counters.lock().calls += 1;
-        let done = query(statement).execute(&mut self.connection).await;
-        done.map(|done| done.rows_affected()).map_err(SqlError::of_postgres)
+        Ok(warnings::deny(query(statement).execute(&mut self.connection)).await?.rows_affected())
     }
 
     async fn fetch<T: Send>(&mut self, select: &Select<T>) -> Result<Vec<T>, SqlError> {
         self.counters.lock().calls += 1;
-        let rows = query(&select.statement).fetch_all(&mut self.connection).await.map_err(SqlError::of_postgres)?;
+        let rows = warnings::deny(query(&select.statement).fetch_all(&mut self.connection)).await?;
         rows.iter().map(|row| select.read(Columns::Postgres(row), &self.counters)).collect()
     }
 
     async fn run(&mut self, sql: &str) -> Result<(), SqlError> {
         self.counters.lock().calls += 1;
-        let done = sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut self.connection).await;
-        done.map(drop).map_err(SqlError::of_postgres)
+        warnings::deny(sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut self.connection)).await.map(drop)
     }
 }
 

@@ -1,11 +1,12 @@
 //! Check of the server at startup, and creation and migration of the tables, by one node at a time.
 
-use sqlx::postgres::{PgConnectOptions, PgConnection, PgRow};
-use sqlx::{ConnectOptions as _, Connection as _, Row as _};
+use sqlx::postgres::{PgConnection, PgRow};
+use sqlx::{Connection as _, Row as _};
 
-use super::pool::Pool;
-use crate::OpenError;
+use super::hosts::Hosts;
+use super::session::PostgresSession;
 use crate::sql::{self, Select, Session as _, SqlError, Statement};
+use crate::{OpenError, StateError};
 
 /// Migrations in order. Number *n*, counted from 1, produces format *n*.
 const MIGRATIONS: &[&str] = &[include_str!("migrations/0001.sql")];
@@ -13,10 +14,19 @@ const MIGRATIONS: &[&str] = &[include_str!("migrations/0001.sql")];
 /// Format that this version writes.
 pub const FORMAT: i64 = MIGRATIONS.len() as i64;
 
-pub(super) async fn migrate(pool: &Pool, schema: &str) -> Result<(), OpenError> {
+pub(super) async fn create_if_missing(session: &mut PostgresSession, schema: &str) -> Result<(), SqlError> {
+    let missing = Select::any(Statement::new("SELECT 1 WHERE to_regclass('workflow_format') IS NULL"));
+    if session.fetch(&missing).await?.is_empty() {
+        return Ok(());
+    }
+    tracing::warn!(schema, "the workflow database is empty; creating its tables");
+    let created = migrate(session, schema).await;
+    created.map_err(|error| StateError::Unavailable(format!("can't create its tables: {error}")).into())
+}
+
+/// After an error, the caller must close the connection, which rolls the transaction back.
+pub(super) async fn migrate(session: &mut PostgresSession, schema: &str) -> Result<(), OpenError> {
     let with_schema = |sql: &'static str| Select::any(Statement::new(sql).text(schema));
-    // After an error the connection is closed, which rolls the transaction back.
-    let mut session = pool.connect().await?;
     // Other nodes wait for the lock, at most for the statement timeout.
     session.run("BEGIN; SET LOCAL lock_timeout = 0").await?;
     let lock = with_schema("SELECT pg_advisory_xact_lock(hashtextextended('squall workflow ' || $1, 0))");
@@ -34,7 +44,7 @@ pub(super) async fn migrate(pool: &Pool, schema: &str) -> Result<(), OpenError> 
     let formats = "CREATE TABLE IF NOT EXISTS workflow_format
         (only_row boolean PRIMARY KEY CHECK (only_row), format bigint NOT NULL)";
     session.run(formats).await?;
-    sql::migrate(&mut session, MIGRATIONS).await?;
+    sql::migrate(session, MIGRATIONS).await?;
     Ok(session.run("COMMIT").await?)
 }
 
@@ -45,10 +55,9 @@ pub(super) const NO_SESSIONS: &str = "a connection pooler shares PostgreSQL's se
                                       `pool_mode = session` in PgBouncer, or connect to the server itself";
 
 /// Checks the server's version, and that each connection has a session of its own.
-pub(super) async fn check_server(options: &PgConnectOptions) -> Result<(), OpenError> {
+pub(super) async fn check_server(hosts: &Hosts) -> Result<(), OpenError> {
     let failed = |error| OpenError::from(SqlError::of_postgres(error));
-    let mut first = options.connect().await.map_err(failed)?;
-    let mut second = options.connect().await.map_err(failed)?;
+    let ((_, mut first), (_, mut second)) = (hosts.connect().await?, hosts.connect().await?);
     let (one, other) = (describe(&mut first).await.map_err(failed)?, describe(&mut second).await.map_err(failed)?);
     for connection in [first, second] {
         // They aren't needed anymore.

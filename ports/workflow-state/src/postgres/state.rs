@@ -41,21 +41,20 @@ pub struct PostgresState {
 impl PostgresState {
     /// Connects, creates or migrates the tables, and starts to listen for other nodes on the current runtime.
     pub async fn open(options: PostgresOptions) -> Result<Self, OpenError> {
-        let connect = options.connect_options()?;
-        let pool = Pool::new(connect.clone(), options.session(), options.max_connections, options.timeout);
+        let pool = Pool::new(&options)?;
         let prepare = async {
-            check_server(&connect).await?;
-            migrate(&pool, &options.schema).await
+            Box::pin(check_server(&pool.hosts)).await?;
+            migrate(&mut pool.open_session().await?, &options.schema).await
         };
         // The migration may have to wait for that of another node.
         let migrated = timeout(options.timeout * 3, prepare).await;
-        migrated.map_err(|_| OpenError::State(pool.timeout_error()))??;
+        migrated.map_err(|_| OpenError::State(pool.time_out()))??;
         let max_transactions = options.max_connections as usize - 2;
         let (abandoned, dropped) = mpsc::channel(max_transactions);
         let waker = Arc::new(ClusterWaker::default());
         let node = Id::fresh(Timestamp::default()).to_string();
         let notify = Arc::clone(&waker).notify_peers(Arc::clone(&pool), options.channel(), node.clone());
-        let listen = Arc::clone(&waker).listen_for_peers(connect, options.channel(), node);
+        let listen = Arc::clone(&waker).listen_for_peers(Arc::clone(&pool), options.channel(), node);
         let roll_back = roll_back_abandoned(dropped, Arc::clone(&waker));
         let mut tasks = JoinSet::new();
         tasks.spawn(abort_on_panic("notifications through PostgreSQL", notify));
@@ -252,11 +251,17 @@ impl WorkflowState for PostgresState {
         };
         let error = match timeout(HEALTH_CHECK_TIMEOUT, writable).await {
             Ok(Ok(true)) => return Ok(()),
-            Ok(Ok(false)) => "PostgreSQL doesn't accept writes (a standby, or read-only)".to_owned(),
-            Ok(Err(error)) => return Err(error.into()),
-            Err(_) => format!("PostgreSQL: no answer within {HEALTH_CHECK_TIMEOUT:?}"),
+            Ok(Ok(false)) => {
+                StateError::Unavailable("PostgreSQL doesn't accept writes (a standby, or read-only)".to_owned())
+            }
+            Ok(Err(error)) => error.into(),
+            // The server may only be busy, so it keeps its connections.
+            Err(_) => {
+                return Err(StateError::Unavailable(format!("PostgreSQL: no answer within {HEALTH_CHECK_TIMEOUT:?}")));
+            }
         };
-        Err(StateError::Unavailable(error))
+        self.pool.close_idle();
+        Err(error)
     }
 
     fn stats(&self) -> Stats {

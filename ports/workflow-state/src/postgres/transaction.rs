@@ -89,7 +89,7 @@ impl Fetch for PostgresTransaction {
         let mut open = slot.take().ok_or_else(lost)?;
         let pool = Arc::clone(open.pooled.pool());
         let rows = timeout_at(pool.deadline(), open.session().fetch(select)).await;
-        let rows = rows.map_err(|_| pool.timeout_error())??;
+        let rows = rows.map_err(|_| pool.time_out())??;
         *slot = Some(open);
         Ok(rows)
     }
@@ -117,7 +117,7 @@ impl WorkflowTransaction for PostgresTransaction {
             failpoint::hit(failpoint::COMMITTED);
             Ok::<_, SqlError>(())
         };
-        timeout_at(pool.deadline_for(prepared.bytes), write).await.map_err(|_| pool.timeout_error())??;
+        timeout_at(pool.deadline_for(prepared.bytes), write).await.map_err(|_| pool.time_out())??;
         // The change is committed, so later errors are not reported as errors of the commit.
         self.is_finished = true;
         let messages = reader::any_message_of(self.head.id);

@@ -55,6 +55,8 @@ impl SqlError {
             (Some("40001" | "40P01" | "55P03"), _) => Cause::Conflict,
             // Too many connections; idle in transaction for too long; a standby that was the primary.
             (Some("53300" | "25P03" | "25006"), _) => Cause::ConnectionLost,
+            // The tables are missing, and a new connection creates them.
+            (Some("42P01"), _) => Cause::ConnectionLost,
             // 08: connection exceptions. 57P: server shut down, connection killed, or server starting up.
             (Some(code), _) if code.starts_with("08") || code.starts_with("57P") => Cause::ConnectionLost,
             (None, Error::Io(_) | Error::Protocol(_) | Error::WorkerCrashed | Error::Tls(_)) => Cause::ConnectionLost,
