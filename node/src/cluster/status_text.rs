@@ -20,8 +20,9 @@ pub fn status(status: &ClusterStatus) -> String {
         out.push_str(&format!("Trouble: {node} can't reach a leader with a majority; showing its last known state\n"));
     }
     out.push('\n');
-    out += &table("Members", ["name", "voter", "address", "lag", "id"], &status.members, |row| {
-        [row.name.clone(), yes_or_no(row.voter), or_dash(row.address.as_ref()), or_dash(row.lag), row.id.clone()]
+    out += &table("Members", ["name", "voter", "address", "lag", "id", "state"], &status.members, |row| {
+        let state = if is_up(status, row) { "up" } else { "down" }.to_owned();
+        [row.name.clone(), yes_or_no(row.voter), or_dash(row.address.as_ref()), or_dash(row.lag), row.id.clone(), state]
     });
     out += &table("Sessions", ["node", "epoch", "roles", "suspended", "draining"], &status.sessions, |row| {
         [
@@ -51,6 +52,14 @@ pub fn lacks_majority(status: &ClusterStatus) -> bool {
     }
     let voters = || status.members.iter().filter(|member| member.voter);
     2 * voters().filter(is_lost).count() >= voters().count().max(1)
+}
+
+/// A member that has lost its session is down. Without a majority no session ends, so only contact tells.
+fn is_up(status: &ClusterStatus, member: &ClusterMember) -> bool {
+    if lacks_majority(status) {
+        return member.reachable;
+    }
+    status.sessions.iter().any(|session| session.node == member.name && !session.suspended)
 }
 
 fn or_dash(value: Option<impl ToString>) -> String {
@@ -109,7 +118,10 @@ mod tests {
             "duties": [{"duty": "timers", "holder": null, "epoch": 4, "handing_to": null}],
         }));
         assert!(text.starts_with("Cluster c: leader n2, term 3, applied 9, state ab\n"), "{text}");
-        assert!(text.contains("  n1     yes    h:1      0    01\n  node2  no     h:2      -    02\n"), "{text}");
+        assert!(
+            text.contains("  n1     yes    h:1      0    01  down\n  node2  no     h:2      -    02  down\n"),
+            "{text}"
+        );
         assert!(text.contains("  timers  -       4      -"), "{text}");
     }
 }

@@ -58,10 +58,15 @@ async fn expire_sessions(inner: &Inner, core: &Core) -> Option<Instant> {
     due.sort_by_key(|command| !matches!(command, Command::SuspendSession { .. }));
     for command in due {
         let text = command.to_string();
-        let is_overdue = matches!(command, Command::SuspendSession { .. } | Command::ExpireSession { .. });
+        let overdue = match &command {
+            Command::SuspendSession { node, .. } | Command::ExpireSession { node, .. } => {
+                core.reader.with(|applied| applied.state.sessions.get(node).map(|session| session.name.clone()))
+            }
+            _ => None,
+        };
         // Not through another leader, because the decision is valid only in this node's term.
         match core.propose_as_leader(command, inner.options.request_timeout).await {
-            Ok(_) if is_overdue => tracing::warn!(command = text, "no renewal in time"),
+            Ok(_) if overdue.is_some() => tracing::warn!(member = overdue, command = text, "no renewal in time"),
             Ok(_) => tracing::debug!(command = text, "command proposed"),
             // A leader without a majority gets this at each check, and the nodes that don't answer are reported already.
             Err(RaftError::NotLeader { .. }) => tracing::debug!(command = text, "can't be proposed without a majority"),
