@@ -19,6 +19,7 @@ use tokio_util::sync::CancellationToken;
 use workflow_state::WorkflowState;
 
 use crate::cluster::fences::FencedOff;
+use crate::fingerprints::Fingerprints;
 use crate::membership::Membership;
 
 /// Name of the line that is present only while the node starts or stops.
@@ -51,6 +52,8 @@ pub struct NodeReadiness {
     pub unenforced_limits: OnceLock<String>,
     /// Tells which mounted files aren't applied.
     pub mounted_files: OnceLock<watch::Receiver<String>>,
+    /// Set on the nodes of a cluster.
+    pub fingerprints: OnceLock<Fingerprints>,
     pub runners: OnceLock<RunnerLoad>,
     /// Time of this node's cordon.
     pub cordon: watch::Sender<Option<Timestamp>>,
@@ -84,6 +87,7 @@ impl NodeReadiness {
             actions: OnceLock::new(),
             unenforced_limits: OnceLock::new(),
             mounted_files: OnceLock::new(),
+            fingerprints: OnceLock::new(),
             runners: OnceLock::new(),
             cordon: watch::Sender::default(),
             fenced_off: Arc::default(),
@@ -183,6 +187,11 @@ impl NodeReadiness {
         }
         if let Some(summary) = self.mounted_files.get() {
             note(crate::mounted::TOPIC, summary.borrow().clone());
+        }
+        if let Some(fingerprints) = self.fingerprints.get() {
+            for (name, detail) in timeout(CHECK_TIMEOUT, fingerprints.read()).await.unwrap_or_default() {
+                note(name, detail);
+            }
         }
         if let Some(limits) = self.unenforced_limits.get() {
             note("limits", limits.clone());

@@ -8,6 +8,7 @@ mod command;
 mod config;
 mod console;
 mod data_dir;
+mod fingerprints;
 mod health;
 mod host;
 mod key_files;

@@ -23,6 +23,7 @@ use crate::cluster::store_owner::Ownership;
 use crate::cluster::{cordon, revocations};
 use crate::config::{Config, hostname};
 use crate::data_dir::{ADMIN, AdminPassword, DataDir};
+use crate::fingerprints::Fingerprints;
 use crate::health::NodeReadiness;
 use crate::listen::{self, Ports};
 use crate::membership::Membership;
@@ -97,6 +98,9 @@ pub async fn run(mut config: Config, extras: RunOptions) -> Result<()> {
     addresses.socket = socket;
     if let Some(summary) = &users.summary {
         let _ = readiness.actions.set(summary.clone());
+    }
+    if config.cluster.is_on() {
+        let _ = readiness.fingerprints.set(Fingerprints::new(&config, &data, tokens.clone()));
     }
     let wiring = RoleContext {
         config: &config,

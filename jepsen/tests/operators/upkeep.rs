@@ -45,13 +45,27 @@ async fn nodes_take_only_the_work_that_they_may_and_can() -> Result<()> {
     assert!(drained.status.success() && drained.stdout.ends_with(b"n1 is drained\n"), "{drained:?}");
     assert_eq!(api.get(&format!("/v1/executions/{long}")).await?["status"], "succeeded");
 
-    // It returns without Python, and is still cordoned.
+    // It returns without Python, with a user and an SSH key of its own, and is still cordoned.
     lab.stop(0, TEST_TIMEOUT).await?;
+    let says_down = |line: &str| line.trim_start().starts_with("n1 ") && line.ends_with(" down");
+    eventually("the status says that it is down", TEST_TIMEOUT, || async {
+        let status = lab.operate(1, &["cluster", "status"]).ok()?;
+        (status.lines().any(says_down) && status.matches(" up\n").count() == 2).then_some(())
+    })
+    .await;
+    let users = lab.nodes[0].dir.join("data/htpasswd");
+    std::fs::write(&users, std::fs::read_to_string(&users)? + "ana:{SHA}unused\n")?;
+    std::fs::write(lab.nodes[0].dir.join("ssh-key"), "another key")?;
+    lab.options.config.push(("ssh", format!("key_file = {:?}", lab.nodes[0].dir.join("ssh-key"))));
     lab.nodes[0].env = vec![("SQUALL_RUNNERS__PYTHON", "/no/python")];
     lab.restart(0).await?;
     assert_ne!(shell_runner(&api).await?, "n1");
     let report = eventually("nothing fails", TEST_TIMEOUT, || async { lab.operate(0, &["doctor"]).ok() }).await;
     assert!(report.contains("n1 is cordoned") && report.contains("WARN  python: n1"), "{report}");
+    for text in ["WARN  logins: users differ", "WARN  ssh key: it differs"] {
+        assert!(report.contains(&format!("{text} between (n1) and (n2, n3)")), "{report}");
+    }
+    assert!(report.contains("note  commits: PostgreSQL has no standby"), "{report}");
     for name in ["n2", "n3"] {
         lab.operate(0, &["cluster", "drain", name])?;
     }

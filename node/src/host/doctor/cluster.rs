@@ -1,6 +1,6 @@
 //! Checks of what the nodes report through the API.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Result;
@@ -10,6 +10,7 @@ use model::{Clock, NodeState, SystemClock, Timestamp};
 use super::Finding;
 use crate::api_client::ApiClient;
 use crate::cluster::status_text::lacks_majority;
+use crate::fingerprints::{LOGINS, PASSWORDS, SSH_KEY};
 
 const MAX_CLOCK_DIFFERENCE: Duration = Duration::from_secs(2);
 /// A node that is up renews its report within this time after [`NodeState::MAX_AGE`].
@@ -55,7 +56,34 @@ fn judge(nodes: &[ClusterNode], status: &ClusterStatus, now: Timestamp) -> Vec<F
     if findings.is_empty() {
         findings.push(Finding::ok("nodes", format!("all {} are ready, and every duty has a holder", nodes.len())));
     }
+    findings.extend(compare_files(nodes));
     findings
+}
+
+fn compare_files(nodes: &[ClusterNode]) -> impl Iterator<Item = Finding> {
+    let copy = "Copy one password file to all nodes, or logins depend on which node answers.";
+    let users = difference(nodes, LOGINS)
+        .map(|groups| Finding::warning(LOGINS, format!("users differ between {groups}"), copy));
+    let salted = "That is harmless if each node hashed the same passwords. To be sure, copy one file to all nodes.";
+    let hashes = difference(nodes, PASSWORDS)
+        .map(|groups| Finding::note(PASSWORDS, format!("hashes differ between {groups}"), salted));
+    let authorize = "Copy one ssh.key_file to all nodes of a pool, or authorize every key on the targets.";
+    let keys = difference(nodes, SSH_KEY)
+        .map(|groups| Finding::warning(SSH_KEY, format!("it differs between {groups}"), authorize));
+    users.or(hashes).into_iter().chain(keys)
+}
+
+/// Names the groups of nodes that agree on a line of their reports, if there are several.
+fn difference(nodes: &[ClusterNode], name: &str) -> Option<String> {
+    let mut groups: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for node in nodes.iter().filter(|node| node.is_up) {
+        for line in node.state.iter().flat_map(|state| &state.dependencies).filter(|line| line.name == name) {
+            groups.entry(&line.detail).or_default().insert(&node.name);
+        }
+    }
+    let groups =
+        BTreeSet::from_iter(groups.into_values().map(|names| format!("({})", Vec::from_iter(names).join(", "))));
+    (groups.len() > 1).then(|| Vec::from_iter(groups).join(" and "))
 }
 
 fn takes_executions(node: &ClusterNode) -> bool {

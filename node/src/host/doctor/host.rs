@@ -61,6 +61,9 @@ pub(super) async fn check_config(config: &Config) -> Vec<Finding> {
         });
         findings.push(check_users(config).await);
     }
+    if !config.workflow.is_embedded() {
+        findings.push(super::commits::check(config).await);
+    }
     if config.cluster.is_on() {
         findings.push(check_certificates(config).await);
         if config.cluster.peers.is_empty() {

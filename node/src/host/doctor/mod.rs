@@ -2,6 +2,7 @@
 //! nothing.
 
 mod cluster;
+mod commits;
 mod host;
 mod references;
 mod secrets;
@@ -46,6 +47,10 @@ impl Finding {
 
     fn warning(topic: &'static str, text: impl Into<String>, advice: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, topic, text: text.into(), advice: advice.into() }
+    }
+
+    fn note(topic: &'static str, text: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { severity: Severity::Note, ..Self::warning(topic, text, advice) }
     }
 
     fn failure(topic: &'static str, text: impl Into<String>, advice: impl Into<String>) -> Self {
