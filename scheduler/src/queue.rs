@@ -8,13 +8,17 @@ use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs;
 use domain::{DomainError, Services};
 use model::{Execution, Versioned};
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::Result;
 
 /// Delay after a dependency failed.
 pub(crate) const DEPENDENCY_RETRY_DELAY: Duration = Duration::from_millis(200);
+/// Shortest time between two warnings of jobs that wait for a dependency.
+const OUTAGE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// Time that jobs in work have to finish once the role is to end.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -80,12 +84,25 @@ pub(crate) async fn serve<F>(
 
 /// Returns a delivery to the queue after a delay. Only errors that may be the job's fault count as failed attempts.
 pub(crate) async fn requeue(delivery: Delivery, queue: Queue, error: &DomainError) {
-    tracing::warn!(queue = queue.as_str(), id = %delivery.job.id(), %error, "the job can't be done now; trying again");
-    tokio::time::sleep(DEPENDENCY_RETRY_DELAY).await;
-    match error {
-        DomainError::Store(error) if error.is_retryable() => delivery.requeue(),
-        _ => drop(delivery),
+    let is_outage = matches!(error, DomainError::Store(error) if error.is_retryable());
+    if !is_outage || is_outage_warning_due() {
+        tracing::warn!(queue = queue.as_str(), id = %delivery.job.id(), %error, "the job can't be done now; trying again");
     }
+    tokio::time::sleep(DEPENDENCY_RETRY_DELAY).await;
+    if is_outage {
+        delivery.requeue();
+    }
+}
+
+/// In an outage, every job fails several times a second for the same reason.
+fn is_outage_warning_due() -> bool {
+    static LAST: Mutex<Option<Instant>> = Mutex::new(None);
+    let mut last = LAST.lock();
+    let is_due = last.is_none_or(|at| at.elapsed() >= OUTAGE_WARNING_INTERVAL);
+    if is_due {
+        *last = Some(Instant::now());
+    }
+    is_due
 }
 
 #[cfg(test)]
