@@ -156,3 +156,35 @@ async fn workflows_fail_with_the_reason_after_mongodb_is_restored() -> Result<()
     assert_eq!(["ends", "second", "asks"].map(|name| gates.starts(name)), [1; 3]);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_postgresql_is_replaced_without_setting_mongodb_back() -> Result<()> {
+    let Some(mut lab) = single_node().await? else { return Ok(()) };
+    let (api, asks) = (lab.admin(0).await, sequence(&[("core.ask", json!({"route": "ops"}))]));
+    let [whole, partial] = &["whole", "partial"].map(|name| lab.dir.join(name).display().to_string());
+    let older = start(&api, "older", "orquesta", &asks).await?;
+    until_reason(&api, &older, "response").await;
+    lab.operate(0, &["backup", whole])?;
+    let newer = start(&api, "newer", "orquesta", &asks).await?;
+    until_reason(&api, &newer, "response").await;
+    lab.stop(0, TEST_TIMEOUT).await?;
+
+    lab.postgres.execute("DROP SCHEMA squall CASCADE")?;
+    lab.postgres.stop_fast()?;
+    lab.operate(0, &["backup", partial, "--without-workflows"])?;
+    lab.postgres.start()?;
+    lab.operate(0, &["restore", partial, "--dry-run"])?;
+    let refused = lab.operate(0, &["restore", partial, "--workflows-only"]).unwrap_err().to_string();
+    assert!(refused.contains("has no state of workflows"), "{refused}");
+    lab.operate(0, &["restore", whole, "--workflows-only"])?;
+    lab.restart(0).await?;
+
+    assert_fails_with(&api, &newer, "state is missing").await;
+    let open = api.get("/v1/inquiries").await?;
+    assert_eq!(open.as_array().map(Vec::len), Some(1), "{open}");
+    let id = open[0]["id"].as_str().unwrap();
+    let answer = json!({"id": id, "response": {"continue": true}});
+    api.call(Method::PUT, &format!("/v1/inquiries/{id}"), Some(&answer)).await?;
+    assert_ends_as(&api, &older, "succeeded").await;
+    Ok(())
+}

@@ -81,10 +81,10 @@ pub async fn create(installation: &Installation, file: &Path, with_key: bool, pr
     .await
 }
 
-/// Returns the file names of the databases that are on servers.
+/// Returns the file names of the databases that are on servers. Those of a cluster are, even if they aren't open.
 pub fn on_servers(installation: &Installation) -> Vec<&'static str> {
     let databases = [(STORE, installation.store.is_some()), (WORKFLOWS, installation.workflows.is_some())];
-    databases.into_iter().filter_map(|(name, is_on_server)| is_on_server.then_some(name)).collect()
+    databases.into_iter().filter_map(|(name, is_open)| (is_open || installation.is_cluster).then_some(name)).collect()
 }
 
 /// All methods block.

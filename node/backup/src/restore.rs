@@ -23,12 +23,15 @@ pub struct RestoreOptions {
     pub key: Option<PathBuf>,
     /// Restore the rest if no key can read the secrets.
     pub without_secrets: bool,
+    /// Replace only the state of workflows, which must be on a server.
+    pub workflows_only: bool,
 }
 
 /// Archive that has been unpacked and checked. Nothing of the installation has changed yet.
 #[derive(Debug)]
 pub struct Staged {
     scratch: Scratch,
+    workflows_only: bool,
     pub losses: Losses,
 }
 
@@ -60,6 +63,8 @@ pub async fn stage(
     let (data_dir, archive, shown) = (installation.data_dir.clone(), file.to_owned(), progress.clone());
     let scratch = blocking(move || unpack(&archive, &data_dir, &shown)).await?;
     let dir = scratch.path();
+    let has_workflows = tokio::fs::try_exists(dir.join(WORKFLOWS)).await?;
+    ensure!(has_workflows || !options.workflows_only, "{} has no state of workflows", file.display());
     // A newer format shows only when the databases are opened.
     servers::open_workflows(dir).await?.close().await;
     let store = Arc::new(servers::open_store(dir).await?);
@@ -68,7 +73,7 @@ pub async fn stage(
     let losses = losses?;
     let (dir, own) = (dir.to_owned(), installation.clone());
     blocking(move || virtualenvs::relocate(&dir, &own.data_dir).and_then(|()| swap::prepare(&dir, &own))).await?;
-    Ok(Staged { scratch, losses })
+    Ok(Staged { scratch, workflows_only: options.workflows_only, losses })
 }
 
 fn unpack(file: &Path, data_dir: &Path, progress: &Progress) -> Result<Scratch> {
@@ -160,11 +165,13 @@ impl Staged {
         };
         let data_dir = installation.data_dir.clone();
         let earlier = blocking(move || Journal::read(&data_dir)).await?;
+        // After an incomplete restore on another node, the servers have nothing that is worth keeping.
+        let has_data = owner.as_ref().is_none_or(|owner| owner.group != StoreOwner::RESTORE);
+        let is_store_intact = earlier.as_ref().map_or(has_data, |journal| journal.workflows_only);
+        ensure!(is_store_intact || !self.workflows_only, "another restore is incomplete: repeat that one first");
         let journal = match earlier.clone() {
             Some(journal) => journal,
             None => {
-                // After an incomplete restore on another node, the servers have nothing that is worth keeping.
-                let has_data = owner.as_ref().is_none_or(|owner| owner.group != StoreOwner::RESTORE);
                 let begun = begin(installation, has_data, progress).await;
                 begun.context("can't save the present data; nothing was changed")?
             }
@@ -177,7 +184,7 @@ impl Staged {
         if mark.is_err() && earlier.is_none() {
             tokio::fs::remove_dir_all(&previous).await?;
         }
-        let replace = self.replace(installation, journal, progress);
+        let replace = self.replace(installation, Journal { workflows_only: self.workflows_only, ..journal }, progress);
         let replaced = match mark? {
             Some(mark) => mark.hold(replace).await,
             None => replace.await,
@@ -190,6 +197,11 @@ impl Staged {
     async fn replace(&self, installation: &Installation, journal: Journal, progress: &Progress) -> Result<u64> {
         let (data_dir, written) = (installation.data_dir.clone(), journal.clone());
         blocking(move || written.write(&data_dir)).await?;
+        if self.workflows_only {
+            let without_store = Installation { store: None, ..installation.clone() };
+            servers::upload(&without_store, self.scratch.path(), progress).await?;
+            return blocking(move || Journal::remove(&without_store.data_dir)).await.map(|()| 0);
+        }
         let unreadable = servers::upload(installation, self.scratch.path(), progress).await?;
         let (staged, own) = (self.scratch.path().to_owned(), installation.clone());
         blocking(move || swap::swap(&staged, &own, journal).and_then(|()| Journal::remove(&own.data_dir))).await?;
@@ -208,5 +220,5 @@ async fn begin(installation: &Installation, keeps_servers: bool, progress: &Prog
     let previous = PathBuf::from(format!("{PREVIOUS}{}", SystemClock.now().to_string().replace(':', "")));
     let path = installation.data_dir.join(&previous);
     blocking(move || scratch.keep_as(&path)).await?;
-    Ok(Journal { previous, is_saved: false })
+    Ok(Journal { previous, is_saved: false, workflows_only: false })
 }

@@ -22,6 +22,9 @@ pub struct Journal {
     pub previous: PathBuf,
     /// All replaced data is in that directory, so what the data directory has comes from an archive.
     pub is_saved: bool,
+    /// Nothing but the state of workflows is being replaced.
+    #[serde(default)]
+    pub workflows_only: bool,
 }
 
 impl Journal {
@@ -49,8 +52,7 @@ impl Journal {
 
 /// Returns `true` for an entry of the data directory that belongs to the data in an archive.
 fn is_replaced(installation: &Installation, name: &str) -> bool {
-    // A cluster has no use for the files, even if its servers aren't restored.
-    let elsewhere = if installation.is_cluster { vec![STORE, WORKFLOWS] } else { on_servers(installation) };
+    let elsewhere = on_servers(installation);
     match layout::kind(name) {
         // A single node's group holds nothing but the state of the data that is replaced.
         Kind::Local => name == RAFT && !installation.is_cluster,

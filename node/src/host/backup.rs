@@ -27,6 +27,9 @@ pub struct BackupArguments {
     /// Include the key. Anyone who gets the archive can then read its secrets.
     #[arg(long)]
     with_key: bool,
+    /// Leave out the state of workflows, for a cluster whose PostgreSQL is lost.
+    #[arg(long)]
+    without_workflows: bool,
     /// Don't list the configured paths that need a separate backup.
     #[arg(long)]
     no_hints: bool,
@@ -47,6 +50,9 @@ pub struct RestoreArguments {
     /// Restore only this node's files: users, local packs and overrides. For the other nodes of a cluster.
     #[arg(long)]
     files_only: bool,
+    /// Restore only the state of workflows, for a cluster whose PostgreSQL was replaced.
+    #[arg(long, conflicts_with = "files_only")]
+    workflows_only: bool,
     /// Only check that the archive is intact and that its secrets can be read.
     #[arg(long)]
     dry_run: bool,
@@ -59,7 +65,11 @@ pub struct RestoreArguments {
 
 pub async fn backup(arguments: &BackupArguments) -> Result<()> {
     let (config, stop) = (load(&arguments.node)?, signals::stop_requested()?);
-    let (installation, progress) = (connect(&config, &stop).await?, Progress::new(stop));
+    ensure!(
+        config.cluster.is_on() || !arguments.without_workflows,
+        "--without-workflows is for the nodes of a cluster"
+    );
+    let (installation, progress) = (connect(&config, !arguments.without_workflows, &stop).await?, Progress::new(stop));
     let created = backup::create(&installation, &arguments.file, arguments.with_key, &progress).await;
     progress.finish();
     let created = created?;
@@ -78,6 +88,9 @@ pub async fn backup(arguments: &BackupArguments) -> Result<()> {
     for path in &created.keys {
         warn(&format!("{} is a key, and was left out", path.display()));
     }
+    if arguments.without_workflows {
+        warn("the archive has no state of workflows: restoring it fails those that are in progress");
+    }
     warn_of_lost_secrets(&created.lost_secrets);
     warn_of_unreadable(created.unreadable);
     Ok(())
@@ -87,15 +100,20 @@ pub async fn restore(arguments: &RestoreArguments) -> Result<()> {
     let (config, stop) = (load(&arguments.node)?, signals::stop_requested()?);
     let (dir, is_cluster) = (&config.node.data_dir, config.cluster.is_on());
     ensure!(is_cluster || !arguments.files_only, "--files-only is for the nodes of a cluster");
+    ensure!(is_cluster || !arguments.workflows_only, "--workflows-only is for the nodes of a cluster");
     let is_service = service::uses(dir).await;
     if !is_service && !arguments.dry_run {
         ensure_stopped(dir)?;
     }
     let installation = match arguments.files_only {
         true => without_servers(&config),
-        false => connect(&config, &stop).await?,
+        false => connect(&config, true, &stop).await?,
     };
-    let options = RestoreOptions { key: arguments.key.clone(), without_secrets: arguments.without_secrets };
+    let options = RestoreOptions {
+        key: arguments.key.clone(),
+        without_secrets: arguments.without_secrets,
+        workflows_only: arguments.workflows_only,
+    };
     let progress = Progress::new(stop);
     let restore = async {
         let staged = backup::stage(&installation, &arguments.file, &options, &progress).await?;
@@ -140,6 +158,7 @@ fn report(restored: &Restored, arguments: &RestoreArguments, installation: &Inst
     }
     match installation.is_cluster {
         true if arguments.files_only => print(&format!("{dir} has the files of {file}."))?,
+        true if arguments.workflows_only => print(&format!("The cluster has the workflows of {file}."))?,
         true if arguments.no_hints => print(&format!("The cluster has the data of {file}."))?,
         true => print(&format!(
             "The cluster has the data of {file}. Repeat this command with --files-only on each other node, then start them."
@@ -198,7 +217,7 @@ fn without_servers(config: &Config) -> Installation {
 }
 
 /// Connects to the databases that are on servers. The connections end with the process.
-async fn connect(config: &Config, stop: &CancellationToken) -> Result<Installation> {
+async fn connect(config: &Config, with_workflows: bool, stop: &CancellationToken) -> Result<Installation> {
     let (data, board) = (DataDir { root: config.node.data_dir.clone() }, StartupStatus::new(&["store", "workflow"]));
     board.set("store", Ok(()));
     let mut installation = without_servers(config);
@@ -207,7 +226,7 @@ async fn connect(config: &Config, stop: &CancellationToken) -> Result<Installati
             board.set("store", Err("connecting".to_owned()));
             installation.store = Some(servers::store(config, &data, &board).await?.port);
         }
-        if !config.workflow.is_embedded() {
+        if with_workflows && !config.workflow.is_embedded() {
             installation.workflows = Some(servers::workflow(config, &data, &board).await?);
         }
         anyhow::Ok(())
