@@ -15,7 +15,7 @@
 //! The others are cluster duties: they work on the one node that holds the duty, and only while its lease is valid.
 //! Each role is a function of [`domain::Services`] and, where it has any, its settings, and runs until its token is
 //! canceled. Decisions are pure functions in modules of their own (`permit_request`, `decider`,
-//! `lost_attempts`); the roles do the input and output around them. The steps of an execution are in
+//! [`job_decider`], [`runner_decider`]); the roles do the input and output around them. The steps of an execution are in
 //! [`domain::executions`].
 
 /// Running role. It is boxed, so that its code is compiled in this crate only.
@@ -36,7 +36,7 @@ mod timers;
 
 pub use garbage::run_garbage_collector;
 pub use notifier::run_notifier;
-pub use recovery::{LiveSessions, run_backup_scheduler, run_dead_letter_handler};
+pub use recovery::{LiveSessions, job_decider, run_backup_scheduler, run_dead_letter_handler, runner_decider};
 pub use rules::run_rules_engine;
 pub use schedule::run_scheduler;
 pub use settings::{GarbageSettings, RecoverySettings, RulesSettings, ScheduleSettings, TimerSettings};

@@ -76,7 +76,7 @@ fn quick() -> Settings {
     Settings { redrive_after: Duration::from_millis(300), ..Settings::default() }
 }
 
-async fn running(bench: &Bench, session: u64) -> Arc<Versioned<model::Execution>> {
+pub async fn running(bench: &Bench, session: u64) -> Arc<Versioned<model::Execution>> {
     let requested = bench.request("p.noop", json!({})).await;
     let (holder, info) = holder(session);
     claim(&bench.services, &requested, holder, info).await.unwrap()
@@ -463,6 +463,28 @@ async fn job_lost_again_is_found_before_end_of_backlog() {
     assert!(seen.len() < 400, "it had to wait for all others");
 }
 
+#[tokio::test]
+async fn pages_skip_no_execution_with_the_same_check_at() {
+    let bench = Bench::new().await;
+    let (check_at, mut lost) = (Some(bench.services.now()), HashSet::new());
+    for _ in 0..12 {
+        let mut execution = Versioned::clone(&*bench.request("p.noop", json!({})).await);
+        execution.doc.check_at = check_at;
+        lost.insert(bench.services.store.update(execution).await.unwrap().id);
+    }
+    let after = bench.restarted();
+    let mut jobs = after.services.bus.consume(Queue::Schedule, 1).await.unwrap();
+    let _recovery = recovery(&after.services);
+    let all = async {
+        while !lost.is_empty() {
+            let delivery = jobs.next().await.unwrap();
+            lost.remove(&delivery.job.id());
+            delivery.ack();
+        }
+    };
+    tokio::time::timeout(PATIENCE, all).await.unwrap();
+}
+
 /// A flood keeps the queue long, and a node is lost with the job of another user.
 #[tokio::test]
 async fn job_of_a_lost_node_passes_a_flood() {
@@ -489,7 +511,7 @@ async fn job_of_a_lost_node_passes_a_flood() {
 
 /// All jobs are lost: they had no consumer when they were sent, and the bus is a new one now.
 #[tokio::test]
-async fn lost_doorbells_are_rung_again() {
+async fn lost_jobs_are_requeued() {
     let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
     let after = bench.restarted();
     after.add_rule(Bench::rule("all", "t.event", json!({}), "p.greet", json!({"name": "x"}))).await;
@@ -517,7 +539,7 @@ async fn lost_doorbells_are_rung_again() {
 
 /// Also finds executions behind others whose followers keep failing.
 #[tokio::test]
-async fn whatever_should_follow_a_completion_is_rung_again() {
+async fn whatever_should_follow_a_completion_is_requeued() {
     let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
     for _ in 0..5 {
         let claimed = running(&bench, 1).await;

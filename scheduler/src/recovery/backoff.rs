@@ -12,38 +12,38 @@ const BOUND: usize = 100_000;
 /// Lets a document be queued again after a delay that doubles each time.
 #[derive(Debug)]
 pub(super) struct Backoff {
-    first: Duration,
+    pub first: Duration,
     longest: Duration,
-    rung: HashMap<Id, (Instant, Duration)>,
+    delays: HashMap<Id, (Instant, Duration)>,
 }
 
 impl Backoff {
     pub(super) fn new(first: Duration, longest: Duration) -> Self {
-        Self { first, longest, rung: HashMap::new() }
+        Self { first, longest, delays: HashMap::new() }
     }
 
     /// Returns `true` if the document may be queued now, and then counts it as queued.
     pub(super) fn allows(&mut self, id: Id, now: Instant) -> bool {
-        let pause = match self.rung.get(&id) {
+        let pause = match self.delays.get(&id) {
             Some((until, _)) if now < *until => return false,
             Some((_, pause)) => (*pause * 2).min(self.longest),
             None => self.first,
         };
-        if self.rung.len() >= BOUND {
-            self.rung.clear();
+        if self.delays.len() >= BOUND {
+            self.delays.clear();
         }
-        self.rung.insert(id, (now + pause, pause));
+        self.delays.insert(id, (now + pause, pause));
         true
     }
 
     /// Forgets a document that was queued in vain, so that it may be queued again at once.
     pub(super) fn forget(&mut self, id: Id) {
-        self.rung.remove(&id);
+        self.delays.remove(&id);
     }
 
     /// Forgets documents that have not been queued for long.
     pub(super) fn prune(&mut self, now: Instant) {
-        self.rung.retain(|_, (until, pause)| now < *until + *pause);
+        self.delays.retain(|_, (until, pause)| now < *until + *pause);
     }
 }
 
@@ -61,6 +61,6 @@ mod tests {
         let allowed: Vec<u64> = (0..100).filter(|at| backoff.allows(id, start + Duration::from_secs(*at))).collect();
         assert_eq!(allowed, [0, 5, 15, 35, 55, 75, 95]);
         backoff.prune(start + Duration::from_secs(1_000));
-        assert!(backoff.rung.is_empty());
+        assert!(backoff.delays.is_empty());
     }
 }

@@ -24,46 +24,38 @@
 //! Workflows and permits are handled beside the sweep: their state may be unavailable, and that must not delay anything
 //! else.
 //!
-//! Queueing again writes nothing to the store. A document that was queued is left alone for a time that grows with each
-//! repetition, and nothing is queued while the queue in question is long: its jobs are there and only have to wait. The
-//! exception is the time after the loss of a node (`rescue.rs`). Queueing again needs no majority (`stand_in.rs`).
+//! [`job_decider`] and [`runner_decider`] decide; `lost_jobs` and `lost_runners` do the I/O. Queueing writes nothing.
 //!
 //! The [dead letter handler](run_dead_letter_handler) beside it ends jobs that were delivered too often.
 
 mod backoff;
 pub(crate) mod dead_letters;
-mod lost_attempts;
+pub mod job_decider;
+mod lost_jobs;
+mod lost_runners;
 mod permits;
 mod pools;
 mod reconciliation;
 mod rescue;
-mod stand_in;
+pub mod runner_decider;
 mod sweep;
 mod workflows;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use domain::cluster::duty::{fence, run_while_leased};
 use domain::{DomainError, Services};
 use model::{Duty, Lease, Session, Status};
 use tokio::sync::watch;
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::queue::pause;
 use crate::settings::RecoverySettings;
 use crate::{Result, Role};
 pub use dead_letters::run_dead_letter_handler;
-use permits::PermitSweep;
-use sweep::Sweep;
 
 /// Returns the sessions that have not ended, as the Raft group knows them; `None` while the group can't tell, and then no
 /// node is declared dead.
 pub type LiveSessions = Arc<dyn Fn() -> Option<Vec<Session>> + Send + Sync>;
-
-/// Interval between checks of the live sessions, which cost nothing.
-const SESSION_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Sweeps whenever this node holds [`Duty::BackupScheduler`], until `cancel`. Every node may run this role. `session`
 /// is this node's own: without one, its view of the other nodes may be old, so none is declared dead.
@@ -77,16 +69,18 @@ pub fn run_backup_scheduler(
 ) -> Role {
     Box::pin(async move {
         [Status::Abandoned, Status::Canceled, Status::Failed].into_iter().for_each(|outcome| count_ended(outcome, 0));
-        let new_sweep = || Sweep::new(services.clone(), settings.clone(), session.clone(), live.clone());
-        let standing_in = Box::pin(stand_in::run(session.clone(), settings.interval, new_sweep));
+        let standing_in = Box::pin(sweep::without_majority(&services, &settings, session.clone()));
+        let live: LiveSessions = Arc::new(move || {
+            let own = session.borrow().clone()?;
+            // The group's list may lag behind what this node knows about itself.
+            Some(live()?.into_iter().filter(|other| *other != own).chain([own.clone()]).collect())
+        });
         let on_duty = run_while_leased(Duty::BackupScheduler, leases, &cancel, |lease, stop| {
-            let permits = PermitSweep::new(services.clone(), settings.clone(), fence(Duty::BackupScheduler, lease));
-            let sweep = new_sweep();
-            let (interval, services) = (settings.interval, services.clone());
+            let (services, settings, live) = (services.clone(), settings.clone(), live.clone());
             async move {
                 tokio::join!(
-                    Box::pin(permits.run(&stop)),
-                    Box::pin(sweep_repeatedly(sweep, interval, &stop)),
+                    Box::pin(permits::run(&services, &settings, fence(Duty::BackupScheduler, lease), &stop)),
+                    Box::pin(sweep::on_duty(&services, &settings, &live, &stop)),
                     Box::pin(reconciliation::run(&services, &stop))
                 );
             }
@@ -106,24 +100,5 @@ fn unless_changed<T>(updated: Result<T>) -> Result<Option<T>> {
     match updated {
         Err(DomainError::NotFound(_) | DomainError::Superseded(_)) => Ok(None),
         updated => updated.map(Some),
-    }
-}
-
-/// Sweeps until `stop`, at the latest every `interval`.
-async fn sweep_repeatedly(mut sweep: Sweep, interval: Duration, stop: &CancellationToken) {
-    loop {
-        if let Err(error) = sweep.once().await {
-            tracing::warn!(%error, "a recovery sweep was interrupted; trying again");
-        }
-        let next = Instant::now() + interval;
-        // Executions of a node that has just died are decided at once.
-        loop {
-            if !pause(interval.min(SESSION_CHECK_INTERVAL), stop).await {
-                return;
-            }
-            if Instant::now() >= next || sweep.is_urgent() {
-                break;
-            }
-        }
     }
 }

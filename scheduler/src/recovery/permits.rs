@@ -1,10 +1,9 @@
 //! Permits whose executions are completed or gone, and permits that the coordinator has lost.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use domain::Services;
-use domain::executions::permits::{PermitError, reconcile_all};
+use domain::executions::permits::reconcile_all;
 use domain::executions::unfinished;
 use model::{Permit, Versioned};
 use store::{Batch, Fence, Query, StoreExt};
@@ -19,7 +18,7 @@ use crate::settings::RecoverySettings;
 /// sweeps.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Permit checks of the backup scheduler:
+/// Checks the permits until `stop`:
 ///
 /// * A permit in the store whose execution is completed or gone is deleted and released.
 /// * When the coordinator has lost its state, it is told who has permits. The schedulers request again for the
@@ -28,79 +27,57 @@ const INTERVAL: Duration = Duration::from_secs(5);
 ///
 /// Apart from the commits that complete executions, only this deletes permits. It does so under the fence of the duty
 /// and one after the other, so a slot that was granted again is never mistaken for the one left behind.
-#[derive(Debug)]
-pub(super) struct PermitSweep {
-    services: Arc<Services>,
-    settings: RecoverySettings,
-    fence: Fence,
-    /// Number of the coordinator's losses after which it was last told who has permits.
-    losses: Option<u64>,
-}
-
-impl PermitSweep {
-    pub(super) fn new(services: Arc<Services>, settings: RecoverySettings, fence: Fence) -> Self {
-        Self { services, settings, fence, losses: None }
-    }
-
-    /// Repeats the checks until `stop`.
-    pub(super) async fn run(mut self, stop: &CancellationToken) {
-        let mut next = Instant::now();
-        loop {
+pub(super) async fn run(services: &Services, settings: &RecoverySettings, fence: Fence, stop: &CancellationToken) {
+    let (mut next, mut repaired_losses) = (Instant::now(), None);
+    loop {
+        let losses = Some(services.coordinator.grants().losses());
+        if repaired_losses != losses {
             // The coordinator may take long to answer.
-            match stop.run_until_cancelled(self.check_losses()).await {
-                Some(Ok(())) => {}
+            match stop.run_until_cancelled(reconcile_all(services)).await {
+                Some(Ok(_)) => repaired_losses = losses,
                 Some(Err(error)) => tracing::debug!(%error, "permits can't be compared now; trying again"),
                 None => return,
             }
-            if Instant::now() >= next {
-                next = Instant::now() + INTERVAL;
-                if let Err(error) = self.delete_orphaned_permits().await {
-                    tracing::warn!(%error, "a check of the permits was interrupted; trying again");
-                }
-            }
-            if !pause(self.settings.interval, stop).await {
-                return;
+        }
+        if Instant::now() >= next {
+            next = Instant::now() + INTERVAL;
+            if let Err(error) = delete_orphaned_permits(services, settings, &fence).await {
+                tracing::warn!(%error, "a check of the permits was interrupted; trying again");
             }
         }
+        if !pause(settings.interval, stop).await {
+            return;
+        }
     }
+}
 
-    async fn check_losses(&mut self) -> Result<(), PermitError> {
-        let losses = Some(self.services.coordinator.grants().losses());
-        if self.losses != losses {
-            reconcile_all(&self.services).await?;
-            self.losses = losses;
+async fn delete_orphaned_permits(services: &Services, settings: &RecoverySettings, fence: &Fence) -> Result<()> {
+    let (store, query) = (&services.store, Query::all().limit(settings.page));
+    let mut after = None;
+    while let Some(permits) = store.next_page::<Permit>(query.clone(), &mut after).await? {
+        let holders: Vec<_> = permits.iter().map(|permit| permit.execution).collect();
+        let open = unfinished::needing_permits(services, &holders).await?;
+        for permit in permits.iter().filter(|permit| !open.contains(&permit.execution)) {
+            delete_orphaned_permit(services, fence, permit).await?;
         }
-        Ok(())
     }
+    Ok(())
+}
 
-    async fn delete_orphaned_permits(&self) -> Result<()> {
-        let (store, query) = (&self.services.store, Query::all().limit(self.settings.page));
-        let mut after = None;
-        while let Some(permits) = store.next_page::<Permit>(query.clone(), &mut after).await? {
-            let holders: Vec<_> = permits.iter().map(|permit| permit.execution).collect();
-            let open = unfinished::needing_permits(&self.services, &holders).await?;
-            for permit in permits.iter().filter(|permit| !open.contains(&permit.execution)) {
-                self.delete_orphaned_permit(permit).await?;
-            }
-        }
-        Ok(())
+/// Deletes a permit unless its slot was granted to another execution meanwhile.
+async fn delete_orphaned_permit(services: &Services, fence: &Fence, permit: &Versioned<Permit>) -> Result<()> {
+    let Some(now) = services.store.read::<Permit>(permit.id).await? else { return Ok(()) };
+    if now.execution != permit.execution {
+        return Ok(());
     }
-
-    /// Deletes a permit unless its slot was granted to another execution meanwhile.
-    async fn delete_orphaned_permit(&self, permit: &Versioned<Permit>) -> Result<()> {
-        let Some(now) = self.services.store.read::<Permit>(permit.id).await? else { return Ok(()) };
-        if now.execution != permit.execution {
-            return Ok(());
-        }
-        tracing::warn!(key = permit.key, slot = permit.slot, execution = %permit.execution, "a permit was left behind");
-        metrics::counter!("squall_permits_recovered_total").increment(1);
-        let mut batch = Batch::with_fence(self.fence.clone());
-        batch.delete::<Permit>(permit.id, Some(now.rev));
-        match self.services.store.commit(batch).await {
-            Ok(_) => self.services.releases.release(permit.execution, vec![permit.key.clone()]),
-            Err(error) if error.is_stale() => {}
-            Err(error) => return Err(error.into()),
-        }
-        Ok(())
+    tracing::warn!(key = permit.key, slot = permit.slot, execution = %permit.execution, "a permit was left behind");
+    metrics::counter!("squall_permits_recovered_total").increment(1);
+    let mut batch = Batch::with_fence(fence.clone());
+    batch.delete::<Permit>(permit.id, Some(now.rev));
+    match services.store.commit(batch).await {
+        Ok(_) => services.releases.release(permit.execution, vec![permit.key.clone()]),
+        Err(error) if error.is_stale() => {}
+        Err(error) => return Err(error.into()),
     }
+    Ok(())
 }

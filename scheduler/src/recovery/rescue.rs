@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use bus::{Job, Route};
 use model::Id;
-use store::Condition;
 use tokio::time::Instant;
+
+use super::job_decider::Cursor;
 
 /// Number of jobs that a pass selects of each source, and in all.
 const MAX_PER_SOURCE: usize = 256;
@@ -19,8 +20,8 @@ const PAUSE_FACTOR: u32 = 2;
 
 #[derive(Debug)]
 pub(super) struct Rescue {
-    /// Selects the work that this pass has not reached yet; `None` before it starts.
-    pub rest: Option<Condition>,
+    /// The position of this pass; `None` before it starts.
+    pub after: Option<Cursor>,
     starts_at: Instant,
     counts: HashMap<Route, usize>,
     selected: HashSet<Id>,
@@ -30,7 +31,7 @@ pub(super) struct Rescue {
 
 impl Rescue {
     pub(super) fn new(starts_at: Instant) -> Self {
-        Self { rest: None, starts_at, counts: HashMap::new(), selected: HashSet::new(), enqueued: HashSet::new() }
+        Self { after: None, starts_at, counts: HashMap::new(), selected: HashSet::new(), enqueued: HashSet::new() }
     }
 
     pub(super) fn is_due(&self, now: Instant) -> bool {
@@ -53,9 +54,9 @@ impl Rescue {
     }
 
     /// Moves on to the next page, or else to the next pass.
-    pub(super) fn advance(&mut self, rest: Option<Condition>, min_pause: Duration, now: Instant) {
-        self.rest = rest;
-        if self.rest.is_none() {
+    pub(super) fn advance(&mut self, after: Option<Cursor>, min_pause: Duration, now: Instant) {
+        self.after = after;
+        if after.is_none() {
             let pause = min_pause.max(now.duration_since(self.starts_at) * PAUSE_FACTOR);
             *self = Self { enqueued: std::mem::take(&mut self.selected), ..Self::new(now + pause) };
         }

@@ -9,7 +9,7 @@ use model::{Execution, Id, Status, Timestamp, Versioned};
 use store::StoreExt;
 use tokio::task::JoinSet;
 
-use super::lost_attempts::complete_lost_attempt;
+use super::lost_runners::complete_lost_attempt;
 use super::unless_changed;
 use crate::Result;
 
@@ -25,7 +25,7 @@ pub(super) enum WorkflowCheck {
     Inquiry(Id),
 }
 
-/// Runs the errands of a sweep, one after the other. Errands that sweeps find meanwhile are dropped; a later sweep
+/// Runs the checks of a sweep, one after the other. Checks that sweeps find meanwhile are dropped; a later sweep
 /// finds them again.
 ///
 /// The background task is aborted when this value is dropped.
@@ -36,7 +36,7 @@ pub(super) struct WorkflowChecks {
 }
 
 impl WorkflowChecks {
-    /// Starts a sweep. Returns the executions whose errands in the last run failed.
+    /// Starts a sweep. Returns the executions whose checks in the last run failed.
     pub(super) fn begin(&mut self) -> Vec<Id> {
         self.found.clear();
         let ended = self.under_way.try_join_next().transpose();
@@ -44,13 +44,13 @@ impl WorkflowChecks {
         ended.ok().flatten().unwrap_or_default()
     }
 
-    /// Returns `true` if no errands are under way, so that this sweep's errands will run.
+    /// Returns `true` if no checks are under way, so that this sweep's checks will run.
     pub(super) fn is_idle(&self) -> bool {
         self.under_way.is_empty()
     }
 
-    pub(super) fn add(&mut self, errand: WorkflowCheck) {
-        self.found.push(errand);
+    pub(super) fn add(&mut self, check: WorkflowCheck) {
+        self.found.push(check);
     }
 
     pub(super) fn run(&mut self, services: &Arc<Services>) {
@@ -60,11 +60,11 @@ impl WorkflowChecks {
     }
 }
 
-async fn run_all(services: Arc<Services>, errands: Vec<WorkflowCheck>) -> Vec<Id> {
+async fn run_all(services: Arc<Services>, checks: Vec<WorkflowCheck>) -> Vec<Id> {
     let mut unanswered = Vec::new();
-    for errand in errands {
-        let (id, done) = match errand {
-            WorkflowCheck::Workflow(id, rev) => (id, look_after(&services, id, rev).await),
+    for check in checks {
+        let (id, done) = match check {
+            WorkflowCheck::Workflow(id, rev) => (id, check_workflow(&services, id, rev).await),
             WorkflowCheck::Inquiry(id) => (id, check_inquiry(&services, id).await),
         };
         if let Err(error) = unless_changed(done) {
@@ -85,7 +85,7 @@ async fn check_inquiry(services: &Services, inquiry: Id) -> Result<()> {
     Ok(())
 }
 
-async fn look_after(services: &Services, id: Id, rev: u64) -> Result<()> {
+async fn check_workflow(services: &Services, id: Id, rev: u64) -> Result<()> {
     let Some(engine) = services.workflows() else { return Ok(()) };
     let has_begun = engine.has_begun(id).await?;
     let Some(judged) = services.store.read::<Execution>(id).await?.filter(|now| now.rev == rev) else {

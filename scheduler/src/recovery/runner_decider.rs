@@ -1,13 +1,12 @@
-//! Executions whose runner may be lost: decides about them, and completes them.
+//! Decides when running executions are checked, and what becomes of those whose runner is lost. No I/O, and no clock.
 
 use std::time::Duration;
 
-use domain::Services;
-use domain::executions::{set_error, update};
 use model::{Claim, Execution, Session, Status, Timestamp};
+use tokio::time::Instant;
 
-use super::{count_ended, unless_changed};
-use crate::Result;
+/// Interval between checks while the live sessions stay the same.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A node without a live session is only considered dead after this time, because it may have just joined.
 const UNKNOWN_NODE_GRACE_PERIOD: Duration = Duration::from_secs(2);
@@ -19,7 +18,7 @@ const WORKFLOW_NOTIFY_INTERVAL: Duration = Duration::from_secs(2);
 const OUTSIDE_CANCEL_TIMEOUT: Duration = Duration::from_secs(3600);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Decision {
+pub enum Decision {
     /// Its runner is alive, or nothing can be said.
     Keep,
     /// The attempt ends with this status.
@@ -30,8 +29,26 @@ pub(super) enum Decision {
     NotifyWorkflow,
 }
 
+/// The live sessions against which executions were last checked, and when.
+#[derive(Debug, Default)]
+pub struct LastCheck(pub Vec<Session>, pub Option<Instant>);
+
+impl LastCheck {
+    pub fn has_lost_node(&self, live: &[Session]) -> bool {
+        self.0.iter().any(|session| !live.contains(session))
+    }
+
+    pub fn differs(&self, live: &[Session]) -> bool {
+        self.0.len() != live.len() || self.has_lost_node(live)
+    }
+
+    pub fn is_outdated(&self, live: &[Session], now: Instant) -> bool {
+        self.differs(live) || self.1.is_none_or(|at| now - at >= CHECK_INTERVAL)
+    }
+}
+
 /// Decides about one execution. `live` is `None` while the group can't tell which sessions are alive.
-pub(super) fn decide(execution: &Execution, live: Option<&[Session]>, now: Timestamp) -> Decision {
+pub fn decide(execution: &Execution, live: Option<&[Session]>, now: Timestamp) -> Decision {
     let end = match execution.status {
         Status::Running | Status::Pausing | Status::Resuming => Status::Abandoned,
         Status::Canceling => Status::Canceled,
@@ -76,7 +93,7 @@ fn latest_session(claim: &Claim, live: &[Session]) -> Option<u64> {
 }
 
 /// Returns `true` if the claim's session is live.
-pub(super) fn is_held(claim: &Claim, live: &[Session]) -> bool {
+pub fn is_held(claim: &Claim, live: &[Session]) -> bool {
     latest_session(claim, live) == Some(claim.session)
 }
 
@@ -87,25 +104,4 @@ fn is_dead(claim: &Claim, live: &[Session], unchanged: Duration) -> bool {
         Some(epoch) => epoch > claim.session,
         None => unchanged >= UNKNOWN_NODE_GRACE_PERIOD,
     }
-}
-
-/// Completes an execution with this status if it still has the judged attempt, status and claim.
-pub(super) async fn complete_lost_attempt(services: &Services, judged: &Execution, status: Status) -> Result<()> {
-    let completed = update(services, judged.id, |execution, now| {
-        let is_as_judged =
-            execution.status == judged.status && execution.attempt == judged.attempt && execution.claim == judged.claim;
-        if !is_as_judged || execution.transition_to(status, now).is_err() {
-            return Ok(false);
-        }
-        if status == Status::Abandoned && execution.result.is_none() {
-            let node = judged.claim.as_ref().map_or("?", |claim| claim.node.as_str());
-            set_error(execution, &format!("The runner on node {node} was lost before the action ended."));
-        }
-        Ok(true)
-    });
-    if unless_changed(completed.await)?.is_some_and(|execution| execution.status == status) {
-        count_ended(status, 1);
-        tracing::warn!(execution = %judged.id, %status, claim = ?judged.claim, "recovered: its runner was lost");
-    }
-    Ok(())
 }
