@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs the fault lab. SEED repeats a run.
 #
-# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (half an hour) and
+# `jepsen.sh quick` runs the tests that cause each kind of fault once. `jepsen.sh full` (50 minutes) and
 # `jepsen.sh soak HOURS` use release builds, and write histories, reports and the table of results to target/jepsen. If
-# FORMER names a commit, their nodes begin with it and are upgraded.
+# FORMER names a commit, their nodes begin with it and are upgraded. PREBUILT=1 uses the programs that are in
+# `current/` and `weakened/` of Cargo's target directory.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/cargo.sh
@@ -15,16 +16,21 @@ options=(${SEED:+--seed "$SEED"} ${FORMER:+--former-bin-dir "$former"})
 
 lab() { "$current/squall-jepsen" "$@"; }
 
-# A round without faults, in which no alert may fire, and then the rounds with these options. Both run even if one fails.
+# A round without faults, in which no alert may fire, one with a backlog, and the rounds with these options. All run even
+# if one fails.
 rounds() {
     local status=0
     lab run --healthy --minutes 2 || status=$?
+    # Work waits for slots here by design, so times aren't judged.
+    lab run --slots 6 --ignore-times --minutes 5 ${SEED:+--seed $((SEED + 1000000))} \
+        --nemeses power-off,lose-majority,rabbitmq,postgresql-failover,lose-host || status=$?
     lab run --coordinators raft,redis,zookeeper "${options[@]}" "$@" || status=$?
     return $status
 }
 
 # The lab uses copies of the programs, so that a build beside it doesn't change the nodes in the middle of a run.
 build() {
+    [ -z "${PREBUILT:-}" ] || return 0
     if [ -n "${FORMER:-}" ]; then
         build_former
     fi
@@ -50,6 +56,7 @@ build_former() {
 
 # Builds a node whose safeguards can be switched off. The next build replaces it in the target directory.
 build_weakened() {
+    [ -z "${PREBUILT:-}" ] || return 0
     cargo build --release --locked -p squall -p st2 --features squall/weakened
     install -D "$CARGO_TARGET_DIR/release/squall" "$weakened/squall"
 }
@@ -61,7 +68,7 @@ quick)
 full)
     build_weakened
     build
-    rounds --minutes 21 --round-minutes 7
+    rounds --minutes 18 --round-minutes 6
     lab prove --bin-dir "$weakened"
     ;;
 soak)

@@ -136,6 +136,10 @@ impl Installation for Hosts {
         vec![Server::Mongodb, Server::Rabbitmq, Server::Postgresql]
     }
 
+    fn has_standbys(&self) -> bool {
+        false
+    }
+
     async fn primary_host(&mut self) -> Result<Option<usize>> {
         // The lines of the log begin with their time.
         let command = "grep 'Election succeeded' /var/log/mongodb/mongod.log | tail -n 1";
@@ -207,6 +211,7 @@ impl Installation for Hosts {
             ServerFault::Pause => "kill --signal=STOP",
             // A primary that is stopped in order steps down first.
             ServerFault::Stop | ServerFault::StepDown => "stop",
+            ServerFault::Failover => bail!("PostgreSQL has no standby"),
         };
         self.control_server(host, &format!("systemctl {command} '{}'", service(server))).await
     }

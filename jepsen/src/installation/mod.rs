@@ -52,6 +52,9 @@ pub trait Installation: Send {
     /// Returns the servers that can be broken.
     fn servers(&self) -> Vec<Server>;
 
+    /// Returns `true` if PostgreSQL can [fail over](ServerFault::Failover).
+    fn has_standbys(&self) -> bool;
+
     /// Returns the node whose host has MongoDB's primary, if it is on any. All hosts must be on.
     async fn primary_host(&mut self) -> Result<Option<usize>>;
 
@@ -118,6 +121,8 @@ pub enum ServerFault {
     Pause,
     /// Another server takes the lead.
     StepDown,
+    /// PostgreSQL's primary is lost with its data, and a standby is promoted.
+    Failover,
 }
 
 impl Server {

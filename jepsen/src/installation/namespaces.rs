@@ -108,6 +108,10 @@ impl Installation for Namespaces {
         servers
     }
 
+    fn has_standbys(&self) -> bool {
+        self.cluster.options.postgres_standbys > 0
+    }
+
     async fn primary_host(&mut self) -> Result<Option<usize>> {
         Ok(None)
     }
@@ -167,6 +171,7 @@ impl Installation for Namespaces {
             ServerFault::Stop if server == Server::Postgresql => self.cluster.postgres.stop_fast(),
             ServerFault::Stop => self.process(server)?.stop(),
             ServerFault::Pause => self.process(server)?.pause(),
+            ServerFault::Failover => self.cluster.standbys.fail_over(&mut self.cluster.postgres),
             ServerFault::StepDown => {
                 let sets = self.cluster.mongo_sets();
                 sets[self.mongo_faults % sets.len()].step_down()
@@ -184,7 +189,7 @@ impl Installation for Namespaces {
                 cluster.mongo.members.iter_mut().chain(sharded).try_for_each(Mongo::start)
             }
             Server::Rabbitmq => cluster.rabbit.brokers.iter_mut().try_for_each(Rabbit::start),
-            Server::Postgresql => cluster.postgres.start(),
+            Server::Postgresql => cluster.postgres.start().and_then(|()| cluster.standbys.repair(&cluster.postgres)),
             Server::Redis => cluster.redis.as_mut().context("there is no Redis")?.start(),
             Server::Zookeeper => cluster.zookeeper.as_mut().context("there is no ZooKeeper")?.start(),
         })

@@ -33,6 +33,7 @@ impl fmt::Display for Fault {
             Self::PowerOff { nodes } => write!(f, "a power failure of {}", node_names(nodes)),
             Self::Restart => f.write_str("a restart of all nodes in order"),
             Self::Rejoin { node } => write!(f, "the loss of {}'s log", node_name(*node)),
+            Self::LoseHost { node } => write!(f, "the loss of {} with the leading servers", node_name(*node)),
             Self::Drain { node } => write!(f, "the maintenance of {}", node_name(*node)),
             Self::StrayNode => f.write_str("a stray node with a group of its own"),
             Self::LoseMajority { nodes } => write!(f, "the kill of the majority {}", node_names(nodes)),
@@ -76,6 +77,7 @@ impl fmt::Display for ServerFault {
             Self::Stop => "a planned stop",
             Self::Pause => "a pause",
             Self::StepDown => "another primary",
+            Self::Failover => "a failover",
         })
     }
 }

@@ -79,6 +79,10 @@ pub enum Nemesis {
     DiskAlarm,
     /// PostgreSQL is killed, stopped or paused.
     Postgresql,
+    /// PostgreSQL's primary is lost with its data, and a synchronous standby takes over.
+    PostgresqlFailover,
+    /// A node is lost with its log, together with the leading RabbitMQ, MongoDB and PostgreSQL.
+    LoseHost,
     /// Redis is killed or stopped, and so loses its memory, or is paused.
     Redis,
     /// ZooKeeper is killed, stopped or paused.
@@ -104,6 +108,7 @@ pub enum Fault {
     PowerOff { nodes: Vec<usize> },
     Restart,
     Rejoin { node: usize },
+    LoseHost { node: usize },
     Drain { node: usize },
     StrayNode,
     LoseMajority { nodes: Vec<usize> },
@@ -173,6 +178,7 @@ impl Nemesis {
             Self::FullDisk => installation.small_disk(0).is_some(),
             Self::Clock => installation.clock_setting(0).is_some(),
             Self::StrayNode => installation.has_spare_host(),
+            Self::PostgresqlFailover | Self::LoseHost => installation.has_standbys(),
             _ => self.server().is_none_or(|server| installation.servers().contains(&server)),
         }
     }
@@ -187,7 +193,7 @@ impl Nemesis {
     /// stray node rightly takes the store over from a group that can't write to it.
     pub const fn target(self) -> Option<Target> {
         match self {
-            Self::Restart | Self::Rejoin | Self::Drain | Self::StrayNode => None,
+            Self::Restart | Self::Rejoin | Self::LoseHost | Self::Drain | Self::StrayNode => None,
             Self::Kill | Self::Pause | Self::PauseAll | Self::PowerOff | Self::PowerOffAll | Self::LoseMajority => {
                 Some(Target::Process)
             }
@@ -201,6 +207,7 @@ impl Nemesis {
             Self::Mongodb
             | Self::Rabbitmq
             | Self::Postgresql
+            | Self::PostgresqlFailover
             | Self::Redis
             | Self::Zookeeper
             | Self::MemoryAlarm
@@ -230,6 +237,8 @@ impl Nemesis {
             Self::PowerOffAll => Fault::PowerOff { nodes: (0..nodes).collect() },
             Self::Restart => Fault::Restart,
             Self::Rejoin => Fault::Rejoin { node: victim },
+            Self::LoseHost => Fault::LoseHost { node: victim },
+            Self::PostgresqlFailover => Fault::Server { server: Server::Postgresql, fault: ServerFault::Failover },
             Self::Drain => Fault::Drain { node: victim },
             Self::StrayNode => Fault::StrayNode,
             Self::LoseMajority => {
@@ -275,6 +284,7 @@ impl Fault {
     pub fn hits_primary(&self, host: Option<usize>) -> bool {
         match self {
             Self::Server { server, .. } => *server == Server::Mongodb,
+            Self::LoseHost { .. } => true,
             Self::PowerOff { nodes } => host.is_some_and(|host| nodes.contains(&host)),
             Self::Rejoin { node } | Self::Loss { node, .. } | Self::Delay { node, .. } => host == Some(*node),
             // Of three members, it needs one besides itself.
@@ -299,6 +309,14 @@ impl Fault {
             Self::Restart => restart::restart_all(installation).await?,
             Self::Rejoin { node } => {
                 installation.power_off(*node).await?;
+                installation.forget_group(*node).await?;
+            }
+            Self::LoseHost { node } => {
+                // It takes seconds to find the leading broker, and the others follow at once.
+                installation.break_server(Server::Rabbitmq, ServerFault::Kill).await?;
+                installation.break_server(Server::Mongodb, ServerFault::Kill).await?;
+                installation.power_off(*node).await?;
+                installation.break_server(Server::Postgresql, ServerFault::Failover).await?;
                 installation.forget_group(*node).await?;
             }
             Self::Drain { node } => drain::begin(installation, *node).await?,
@@ -347,6 +365,12 @@ impl Fault {
                 for node in nodes {
                     installation.start(*node).await?;
                 }
+            }
+            Self::LoseHost { node } => {
+                for server in [Server::Mongodb, Server::Postgresql, Server::Rabbitmq] {
+                    installation.repair_server(server).await?;
+                }
+                installation.start(*node).await?;
             }
             Self::Drain { node } => drain::end(installation, *node).await?,
             Self::StrayNode => installation.until_stray_node_is_refused().await?,

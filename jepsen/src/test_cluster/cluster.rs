@@ -16,6 +16,7 @@ use servers::{MongoShards, Postgres, RabbitCluster, Redis, ReplicaSet, ZooKeeper
 use super::clock::{build_clock, set_clock};
 use super::network::Network;
 use super::small_disk::SmallDisk;
+use super::standbys::Standbys;
 
 pub const PASSWORD: &str = "correct-horse-battery";
 const HTTP: u16 = 8080;
@@ -40,6 +41,7 @@ pub struct TestClusterOptions {
     /// Number of MongoDB's shards, each with `mongo_members`; 0 for a plain replica set.
     pub mongo_shards: usize,
     pub brokers: usize,
+    pub postgres_standbys: usize,
     pub backend: Backend,
     /// Additional lines for every node's configuration, by section: `("runners", "max_concurrent = 4")`.
     pub config: Vec<(&'static str, String)>,
@@ -74,6 +76,7 @@ impl Default for TestClusterOptions {
             mongo_members: 1,
             mongo_shards: 0,
             brokers: 1,
+            postgres_standbys: 0,
             backend: Backend::default(),
             config: Vec::new(),
             bin_dir: None,
@@ -134,7 +137,9 @@ pub struct TestCluster {
     pub mongo: ReplicaSet,
     pub shards: Option<MongoShards>,
     pub rabbit: RabbitCluster,
+    /// The primary.
     pub postgres: Postgres,
+    pub standbys: Standbys,
     pub redis: Option<Redis>,
     pub zookeeper: Option<ZooKeeper>,
     pub network: Network,
@@ -184,8 +189,20 @@ impl TestCluster {
                 zookeeper,
             ))
         })?;
-        let mut lab =
-            Self { nodes: Vec::new(), mongo, shards, rabbit, postgres, redis, zookeeper, network, dir, options };
+        let standbys = Standbys::start(&postgres, options.postgres_standbys, &dir)?;
+        let mut lab = Self {
+            nodes: Vec::new(),
+            mongo,
+            shards,
+            rabbit,
+            postgres,
+            standbys,
+            redis,
+            zookeeper,
+            network,
+            dir,
+            options,
+        };
         squall(&lab.options.program(), &["cluster", "init-ca", "--name", "lab", "--dir"], &lab.dir.join("ca"))?;
         if lab.options.has_own_clocks {
             build_clock(&lab.dir)?;
@@ -281,7 +298,7 @@ impl TestCluster {
             ),
             ("store", format!("url = \"{}\"\n", self.mongo_uri())),
             ("bus", format!("urls = {:?}\n", self.rabbit.urls())),
-            ("workflow", format!("url = \"{}\"\n", self.postgres.url())),
+            ("workflow", format!("url = \"{}\"\n", self.standbys.url(&self.postgres))),
             ("coordinator", coordinator),
         ];
         for (section, line) in &self.options.config {

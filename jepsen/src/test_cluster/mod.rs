@@ -9,6 +9,7 @@ mod clock;
 mod cluster;
 mod network;
 mod small_disk;
+mod standbys;
 
 pub use balancer::Balancer;
 pub use clock::set_clock;
