@@ -20,6 +20,9 @@ SERVERS ?=
 # Part of the names of the Rust tests that `make test` runs instead of its usual ones.
 ONLY ?=
 
+# The checks of jepsen/lab/checks that `make test-hosts` runs.
+CHECKS ?= single cluster failover recover grow operate servers
+
 # Length of `make soak`.
 HOURS ?= 8
 
@@ -28,7 +31,7 @@ MINUTES ?= 20
 TARGETS ?=
 
 .PHONY: help deps build dist run cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
-.PHONY: test-released test-released-quick
+.PHONY: test-released test-released-quick test-hosts
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
 help: ## Show this list
@@ -110,17 +113,22 @@ test-kubernetes: ## Run the pods of the Helm chart in a Kubernetes cluster on th
 	$(if $(SQUALL_TEST_BIN_DIR),,scripts/build-debug.sh)
 	@scripts/test-helm.sh pods
 
+test-hosts: $(if $(DIST_OUT),,dist) ## Run the playbooks on hosts booted on this machine (as root; CHECKS="failover recover")
+	@scripts/deps.sh hosts
+	@scripts/lint-ansible.sh
+	@set -e; for check in $(CHECKS); do echo "== $$check"; jepsen/lab/checks/$$check.sh; done
+
 differential: ## Compare with the Python libraries on random cases (KIND=pattern SEED=7 CASES=100000)
 	$(CARGO) run --locked -p differential -- $(KIND) $(if $(SEED),--seed $(SEED)) --cases $(CASES)
 
 fuzz: deps ## Fuzz the parsers and evaluators with libFuzzer (MINUTES=20 TARGETS="yaml jinja")
 	@scripts/fuzz.sh $$(($(MINUTES) * 60)) $(TARGETS)
 
-jepsen-quick: ## Cause each kind of fault once in a cluster that clients use, as `make test-faults` does (SEED=7)
+jepsen-quick: ## Cause most kinds of fault once in a cluster that clients use, as `make test-faults` does (SEED=7)
 	@scripts/deps.sh test
 	@SEED=$(SEED) scripts/jepsen.sh quick
 
-jepsen: ## Faults by chance for half an hour, with each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
+jepsen: ## Faults by chance for 50 minutes, with a backlog, each coordinator, and builds that must fail (FORMER=COMMIT to upgrade)
 	@scripts/deps.sh jepsen
 	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh full
 

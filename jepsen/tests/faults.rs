@@ -1,6 +1,6 @@
 //! Each kind of fault strikes once while clients work, and no guarantee is violated. `squall-jepsen run` does the same by
 //! chance and for longer, and also judges times, for which tests on busy machines are too slow. Rolling restarts are in
-//! `cluster_members.rs`.
+//! `cluster_members.rs`, and the faults that need standbys of PostgreSQL are left to `squall-jepsen run`.
 //!
 //! `SQUALL_TEST_SEED` replays the random choices of a run.
 
