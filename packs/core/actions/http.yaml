@@ -1,6 +1,6 @@
 ---
 name: http
-description: Calls a URL and returns the response's status code, headers and body. JSON bodies are parsed.
+description: Calls a URL and returns the response's status code, headers and body. A mapping is sent as JSON, and JSON is parsed.
 runner_type: http-request
 enabled: true
 parameters:
@@ -10,8 +10,9 @@ parameters:
     type: string
   body:
     description: >-
-      Text of the request. With the header Content-Type: application/json, it must parse as JSON.
-    type: string
+      Text of the request, or a mapping or list to send as JSON. With the header Content-Type: application/json, a text
+      must parse as JSON.
+    type: [string, object, array, "null"]
   file_content:
     description: Text to upload as a file in a multipart form, instead of body. Needs file_name.
     type: string

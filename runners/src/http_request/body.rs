@@ -9,7 +9,7 @@ use crate::runner::AttemptError;
 /// The exact content type that makes the body JSON. With a charset appended, the text is sent unchanged.
 pub const JSON: &str = "application/json";
 
-const FORM: &str = "application/x-www-form-urlencoded";
+pub const FORM: &str = "application/x-www-form-urlencoded";
 
 /// Encoded body, with the content type that it implies.
 #[derive(Debug, Clone, PartialEq, Eq)]

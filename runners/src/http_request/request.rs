@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use expr::params::FinalParameters;
+use expr::params::{FinalParameters, is_null_marker};
 use http::Method;
 use http::header::{
     ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue,
 };
-use model::Object;
+use model::{Action, Object};
 use percent_encoding::percent_decode_str;
 use pycompat::to_str;
 use serde_json::Value;
@@ -47,7 +47,7 @@ fn texts(object: &Object, name: &str) -> Vec<String> {
 }
 
 impl Call {
-    pub fn from(parameters: &FinalParameters, action_name: &str) -> Result<Self, AttemptError> {
+    pub fn from(parameters: &FinalParameters, definition: &Action) -> Result<Self, AttemptError> {
         let (runner, action) = (&parameters.runner, &parameters.action);
         let raw = text(runner, "url").ok_or_else(|| AttemptError::new("url is required"))?;
         let hosts =
@@ -56,11 +56,12 @@ impl Call {
         let mut url: Url = raw.parse().map_err(|error| AttemptError(format!("Invalid URL '{raw}': {error}")))?;
         check_scheme(&url)?;
         add_query(&mut url, action.get("params"));
-        let mut headers = headers(runner, action_name)?;
+        let mut headers = headers(runner, &definition.name)?;
         if let Some(authorization) = authorization(runner, action, &url)? {
             headers.insert(AUTHORIZATION, authorization);
         }
-        let body = make_body(action, headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()))?;
+        let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let body = make_body(definition, action, content_type)?;
         let method = text(action, "method").unwrap_or_else(|| if body.is_some() { "POST" } else { "GET" }.to_owned());
         let method: Method = method.parse().map_err(|_| AttemptError(format!("invalid method {method:?}")))?;
         if let Some(kind) = body.as_ref().and_then(|body| body.content_type.as_deref()) {
@@ -95,13 +96,18 @@ pub fn check_scheme(url: &Url) -> Result<(), AttemptError> {
     }
 }
 
-fn make_body(action: &Object, content_type: Option<&str>) -> Result<Option<Body>, AttemptError> {
+fn make_body(definition: &Action, action: &Object, content_type: Option<&str>) -> Result<Option<Body>, AttemptError> {
     if let (Some(name), Some(content)) = (text(action, "file_name"), text(action, "file_content")) {
         return Ok(Some(body::from_file(&name, &content, text(action, "file_content_type").as_deref())));
     }
+    // Other actions send a mapping as a form by default, as in StackStorm.
+    let is_json = content_type == Some(body::JSON)
+        || (definition.reference == "core.http" && !content_type.is_some_and(|kind| kind.starts_with(body::FORM)));
     match action.get("body") {
-        Some(value @ (Value::Object(_) | Value::Array(_))) if content_type == Some(body::JSON) => {
-            Ok(Some(Body { bytes: value.to_string().into_bytes(), content_type: None }))
+        Some(value) if is_null_marker(value) => Ok(None),
+        Some(value @ (Value::Object(_) | Value::Array(_))) if is_json => {
+            let content_type = content_type.is_none().then(|| body::JSON.to_owned());
+            Ok(Some(Body { bytes: value.to_string().into_bytes(), content_type }))
         }
         Some(Value::Object(fields)) if !fields.is_empty() => Ok(Some(body::from_fields(fields, content_type))),
         _ => text(action, "body").map(|given| body::from_text(&given, content_type)).transpose(),

@@ -13,7 +13,7 @@ async fn bed() -> Bed {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let bed = Bed::new().await;
     let parameters = json!({
-        "method": {"type": "string"}, "body": {"type": "string"}, "params": {}, "auth": {},
+        "method": {"type": "string"}, "body": {}, "params": {}, "auth": {},
         "timeout": {"type": "number", "default": 60}, "file_name": {"type": "string"},
         "file_content": {"type": "string"}, "file_content_type": {"type": "string"},
     });
@@ -88,6 +88,12 @@ async fn params_and_bodies() {
     assert_eq!(body("application/json", "{ \"a\" : [1, 2] }").await, "{\"a\":[1,2]}");
     assert_eq!(body("application/json; charset=utf-8", "{ }").await, "{ }");
     assert_eq!(body("application/x-www-form-urlencoded", "a=1&b=2").await, "a=1&b=2");
+    let (head, sent) = echoed(&bed, json!({"url": url, "body": {"a": [1, null]}})).await;
+    assert!(head.contains("content-type: application/json") && sent == r#"{"a":[1,null]}"#, "{head}{sent}");
+    let as_form =
+        json!({"url": url, "headers": {"Content-Type": "application/x-www-form-urlencoded"}, "body": {"a": 1}});
+    assert_eq!(echoed(&bed, as_form).await.1, "a=1");
+    assert_eq!(echoed(&bed, json!({"url": url, "body": "{{ none | use_none }}"})).await.1, "");
     let broken = json!({"url": url, "headers": {"Content-Type": "application/json"}, "body": "{"});
     assert!(error(&bed, broken).await.contains("Failed to parse the body as JSON"));
 }
