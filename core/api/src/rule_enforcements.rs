@@ -60,7 +60,7 @@ pub struct RuleEnforcement {
     pub status: EnforcementStatus,
     /// The rule's key; absent if it has none, or if the record is about several keys.
     pub key: Option<String>,
-    /// Explanation of what flow control decided, with one line for each key.
+    /// Explanation of what flow control decided, with one line for each key, and warnings about the parameters.
     pub reason: Option<String>,
     /// Number of events or elements that the record is about; absent if that is one.
     pub count: Option<u64>,

@@ -72,7 +72,8 @@ pub(super) async fn enforce(
         // A pack may have replaced the rule together with its action. The event then belongs to the new rules.
         domain::rules::require_current(services, rule).await?;
     }
-    Ok((record(services, rule, instance, None, outcome), prepared.ok()))
+    let reason = prepared.as_ref().ok().and_then(AdmittedExecution::warning).map(str::to_owned);
+    Ok((RuleEnforcement { reason, ..record(services, rule, instance, None, outcome) }, prepared.ok()))
 }
 
 /// Creates the record of a rule's execution, or of why there is none. For criteria that failed with an error,

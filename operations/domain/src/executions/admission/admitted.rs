@@ -16,6 +16,7 @@ pub struct AdmittedExecution {
     pub(super) execution: Execution,
     pub(super) snapshots: Vec<Arc<ResourceSnapshot>>,
     pub(super) failure: Option<String>,
+    pub(super) warning: Option<String>,
     /// The approvals that it waits for.
     pub(super) approvals: Vec<Self>,
 }
@@ -28,6 +29,11 @@ impl AdmittedExecution {
     /// Returns the snapshots that the execution refers to, first those of its action and its runner.
     pub fn snapshots(&self) -> &[Arc<ResourceSnapshot>] {
         &self.snapshots
+    }
+
+    /// Returns a likely mistake in the parameters, which doesn't keep the execution from running.
+    pub fn warning(&self) -> Option<&str> {
+        self.warning.as_deref()
     }
 
     /// Returns the reason, with secrets masked, if the parameters could not be rendered. The execution is then stored as

@@ -44,3 +44,10 @@ pub(super) fn uncast_parameter(plan: &Plan, given: &Object) -> Option<(String, V
     let minutes = is_inquiry.then(|| fractional_ttl(&Object::new(), given))??;
     Some((TTL.to_owned(), minutes.into()))
 }
+
+/// Returns the message for a time to live that can't be read, whose unit nobody would guess.
+pub(super) fn expected_form(plan: &Plan, parameter: &str) -> Option<String> {
+    (parameter == TTL && inquiry::RUNNERS.contains(&plan.runner.name.as_str())).then(|| {
+        format!("\"{TTL}\" must be a number of minutes. Outside of templates, it may also be a duration such as 2h.")
+    })
+}

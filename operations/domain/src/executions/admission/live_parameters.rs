@@ -92,6 +92,10 @@ pub(super) async fn live_parameters(
     secrets.extend(&crate::secrets::former_secrets::in_parameters(services, &plan.action.reference, values).await?);
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
+        if request.origin == Origin::Rule {
+            vars.remove(CONFIG_CONTEXT);
+            request.warning = super::null_texts::describe(&request.parameters, &live.values, &vars);
+        }
         // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
         let has_untrusted = !live.untrusted.is_empty() || (untrusted.in_context && !deferred.is_empty());
         let is_unexpected = request.parent.is_some() && untrusted.parameters.is_empty() && has_untrusted;

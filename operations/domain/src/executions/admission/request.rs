@@ -41,6 +41,8 @@ pub(crate) struct ExecutionRequest {
     pub inherited: BTreeSet<String>,
     /// For a task: parameters that its definition sets to a constant empty list or null.
     pub empty_literals: BTreeSet<String>,
+    /// A likely mistake that the rendering has found.
+    pub warning: Option<String>,
     /// Must contain `user`; `pack` is added.
     pub context: ExecutionContext,
     /// In milliseconds.
