@@ -1,12 +1,23 @@
 //! Stand-ins for external secrets, which tests never read.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use domain::secrets::external_secrets::has_reference;
+use domain::secrets::external_secrets::{TestPlaceholder, has_reference};
 use domain::services::catalog::Plan;
 use model::Object;
 use model::schema::MASK;
 use serde_json::{Value, json};
+
+/// What a workflow has in place of a secret, so that expressions can do no more with it than on a node.
+pub(crate) static PLACEHOLDER: LazyLock<TestPlaceholder> = LazyLock::new(TestPlaceholder::random);
+
+/// Turns the stand-ins for secret strings into the [`PLACEHOLDER`].
+pub(crate) fn with_placeholders(mut schemas: Object) -> Object {
+    for schema in schemas.values_mut().filter(|schema| schema["default"] == MASK && schema["secret"] == true) {
+        schema["default"] = PLACEHOLDER.text().into();
+    }
+    schemas
+}
 
 /// Gives each parameter or configuration key whose default refers to a secret a default of its type, and drops the
 /// constraints that this might violate.
@@ -20,7 +31,8 @@ pub(crate) fn replace_defaults(schemas: &mut Object) {
             _ => json!(MASK),
         };
         if let Value::Object(keywords) = schema {
-            keywords.retain(|keyword, _| matches!(keyword.as_str(), "type" | "immutable" | "secret"));
+            keywords.retain(|keyword, _| matches!(keyword.as_str(), "type" | "immutable"));
+            keywords.insert("secret".to_owned(), true.into());
             keywords.insert("default".to_owned(), stand_in);
         }
     }

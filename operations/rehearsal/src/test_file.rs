@@ -40,23 +40,19 @@ pub(crate) fn parse<T: DeserializeOwned>(mut fields: Object) -> Result<T> {
         *value = Object::new().into();
     }
     let hint = pycompat::invisible::in_keys(&fields).map(|hint| format!(" ({hint})")).unwrap_or_default();
-    serde_path_to_error::deserialize(Value::Object(fields)).map_err(|error| {
-        let (path, message) = (error.path().to_string(), reword(&error.inner().to_string()));
-        if path == "." { format!("{message}{hint}") } else { format!("{path}: {message}{hint}") }
+    model::input::read(&Value::Object(fields)).map_err(|mut error| {
+        error.message = with_suggestion(&error.message);
+        format!("{error}{hint}")
     })
 }
 
-/// Rewrites a message of serde in the terms of YAML.
-fn reword(message: &str) -> String {
-    let message = match message.split_once("expected struct ") {
-        Some((start, _)) => format!("{start}expected a mapping"),
-        None => message.replace("unknown variant", "unknown value").replace("expected u32", "expected a whole number"),
-    };
+/// Replaces the list of choices in a message with the most similar one.
+fn with_suggestion(message: &str) -> String {
     let mut names = message.split('`').skip(1).step_by(2);
     let advice = names.next().map(|unknown| suggestion(unknown, names)).unwrap_or_default();
     match message.split_once(", expected") {
         Some((start, _)) if !advice.is_empty() => format!("{start}.{advice}"),
-        _ => message.replace("expected a sequence", "expected a list"),
+        _ => message.to_owned(),
     }
     .replace('`', "\"")
 }

@@ -3,6 +3,7 @@
 use api::inquiries::Approval;
 use async_trait::async_trait;
 use domain::executions::approval::is_requester;
+use domain::executions::approval_settings::{Deciders, check_texts};
 use domain::secrets::masking::Masker;
 use expr::params::has_template;
 use model::Status;
@@ -12,9 +13,6 @@ use serde_json::json;
 
 use crate::inquirer::{dispatch_trigger, ttl};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
-
-const MAX_TITLE_CHARS: usize = 300;
-const MAX_DETAILS_CHARS: usize = 10_000;
 
 pub struct ApprovalRunner;
 
@@ -31,36 +29,23 @@ struct Parameters {
 impl Parameters {
     /// Rejects an approval that people can't read, that nobody may decide, or whose restriction wouldn't apply.
     fn check(&self, run: &Attempt<'_>) -> Result<(), AttemptError> {
-        if self.title.trim().is_empty() {
-            return Err(AttemptError::new("\"title\" is empty."));
-        }
-        let details = self.details.as_deref().unwrap_or_default();
-        for (name, text, limit) in [("title", &*self.title, MAX_TITLE_CHARS), ("details", details, MAX_DETAILS_CHARS)] {
-            if text.chars().count() > limit {
-                return Err(AttemptError(format!("\"{name}\" is longer than the limit of {limit} characters.")));
-            }
-        }
-        for (name, list) in [("users", &self.users), ("roles", &self.roles)] {
-            // Admission has removed a list that its author left empty.
-            let is_computed = run.execution.parameters.contains_key(name)
-                || run.action.parameters.get(name).is_some_and(|schema| has_template(&schema["default"]));
-            if is_computed && list.iter().all(|entry| entry.trim().is_empty()) {
-                return Err(AttemptError(format!(
-                    "Nobody can decide: \"{name}\" is empty. Check its expression, or leave \"{name}\" out to let anyone \
-                     decide."
-                )));
-            }
-        }
+        // Admission has removed a list that its author left empty.
+        let restricts = |name: &str, list: &[String]| {
+            !list.is_empty()
+                || run.execution.parameters.contains_key(name)
+                || run.action.parameters.get(name).is_some_and(|schema| has_template(&schema["default"]))
+        };
+        let deciders = Deciders {
+            users: Some(self.users.as_slice()).filter(|users| restricts("users", users)),
+            roles: Some(self.roles.as_slice()).filter(|roles| restricts("roles", roles)),
+            allow_requester: self.allow_requester,
+        };
+        check_texts(Some(&self.title), self.details.as_deref())
+            .and_then(|()| deciders.check(|user| is_requester(run.execution, user)))
+            .map_err(|error| AttemptError(error.to_string()))?;
         if !self.roles.is_empty() && !run.services.rbac.is_on() {
             return Err(AttemptError::new(
                 "\"roles\" needs role-based access control. Set rbac.enable, or use \"users\".",
-            ));
-        }
-        let lists_only_requester =
-            !self.users.is_empty() && self.users.iter().all(|user| is_requester(run.execution, user));
-        if lists_only_requester && !self.allow_requester {
-            return Err(AttemptError::new(
-                "Nobody can decide: \"users\" lists only the requester, and \"allow_requester\" is false.",
             ));
         }
         Ok(())

@@ -106,7 +106,7 @@ impl Candidate {
             Ok([only]) => (task, ExpectedInputs::Every(only)),
             Err(each) => (task, ExpectedInputs::Each(each)),
         });
-        let output = state.output.as_ref().map(|output| candidate.common("output", &json!(output), &recording.output));
+        let output = rehearsal.output().map(|output| candidate.common("output", &json!(output), &recording.output));
         let tasks = state.tasks.iter().filter(|task| !COMMANDS.contains(&&*task.id));
         let test = &mut candidate.test;
         test.expected_task_sequence = Some(tasks.map(|task| task.id.to_string()).collect());

@@ -1,8 +1,9 @@
 //! The parameters and pools of the executions that a rule requests.
 
 use api::test_files::RuleTest;
-use domain::executions::admission::check_parameters;
+use domain::executions::admission::{check_enabled, check_parameters};
 use domain::secrets::external_secrets::has_reference;
+use domain::services::catalog::durations::convert_durations;
 use expr::params::{GivenParameters, has_template, render_request};
 use expr::{Context, KeySource};
 use model::rule::key::{EventRef, Firing};
@@ -31,8 +32,13 @@ impl Renderer<'_> {
             return Err(format!("Action \"{}\" doesn't exist", action.reference));
         }
         let schemas = plan.map_or([&none, &none], |plan| [&plan.action.parameters, &plan.runner.runner_parameters]);
+        let mut parameters = action.parameters.clone();
+        if let Some(plan) = plan {
+            check_enabled(plan).map_err(|error| error.to_string())?;
+            convert_durations(&mut parameters, &plan.action, &plan.runner);
+        }
         let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];
-        let given = GivenParameters { untrusted_variables, ..GivenParameters::new(&action.parameters, false) };
+        let given = GivenParameters { untrusted_variables, ..GivenParameters::new(&parameters, false) };
         let context = Context { vars: &self.variables(key, firing), keys: self.keys };
         let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
         if let Some(plan) = plan {

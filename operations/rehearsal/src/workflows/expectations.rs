@@ -27,7 +27,7 @@ pub(super) fn check(test: &WorkflowTest, rehearsal: &Rehearsal) -> Vec<TestFailu
         failures.extend(compare(&format!("expected_task_pools.{task}"), &json!(expected), pools.collect()));
     }
     if let Some(expected) = &test.expected_output {
-        failures.extend(compare("expected_output", &json!(expected), state.output.clone().unwrap_or_default().into()));
+        failures.extend(compare("expected_output", &json!(expected), rehearsal.output().unwrap_or_default().into()));
     }
     if let Some(expected) = &test.expected_errors {
         let errors = state.errors.iter().map(|error| json!(error)).collect();
@@ -95,6 +95,7 @@ fn explain(rehearsal: &Rehearsal) -> Option<String> {
     for error in &state.errors {
         let task = error.task_id.as_ref().map(|task| format!("{task}: ")).unwrap_or_default();
         text.push_str(&format!("\n  {task}{}", error.message));
+        text.extend(json!(error)["result"]["error"].as_str().map(|reason| format!(" {reason}")));
     }
     let unmocked: BTreeSet<&str> =
         rehearsal.calls.iter().filter(|call| call.mock.is_none()).map(|call| &*call.task).collect();

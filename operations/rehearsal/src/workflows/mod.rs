@@ -1,11 +1,13 @@
 //! Tests of Orquesta workflows.
 
+mod admission;
 mod coverage;
 mod driver;
 mod expectations;
 mod inquiries;
 mod mocks;
 mod parameters;
+mod waits;
 
 use std::sync::Arc;
 

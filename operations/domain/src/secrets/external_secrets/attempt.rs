@@ -186,6 +186,26 @@ impl AttemptSecrets {
     }
 }
 
+/// A placeholder for the tests of workflows. Its secret is the mask.
+#[derive(Debug)]
+pub struct TestPlaceholder(String);
+
+impl TestPlaceholder {
+    pub fn random() -> Self {
+        Self(random_text())
+    }
+
+    pub fn text(&self) -> &str {
+        &self.0
+    }
+
+    /// Replaces it as the start of an action does. Fails if it was transformed.
+    pub fn resolve(&self, parameters: &mut Object) -> Result<()> {
+        let replacements = vec![(self.0.clone(), model::schema::MASK.to_owned())];
+        AttemptSecrets { replacements, ..AttemptSecrets::default() }.replace_in(parameters)
+    }
+}
+
 /// Returns the placeholders in the parameters of a task, with their values.
 async fn resolve_placeholders(
     services: &Services,

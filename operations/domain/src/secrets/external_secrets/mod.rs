@@ -12,7 +12,7 @@ mod usage;
 mod values;
 mod wait;
 
-pub use attempt::{AttemptSecrets, FetchError};
+pub use attempt::{AttemptSecrets, FetchError, TestPlaceholder};
 pub(crate) use deferred::DeferredDefaults;
 pub(crate) use placeholder::contains_placeholder;
 pub use placeholder::{Placeholder, check_rerun};
