@@ -60,6 +60,11 @@ pub fn shows_advice() -> bool {
     std::io::stderr().is_terminal()
 }
 
+/// Prints a warning to standard error, also in scripts.
+pub fn print_warning(text: &str) {
+    print_line_to_stderr(&format!("Warning: {}", crate::output::control::escape(text)));
+}
+
 /// Prints advice to standard error, for persons only.
 pub fn print_advice(text: &str) {
     if shows_advice() {

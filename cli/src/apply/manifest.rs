@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use api::apply::{Manifest, ManifestPack, ManifestRole};
+use pycompat::yaml::Conversion;
 use serde_json::Value;
 
-use crate::context::{Context, load_file};
+use crate::context::{Context, load_file_with_texts};
 use crate::error::{Error, Result};
 use crate::packs::upload::{is_local, upload};
 
@@ -45,7 +46,7 @@ impl ListedPack {
 pub async fn load(context: &Context, paths: &[String]) -> Result<Manifest> {
     let (mut merged, mut packs, mut roles) = (Value::Null, Vec::<ListedPack>::new(), Vec::<ManifestRole>::new());
     for path in paths {
-        let mut document = load_file(path)?;
+        let mut document = load_file_with_texts(path, may_be_text)?;
         let file = parse(document.clone()).map_err(|error| Error::failed(format!("{path}: {error}")))?;
         let base = Path::new(path).parent().unwrap_or(Path::new(""));
         let listed = file.packs.into_iter().enumerate().map(|(index, pack)| ListedPack {
@@ -71,6 +72,11 @@ pub async fn load(context: &Context, paths: &[String]) -> Result<Manifest> {
     Ok(manifest)
 }
 
+/// Keys are always text. Elsewhere, `yes` and `1.50` are ordinary ways to write a boolean and a number.
+fn may_be_text(conversion: &Conversion) -> bool {
+    conversion.path.first().is_some_and(|section| section == "keys") || conversion.value.is_i64()
+}
+
 /// Merges mappings at any depth. Other values are replaced.
 fn merge(earlier: &mut Value, later: Value) {
     match (earlier, later) {
@@ -89,7 +95,7 @@ fn parse(document: Value) -> std::result::Result<Manifest, String> {
     };
     // A section whose entries are all commented out is null.
     sections.retain(|_, section| !section.is_null());
-    serde_path_to_error::deserialize(Value::Object(sections)).map_err(|error| error.to_string())
+    model::input::read(&Value::Object(sections)).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -103,8 +109,8 @@ mod tests {
             ("# nothing", "the file is empty"),
             ("- source: ./shop", "expected a mapping"),
             ("pack: []", "unknown field `pack`, expected one of `name`, `packs`"),
-            ("packs: [./shop]", "packs[0]: invalid type: string \"./shop\", expected a mapping with `source`"),
-            ("packs: [{source: a, version: 1.10}]", "packs[0].version: invalid type"),
+            ("packs: [./shop]", "packs[0]: expected a mapping with `source`, not the string \"./shop\""),
+            ("packs: [{source: a, version: 1.10}]", "packs[0].version: expected a string, not the number 1.1"),
             ("keys: {a: 1.10}", "keys.a: expected a string"),
             ("overrides: {p: {rules: {default: {}}}}", "overrides.p.rules.default: unknown field"),
         ] {

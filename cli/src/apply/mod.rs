@@ -31,6 +31,7 @@ pub fn command() -> Command {
             .action(clap::ArgAction::Append),
         flag("--dry-run", "Show the plan, and change nothing"),
         flag("--yes", "Apply the plan without asking"),
+        flag("--strict", "Change nothing if validation finds an error in a listed pack"),
         flag("--prune", "Remove what the manifest has created and no longer lists"),
     ];
     Command::new("apply", "Bring packs, their settings, roles and keys to the state in a manifest", args, apply)
@@ -40,7 +41,8 @@ async fn apply(context: &Context) -> Result<()> {
     let default = ["squall.yaml".to_owned()];
     let paths = if context.matches.has("file") { context.matches.all("file") } else { &default };
     let manifest = manifest::load(context, paths).await?;
-    let mut input = ApplyInput { manifest, prune: context.matches.has("prune"), expected_plan: None };
+    let strict = context.matches.has("strict").then_some(true);
+    let mut input = ApplyInput { manifest, strict, prune: context.matches.has("prune"), expected_plan: None };
     let explain = |error: Error| match error {
         Error::Http { status: 400, .. } => Error::failed(format!("{}: {}", paths.join(", "), error.fault())),
         Error::Http { status: 404, .. } => Error::failed("The server doesn't support `st2 apply`."),
@@ -72,7 +74,7 @@ fn continuation(run: &ApplyRun) -> String {
 
 fn confirm(context: &Context, plan: &ApplyPlan) -> Result<()> {
     if context.style.format != Format::Human {
-        print_line_to_stderr(&plan::text(plan));
+        print_line_to_stderr(&plan::text(plan, &context.client.settings.api_url));
     }
     if !std::io::stdin().is_terminal() {
         return Err(Error::failed("Nothing was changed. Pass --yes to apply the plan without a terminal."));
@@ -119,7 +121,9 @@ impl Follower<'_> {
     }
 
     fn show(&mut self, plan: &ApplyPlan) {
-        let Some(shown) = self.shown.replace(plan.clone()) else { return print_line(&plan::text(plan)) };
+        let Some(shown) = self.shown.replace(plan.clone()) else {
+            return print_line(&plan::text(plan, &self.context.client.settings.api_url));
+        };
         for warning in plan.warnings.iter().filter(|warning| !shown.warnings.contains(warning)) {
             print_line(&format!("Warning: {}", escape(warning)));
         }

@@ -117,6 +117,8 @@ pub struct ApplyInput {
     /// Remove the resources that earlier runs of the manifest created, and that it no longer lists.
     #[serde(default)]
     pub prune: bool,
+    /// Fail without changes if validation finds an error in a listed pack.
+    pub strict: Option<bool>,
     /// Digest of an approved plan. The run fails without changes if its own plan differs.
     pub expected_plan: Option<Id>,
 }

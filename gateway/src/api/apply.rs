@@ -13,7 +13,7 @@ pub fn routes() -> Vec<Route> {
 }
 
 async fn start(ctx: &RequestContext, dry_run: bool) -> Result<Response<ApplyRun>> {
-    let input: ApplyInput = serde_path_to_error::deserialize(ctx.parsed_body()?).map_err(ApiError::bad_request)?;
+    let input: ApplyInput = model::input::read(&ctx.parsed_body()?).map_err(ApiError::bad_request)?;
     ctx.audit.set_resource(input.manifest.name());
     let id = ctx.derived_id.unwrap_or_else(|| Id::fresh(ctx.services().now()));
     let run = enqueue(ctx.services(), NewRun { id, user: ctx.identity.user.clone(), input, dry_run }).await?;

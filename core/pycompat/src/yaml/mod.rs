@@ -15,7 +15,7 @@ use serde_json::Value;
 
 pub use compose::load_with_duplicate;
 pub use emit::Style;
-pub use outline::{Outline, Position};
+pub use outline::{Conversion, Outline, Position};
 
 /// A syntax error, or a document that exceeds a limit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use budget::Budget;
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle};
+use serde_json::Value;
 
 use super::compose::{error, with_repairs};
 use super::{YamlError, resolve};
@@ -18,6 +19,16 @@ pub struct Position {
 
 impl Position {
     pub const START: Self = Self { line: 1, column: 1 };
+}
+
+/// A key or value without quotes that reads back as another text, as `22:30` does as `1350`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Conversion {
+    /// The keys and indexes that lead to it.
+    pub path: Vec<String>,
+    pub line: usize,
+    pub written: String,
+    pub value: Value,
 }
 
 /// The lines and the structure of a document.
@@ -35,6 +46,24 @@ struct Node {
     value: Position,
     last_line: usize,
     children: Vec<Node>,
+    /// The key and the value as they are written, each only if it reads back as another text.
+    converted: Vec<String>,
+}
+
+impl Node {
+    fn add_conversions(&self, path: &mut Vec<String>, found: &mut Vec<Conversion>) {
+        for child in &self.children {
+            path.push(child.name.clone());
+            found.extend(child.converted.iter().map(|written| Conversion {
+                path: path.clone(),
+                line: child.key.line,
+                written: written.clone(),
+                value: resolve::resolve_plain_scalar(written),
+            }));
+            child.add_conversions(path, found);
+            path.pop();
+        }
+    }
 }
 
 /// A collection whose end hasn't been read yet.
@@ -53,6 +82,13 @@ impl<'t> Outline<'t> {
         let is_valid = Budget::transient(|| super::load(text).is_ok());
         let root = is_valid.then(|| with_repairs(text, |repaired| read(repaired, &lines)).ok()?).flatten();
         Self { lines, root }
+    }
+
+    /// Returns the conversions in the order of the document.
+    pub fn conversions(&self) -> Vec<Conversion> {
+        let mut found = Vec::new();
+        self.root.iter().for_each(|root| root.add_conversions(&mut Vec::new(), &mut found));
+        found
     }
 
     /// Returns the line with this number.
@@ -124,10 +160,20 @@ fn read(text: &str, original: &[&str]) -> Result<Option<Node>, YamlError> {
     while let Some(next) = parser.next_event() {
         let (event, span) = next.map_err(|failed| error(failed.marker(), failed.info()))?;
         let (start, last_line) = (position(&span.start), span.end.line());
-        let mut node = Node { name: String::new(), key: start, value: start, last_line, children: Vec::new() };
+        let mut node = Node {
+            name: String::new(),
+            key: start,
+            value: start,
+            last_line,
+            children: Vec::new(),
+            converted: Vec::new(),
+        };
         match &event {
-            Event::Scalar(text, ScalarStyle::Plain, ..) => {
+            Event::Scalar(text, ScalarStyle::Plain, _, tag) => {
                 node.name = key_text(resolve::resolve_plain_scalar(text)).unwrap_or_default();
+                if tag.is_none() && node.name != **text {
+                    node.converted.push(text.to_string());
+                }
             }
             Event::Scalar(text, ..) => node.name = text.to_string(),
             Event::Alias(_) => {}
@@ -149,7 +195,10 @@ fn read(text: &str, original: &[&str]) -> Result<Option<Node>, YamlError> {
         let Some(parent) = open.last_mut() else { return Ok(Some(node)) };
         let siblings = &mut parent.node.children;
         match parent.key.take() {
-            Some(key) => siblings.push(Node { name: key.name, key: key.value, ..node }),
+            Some(key) => {
+                node.converted.extend(key.converted);
+                siblings.push(Node { name: key.name, key: key.value, ..node });
+            }
             None if parent.is_mapping => parent.key = Some(node),
             None => siblings.push(Node { name: siblings.len().to_string(), ..node }),
         }

@@ -1,71 +1,36 @@
 //! Complete operations: installing, downloading and uninstalling packs.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
 use api::packs::{InstallPacks, PackPlan};
 use futures::future::BoxFuture;
-use model::{Id, PythonSettings};
+use model::{Id, PackDeployment, RevisionOrigin};
 use serde_json::{Value, json};
+use store::{Batch, StoreError};
 use tokio_util::sync::CancellationToken;
 
 use super::audit::{self, AuditedPack};
-use super::nodes::node_status;
+use super::change::{self, Base, Change, Committer, INSTALLATION_LOCK, NewRevision};
+use super::nodes::{node_status, sync};
 use super::planning::plan;
 use super::planning::staging::{StagedPack, missing, stage};
 use super::python::import_check;
 use super::python::virtualenv::{self, BuildRequest, Requester};
 use super::source::{Source, SourceLocation};
-use super::transaction;
-use super::{InstallContext, SYSTEM_PACKS};
+use super::{InstallContext, InstallRequest, SYSTEM_PACKS};
 use crate::error::{InstallError, Result};
-use crate::kind::Kind;
-use crate::registration::register::{RegisterOptions, RegisterRequest};
+use crate::registration::register::RegisterRequest;
 use crate::registration::unregister::unload;
 use crate::revisions::activation;
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(600);
+/// Maximum number of changed resources among the lines of progress.
+const MAX_REPORTED_CHANGES: usize = 100;
 
 const MAX_DEPENDENCY_ROUNDS: usize = 10;
 
 /// Time for which other nodes are waited for if they have no virtualenv to build.
 const CLUSTER_DEPLOY_TIMEOUT: Duration = Duration::from_secs(30);
-
-#[derive(Debug, Clone)]
-pub struct InstallRequest {
-    pub packs: Vec<String>,
-    /// Kinds of resources to register; `None` means all.
-    pub kinds: Option<Vec<Kind>>,
-    /// Accepts packs that require another version of StackStorm or Python, and skips files that can't be registered.
-    pub force: bool,
-    pub skip_dependencies: bool,
-    /// Timeout for fetching each pack, and for building each virtualenv.
-    pub timeout: Duration,
-    pub options: RegisterOptions,
-    /// Settings to add to the stored ones, by the entry of `packs`.
-    pub python_settings: BTreeMap<String, PythonSettings>,
-    /// Those settings replace the stored ones.
-    pub reset_python: bool,
-    /// The user for the history of the packs. Without one, the audit log gets no entries.
-    pub user: Option<String>,
-}
-
-impl Default for InstallRequest {
-    fn default() -> Self {
-        Self {
-            packs: Vec::new(),
-            kinds: None,
-            force: false,
-            skip_dependencies: false,
-            timeout: DEFAULT_TIMEOUT,
-            options: RegisterOptions::default(),
-            python_settings: BTreeMap::new(),
-            reset_python: false,
-            user: None,
-        }
-    }
-}
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Installed {
@@ -91,7 +56,7 @@ impl Installed {
     }
 }
 
-/// Fetches, checks, distributes and registers packs with their dependencies. If it fails, nothing has changed.
+/// Fetches, checks, distributes and registers packs with their dependencies, as one change.
 ///
 /// The future must be polled to its end: cancel `stop` to end it early. Once the packs are active, that only ends the
 /// wait for other nodes.
@@ -109,7 +74,8 @@ pub fn install<'a>(
                 review(context, &mut staged, request).await.map(|()| (staged, failures))
             };
             let (staged, failures) = Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)??;
-            Ok::<_, InstallError>(Installed { failures, ..Box::pin(deploy(context, staged, request, stop)).await? })
+            let deploying = deploy(context, staged, request, Batch::new(), &*context.services, stop);
+            Ok::<_, InstallError>(Installed { failures, ..Box::pin(deploying).await? })
         };
         let outcome = installing.await;
         record(context, request, &audited, &outcome).await;
@@ -131,18 +97,20 @@ pub fn stage_all<'a>(
     })
 }
 
-/// Distributes and registers staged packs, all or none. The future must be polled to its end, like that of [`install`].
-pub fn activate<'a>(
+/// Distributes and registers staged packs, all or none, together with `writes`.
+pub(crate) fn activate<'a>(
     context: &'a InstallContext,
     staged: Vec<StagedPack>,
     request: &'a InstallRequest,
+    writes: Batch,
+    committer: &'a dyn Committer,
     stop: &'a CancellationToken,
 ) -> BoxFuture<'a, Result<Installed>> {
     let audited =
         |one: &StagedPack| AuditedPack { name: one.pack.reference.clone(), version: one.origin.version.clone() };
     let audited: Vec<AuditedPack> = staged.iter().map(audited).collect();
     Box::pin(async move {
-        let outcome = Box::pin(deploy(context, staged, request, stop)).await;
+        let outcome = Box::pin(deploy(context, staged, request, writes, committer, stop)).await;
         record(context, request, &audited, &outcome).await;
         outcome
     })
@@ -169,8 +137,9 @@ async fn review(context: &InstallContext, staged: &mut [StagedPack], request: &I
     let python = context.python.as_deref().unwrap_or(Path::new("python3"));
     for (one, dir) in staged.iter_mut().zip(&together) {
         one.plan.warnings.extend(one.describe_ignored_version());
-        let findings = Box::pin(crate::lint::install_warnings(&context.services, dir, &together, python)).await;
-        one.plan.warnings.extend(findings.into_iter().map(|finding| format!("{}: {finding}", dir.name)));
+        let findings = Box::pin(crate::lint::install_findings(&context.services, dir, &together, python)).await;
+        one.errors.clone_from(&findings.errors);
+        one.plan.warnings.extend(findings.into_lines());
     }
     Ok(())
 }
@@ -179,6 +148,8 @@ async fn deploy(
     context: &InstallContext,
     mut staged: Vec<StagedPack>,
     request: &InstallRequest,
+    writes: Batch,
+    committer: &dyn Committer,
     stop: &CancellationToken,
 ) -> Result<Installed> {
     let building = async {
@@ -194,7 +165,8 @@ async fn deploy(
     let names = staged.iter().rev().map(|one| one.pack.reference.clone()).collect();
     let registration =
         RegisterRequest { packs: Some(names), kinds: request.kinds.clone(), fail_on_failure: !request.force };
-    let warnings = transaction::activate_packs(context, &mut staged, Some(&registration), request, stop).await?;
+    let change = Change { writes, registration: Some(registration), ..to_change(context, &mut staged, request) };
+    let warnings = Box::pin(carry_out(context, change, committer, stop)).await?;
     let mut done = Installed { warnings, ..Installed::default() };
     for StagedPack { pack, plan, .. } in staged {
         done.warnings.retain(|warning| !plan.warnings.contains(warning));
@@ -209,6 +181,64 @@ async fn deploy(
         Err(error) => done.warnings.push(format!("Can't determine which nodes have it: {error}")),
     }
     Ok(done)
+}
+
+fn to_change(context: &InstallContext, staged: &mut [StagedPack], request: &InstallRequest) -> Change {
+    let revision = |one: &mut StagedPack| {
+        context.progress.report(format!("distributing {}", one.pack.reference));
+        let deployment = activation::new_deployment(&context.services, &one.pack.reference, &one.bundle, &one.source);
+        let origin = RevisionOrigin { user: request.user.clone(), ..one.origin.clone() };
+        NewRevision {
+            deployment: PackDeployment { origin, ..deployment },
+            bundle: std::mem::take(&mut one.bundle),
+            published: one.published.take(),
+            base: Base::Installation(one.replaces),
+        }
+    };
+    let revisions = staged.iter_mut().map(revision).collect();
+    Change { revisions, options: request.options.clone(), ..Change::default() }
+}
+
+/// Takes a change through its steps, and activates its revisions on this node. Returns warnings.
+async fn carry_out(
+    context: &InstallContext,
+    mut change: Change,
+    committer: &dyn Committer,
+    stop: &CancellationToken,
+) -> Result<Vec<String>> {
+    let services = &*context.services;
+    let _alone = stop.run_until_cancelled(INSTALLATION_LOCK.lock()).await.ok_or(InstallError::Stopped)?;
+    if let Some(packs) = change.registration.as_ref().and_then(|request| request.packs.as_ref()) {
+        context.progress.report(format!("registering {}", packs.join(", ")));
+    }
+    stop.run_until_cancelled(change.prepare(services)).await.ok_or(InstallError::Stopped)??;
+    let committed = change.commit(services, committer).await;
+    if let Err(StoreError::Stale { id, .. }) = &committed
+        && let Some(edited) = change.revisions.iter().find(|one| one.deployment.id == *id)
+    {
+        let text = format!("Pack \"{}\" was edited during the installation: install it again.", edited.deployment.pack);
+        return Err(InstallError::refused(text));
+    }
+    committed?;
+    for NewRevision { deployment, .. } in &change.revisions {
+        let requested = node_status::request_reports(services, deployment).await;
+        if let Err(error) = requested.and(sync::deploy_pack(context, deployment).await) {
+            tracing::warn!(pack = deployment.pack, %error, "the pack is registered before it is active on this node");
+        }
+    }
+    let counts = change.complete(services).await.map_err(|error| {
+        InstallError::refused(format!("{error}\nThe files are installed, and a node will complete their registration."))
+    })?;
+    counts.changes.lines().into_iter().take(MAX_REPORTED_CHANGES).for_each(|line| context.progress.report(line));
+    let mut warnings = counts.skipped;
+    for NewRevision { deployment, .. } in &change.revisions {
+        // Local files have stayed until now.
+        if let Err(error) = sync::ensure_deployed(context, &deployment.pack).await {
+            warnings.push(format!("Pack \"{}\" isn't active on this node yet: {error}", deployment.pack));
+        }
+        activation::note(services, deployment).await;
+    }
+    Ok(warnings)
 }
 
 /// Fetches and checks the requested packs and their dependencies. Also returns the packs that failed, with the reasons.
@@ -324,7 +354,8 @@ pub async fn download(
         };
         let done = match Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)? {
             Ok(mut staged) => {
-                let done = transaction::activate_packs(context, &mut staged, None, &request, stop).await;
+                let change = to_change(context, &mut staged, &request);
+                let done = Box::pin(carry_out(context, change, &*context.services, stop)).await;
                 done.map(|_| staged[0].pack.reference.clone())
             }
             Err(error) => Err(error),
@@ -354,7 +385,7 @@ pub async fn delete(context: &InstallContext, packs: &[String], virtualenvs: boo
     refuse_system_packs(packs)?;
     let services = &context.services;
     for pack in packs {
-        activation::withdraw(services, pack).await?;
+        change::withdraw(services, pack).await?;
         activation::remove(services, pack).await?;
         if virtualenvs {
             virtualenv::remove(&services.settings.base_path, pack).await?;

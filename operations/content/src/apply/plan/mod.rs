@@ -39,6 +39,9 @@ pub async fn prepare(context: &InstallContext, input: &ApplyInput, user: &str) -
     let (services, manifest, name) = (&*context.services, &input.manifest, input.manifest.name());
     let mut request = packs::request(manifest, user);
     let staged = packs::stage(context, &request).await?;
+    if input.strict == Some(true) {
+        packs::refuse_errors(&staged, &request)?;
+    }
 
     let applied = all_by(services, |applied: &AppliedManifest| applied.id).await?;
     let mut ledger = Ledger::new(name, input.prune, applied.into_values());

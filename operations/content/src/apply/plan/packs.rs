@@ -53,6 +53,17 @@ pub async fn stage(context: &InstallContext, request: &InstallRequest) -> Result
     Ok(staged)
 }
 
+/// Fails if validation has found an error in a listed pack, changed or not. Dependencies aren't the manifest's to fix.
+pub fn refuse_errors(staged: &[StagedPack], request: &InstallRequest) -> Result<()> {
+    let listed = staged.iter().filter(|one| request.packs.contains(&one.requested));
+    let mut errors: Vec<String> = listed.flat_map(|one| one.errors.clone()).collect();
+    if errors.is_empty() {
+        return Ok(());
+    }
+    super::shorten(&mut errors);
+    Err(DomainError::Invalid(format!("A strict run refuses packs with errors:\n  {}", errors.join("\n  "))))
+}
+
 /// Returns a step for each staged pack that differs from the installed one, and drops the other staged packs.
 pub async fn plan_staged(
     services: &Services,

@@ -36,6 +36,8 @@ pub struct StagedPack {
     pub source: String,
     pub origin: RevisionOrigin,
     pub plan: PackPlan,
+    /// Those of the plan's warnings that validation counts as errors.
+    pub errors: Vec<String>,
     /// Locations under which the pack was requested, in the form of [`Source::place_of`].
     pub places: BTreeSet<String>,
     pub directory: Draft,
@@ -144,6 +146,7 @@ pub async fn stage(
         published,
         replaces,
         ignored_version,
+        errors: Vec::new(),
     })
 }
 
