@@ -12,6 +12,7 @@ use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, Command};
+use model::ConfigDuration;
 
 /// Creates a command whose options may be abbreviated and repeated.
 pub fn command(name: &'static str, about: impl Into<StyledStr>) -> Command {
@@ -54,6 +55,12 @@ pub fn integer(value: &str) -> Result<String, String> {
     Ok(value.to_owned())
 }
 
+/// Value parser for durations: a number in the option's own unit, or a text with units.
+pub fn duration(value: &str) -> Result<String, String> {
+    let text = without_mark(value);
+    if text.parse::<ConfigDuration>().is_ok() { Ok(text.to_owned()) } else { integer(value) }
+}
+
 /// Value parser for names of existing resources. They must not be empty, because that would request the whole
 /// collection.
 pub fn resource_name(value: &str) -> Result<String, String> {
@@ -85,6 +92,12 @@ impl Matches {
     /// Returns the last value of an option whose values are parsed by [`integer`].
     pub fn number(&self, key: &str) -> Option<i64> {
         self.one(key)?.trim().parse().ok()
+    }
+
+    /// Returns the last value of an option whose values are parsed by [`duration`], in whole units.
+    pub fn duration(&self, key: &str, unit: ConfigDuration) -> Option<i64> {
+        let with_units = || self.one(key)?.parse::<ConfigDuration>().ok();
+        self.number(key).or_else(|| Some(with_units()?.0.div_duration_f64(unit.0).ceil() as i64))
     }
 
     /// Returns all values; none if the option or argument wasn't given.

@@ -1,6 +1,7 @@
 //! Context of a command: the client, the arguments and the output.
 
 use model::Object;
+use pycompat::yaml::{Conversion, Outline};
 use serde_json::Value;
 
 use crate::args::Matches;
@@ -45,9 +46,9 @@ impl Context {
         self.matches.one(key).ok_or_else(|| Error::failed(format!("argument {key} is missing")))
     }
 
-    /// Returns the value of an integer option, which must not be negative.
-    pub fn unsigned(&self, key: &str) -> Result<Option<u64>> {
-        let number = self.matches.number(key).map(u64::try_from).transpose();
+    /// Returns the value of a duration option in whole units. It must not be negative.
+    pub fn duration(&self, key: &str, unit: model::ConfigDuration) -> Result<Option<u64>> {
+        let number = self.matches.duration(key, unit).map(u64::try_from).transpose();
         number.map_err(|_| Error::failed(format!("--{key} must not be negative")))
     }
 
@@ -109,6 +110,11 @@ impl Context {
 
 /// Reads a JSON or YAML file that describes a resource. A duplicate YAML key is an error.
 pub fn load_file(path: &str) -> Result<Value> {
+    load_file_with_texts(path, |_| false)
+}
+
+/// Like [`load_file`], but warns where YAML has changed what was probably meant as text.
+pub fn load_file_with_texts(path: &str, is_text: fn(&Conversion) -> bool) -> Result<Value> {
     let file = std::path::Path::new(path);
     let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
     let bytes = std::fs::read(file).map_err(|error| match error.kind() {
@@ -120,7 +126,14 @@ pub fn load_file(path: &str) -> Result<Value> {
     let extension = file.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
     match extension.as_str() {
         "json" => serde_json::from_str(&text).map_err(|error| wrong(error.to_string())),
-        "yaml" | "yml" => pycompat::yaml::load_rejecting_duplicates(&text).map_err(|error| wrong(error.to_string())),
+        "yaml" | "yml" => {
+            let conversions = Outline::new(&text).conversions().into_iter().filter(|found| !found.value.is_null());
+            for Conversion { path: field, line, written, value } in conversions.filter(is_text) {
+                let change = format!("{path}:{line}: {}: YAML reads {written} as {value}", field.join("."));
+                crate::terminal::print_warning(&format!("{change}. To keep the text, write \"{written}\"."));
+            }
+            pycompat::yaml::load_rejecting_duplicates(&text).map_err(|error| wrong(error.to_string()))
+        }
         other => Err(Error::failed(format!(
             "Unsupported meta type .{other}, file {path}. Allowed: ['.json', '.yaml', '.yml']"
         ))),

@@ -6,9 +6,9 @@ use api::keys::{DeleteKey, GetKey, KeyListQuery, KeyQuery, KeyScopeQuery, KeyVal
 use api_client::IntoRequest;
 use serde_json::{Value, json};
 
-use crate::args::{argument, flag, integer, option, resource_name};
+use crate::args::{argument, duration, flag, option, resource_name};
 use crate::command::{Command, attributes};
-use crate::context::{Context, load_file};
+use crate::context::{Context, load_file_with_texts};
 use crate::error::{Error, Result, if_found};
 use crate::output::value;
 use crate::resource_commands::{named, report_not_found};
@@ -23,7 +23,7 @@ pub fn commands() -> Vec<Command> {
     let set_args = [
         flag("-e --encrypt", "Encrypt the value"),
         flag("--encrypted", "Store a value that is already encrypted"),
-        option("-l --ttl", "Delete the key after this many seconds").value_parser(integer),
+        option("-l --ttl", "Delete the key after this many seconds, or a time such as 1h").value_parser(duration),
         scope(),
         user(),
         name(),
@@ -75,7 +75,7 @@ async fn set(context: &Context) -> Result<()> {
         user,
         secret: matches.has("encrypt").then_some(true),
         encrypted: matches.has("encrypted").then_some(true),
-        ttl: context.unsigned("ttl")?,
+        ttl: context.duration("ttl", model::ConfigDuration::secs(1))?,
         ..KeyValuePairInput::default()
     };
     let answer = context.client.document(SetKey { name: name.to_owned() }.body(&input)).await?;
@@ -129,7 +129,7 @@ async fn delete_all(context: &Context, prefix: &str, deleted: &mut Vec<String>) 
 
 async fn load(context: &Context) -> Result<()> {
     let file = context.argument("file")?;
-    let loaded = load_file(file)?;
+    let loaded = load_file_with_texts(file, |found| found.path.last().is_some_and(|field| field == "value"))?;
     let items = match loaded {
         // an empty file has no keys, which is fine
         Value::Null => Vec::new(),

@@ -82,6 +82,8 @@ fn read_file(path: &str) -> Result<String> {
 
 fn cast(kind: &str, text: &str, schema: Option<&Value>, auto_dict: bool) -> Result<Value> {
     match kind {
+        // The server knows which parameters are durations, and their units.
+        "integer" | "number" if text.parse::<model::ConfigDuration>().is_ok() => Ok(text.into()),
         "integer" => integer(text),
         "number" => {
             let number = text.trim().parse::<f64>().ok().and_then(serde_json::Number::from_f64);

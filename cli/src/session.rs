@@ -5,7 +5,7 @@ use api::tokens::{RevokeUserTokens, Token};
 use api_client::Response;
 use clap::Arg;
 
-use crate::args::{argument, flag, integer, option};
+use crate::args::{argument, duration, flag, option};
 use crate::auth;
 use crate::command::{Command, formats};
 use crate::context::Context;
@@ -36,7 +36,7 @@ pub fn whoami_command() -> Command {
 fn token_args(own: Arg) -> impl Iterator<Item = Arg> {
     let common = [
         option("-p --password", "Password; prompted for if omitted"),
-        option("-l --ttl", "Lifetime of the token in seconds").value_parser(integer),
+        option("-l --ttl", "Lifetime of the token in seconds, or a time such as 8h").value_parser(duration),
         own,
         argument("username", "Name of the user"),
     ];
@@ -53,7 +53,10 @@ async fn token(context: &Context) -> Result<(String, String, Response)> {
             terminal::read_hidden()?
         }
     };
-    let ttl = context.matches.number("ttl").map(|ttl| u64::try_from(ttl).unwrap_or_default());
+    let ttl = context
+        .matches
+        .duration("ttl", model::ConfigDuration::secs(1))
+        .map(|ttl| u64::try_from(ttl).unwrap_or_default());
     let response = auth::request_token(&context.client, &user, &password, ttl).await?;
     Ok((user, password, response))
 }

@@ -6,7 +6,7 @@ use chrono::Utc;
 use clap::Arg;
 use serde_json::Value;
 
-use crate::args::{flag, integer, option};
+use crate::args::{duration, flag, integer, option};
 use crate::command::width;
 use crate::context::Context;
 use crate::error::{Error, Result};
@@ -24,7 +24,8 @@ pub fn options() -> Vec<Arg> {
         option("--attr", "Show only these attributes; \"all\" for every attribute").num_args(1..),
         flag("-d --detail", "Show the attributes in a table"),
         option("-k --key", "Print only this key of the result; dots select nested ones"),
-        option("--delay", "Wait this many milliseconds before scheduling the execution").value_parser(integer),
+        option("--delay", "Wait this many milliseconds, or a time such as 5m, before scheduling the execution")
+            .value_parser(duration),
         flag("--tail", "Print the output while it is written"),
         flag("--auto-dict", "Convert items such as a:1 in array parameters to objects"),
     ]

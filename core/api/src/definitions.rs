@@ -13,6 +13,9 @@ use serde_json::Value;
 
 use crate::schema::{VALIDATED_BY_HANDLER, to_standard};
 
+/// Header of the response to a stored definition: what validation has found, as a JSON list of strings.
+pub const WARNINGS_HEADER: &str = "x-squall-warnings";
+
 /// Returns one of the schemas that are part of the binary; a test checks that they can be read.
 fn load(name: &str) -> Value {
     let mut schemas: Value = serde_json::from_str(include_str!("definitions.json")).unwrap_or_default();

@@ -16,9 +16,9 @@ pub struct Cors(Vec<HeaderValue>);
 
 /// StackStorm's headers, followed by Squall's own.
 const ALLOWED_HEADERS: &str = "Content-Type,Authorization,X-Auth-Token,St2-Api-Key,X-Request-ID,\
-                               Idempotency-Key,If-Match,If-None-Match,Last-Event-ID";
+                               Idempotency-Key,If-Match,If-None-Match,Last-Event-ID,Prefer";
 const EXPOSED_HEADERS: &str = "Content-Type,X-Limit,X-Total-Count,X-Request-ID,\
-                               ETag,Retry-After,Idempotent-Replayed";
+                               ETag,Retry-After,X-Squall-Warnings,Idempotent-Replayed";
 
 impl Cors {
     pub fn new(allowed: &[String]) -> Self {

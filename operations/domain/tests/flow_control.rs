@@ -155,12 +155,15 @@ fn reordered_events_never_overlap_repeat_or_outlive_a_cancellation() {
 fn mistakes_in_settings_are_named() {
     for (settings, text) in [
         (json!({"throttle": {"once_within": 15}}), "expected a duration with a unit"),
-        (json!({"throttle": {"once_within": "15 minutes"}}), "is not a duration"),
+        (json!({"throttle": {"once_within": "15 months"}}), "is not a duration"),
         (json!({"throttle": {"once_within": "0s"}}), "from 1ms to 90d"),
         (json!({"throttle": {"once_in": "1m"}}), "unknown field `once_in`"),
         (json!({"throttle": {"threshold": 5}}), "threshold with within"),
         (json!({"throttle": {"once_after": "5m", "max_wait": "1m"}}), "max_wait"),
         (json!({"max_rate": "100/m"}), "executions and within"),
+        (json!({"throttle": {"threshold": "5", "within": "1m"}}), "threshold: expected a whole number from 0"),
+        (json!({"while_running": false}), "unknown value `false`, expected one of `run`, `skip`"),
+        (json!({"cancel_when": []}), "expected a mapping, not a list"),
         (json!({"while_running": "drop"}), "`skip`"),
         (json!({"for_each": "{{ trigger.alerts }}"}), "for_each: write the path"),
         (json!({"key": "item.host"}), "key: write a template"),
@@ -170,5 +173,26 @@ fn mistakes_in_settings_are_named() {
     ] {
         let error = parse(settings.as_object().unwrap()).unwrap_err().to_string();
         assert!(error.contains(text), "{settings}: {error}");
+    }
+}
+
+#[test]
+fn durations_are_read_in_any_form_and_stored_with_one_unit() {
+    let stored = |text: &str| {
+        let flow = parse(json!({"throttle": {"once_within": text}}).as_object().unwrap()).ok()?;
+        Some(json!(flow)["throttle"]["once_within"].take())
+    };
+    for (texts, expected) in [
+        ("1h30m|1h30m0s|1.5h|30m1h|1 hour 30 Minutes|PT1H30M|pt1.5h", "90m"),
+        ("15 min| 15m |15\u{a0}min|PT15M|900s|.25h", "15m"),
+        ("P1DT12H|1.5d", "36h"),
+        ("2w|P2W", "14d"),
+        ("1.1s", "1100ms"),
+        ("0.1ms", "1ms"),
+    ] {
+        texts.split('|').for_each(|text| assert_eq!(stored(text), Some(json!(expected)), "{text}"));
+    }
+    for text in "|900|1h30|-5m|1,5h|1 000s|1..5h|1M|P1M|P1Y|P|PT|P1DT|PT1D|1e3s|h|99999999999999999999d".split('|') {
+        assert_eq!(stored(text), None, "{text}");
     }
 }

@@ -3,6 +3,7 @@
 //! `valid.txt` is a pack without findings, and `mistakes.txt` adds files to it. In both, `==> PATH` starts a file, and
 //! `!! SEVERITY CODE | TEXT AT THE COLUMN | PART OF THE MESSAGE` is a finding in the line above.
 
+mod on_node;
 mod schemas;
 mod watch;
 

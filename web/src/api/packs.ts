@@ -3,6 +3,7 @@ import { orMissing } from "./missing.ts";
 import { request, requestAll, requestText, send } from "./request.ts";
 import type { Body } from "./routes.ts";
 import { type Schemas, schemasOf } from "./schemas.ts";
+import { reportWarnings } from "./warnings.ts";
 
 const SUMMARY = ["ref", "name", "description", "version", "author"] as const;
 
@@ -117,7 +118,9 @@ export async function changeFiles(
   version: string | null,
 ): Promise<string[]> {
   const headers: Record<string, string> = version ? { "If-Match": version } : {};
-  return (await request("PUT /api/v1/packs/{ref}/files", { path: { ref }, body: changes, headers })).skipped;
+  const updated = await request("PUT /api/v1/packs/{ref}/files", { path: { ref }, body: changes, headers });
+  reportWarnings(updated.warnings ?? []);
+  return updated.skipped;
 }
 
 export type Revision = api.PackRevision;

@@ -11,6 +11,7 @@ import {
   type Route,
   type Target,
 } from "./routes.ts";
+import { reportWarnings } from "./warnings.ts";
 
 /** A request that failed: the server's text, or that no server answered. */
 export class ApiError extends Error {
@@ -80,7 +81,11 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
     if (options.signal?.aborted) throw error;
     throw new ApiError(0, "The server isn't responding.");
   }
-  if (response.ok) return response;
+  if (response.ok) {
+    const warnings = response.headers.get("X-Squall-Warnings");
+    if (warnings || method === "PUT") reportWarnings(JSON.parse(warnings ?? "[]"));
+    return response;
+  }
   const error = errorOf(response, await response.text());
   if (response.status === 401) onUnauthorized();
   throw error;

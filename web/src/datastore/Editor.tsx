@@ -14,7 +14,7 @@ import { useSettled } from "../ui/useSettled.ts";
 import { expressionFor } from "./expression.ts";
 import { keyQuery } from "./queries.ts";
 import { Reveal } from "./Reveal.tsx";
-import { TTL_PATTERN, ttlLeft, ttlOf } from "./ttl.ts";
+import { isTtl, ttlLeft, ttlOf } from "./ttl.ts";
 
 interface Props {
   scope: Scope;
@@ -182,11 +182,13 @@ function Form({
           <span>Expires after</span>
           <input
             className="input"
-            pattern={TTL_PATTERN}
+            ref={input =>
+              input?.setCustomValidity(isTtl(ttl) ? "" : "Enter seconds, or a duration such as 1h30m.")
+            }
             title="Seconds, or a number with a unit: 15m, 6h, 7d"
             placeholder="Never (or 15m, 6h, 7d)"
             value={ttl}
-            onChange={event => setTtl(event.target.value.trim())}
+            onChange={event => setTtl(event.target.value)}
           />
         </label>
         {saving.error && !isOvertaken(saving.error) && <p role="alert">{saving.error.message}</p>}

@@ -1,13 +1,15 @@
 import { parseSpan } from "../time/format.ts";
 
-/** What the field for the time to live takes: seconds, or a number with a unit. */
-export const TTL_PATTERN = "[1-9][0-9]*|[1-9][0-9]{0,5}[smhd]";
+/** Returns `true` for what the field for the time to live takes: nothing, seconds, or a duration. */
+export function isTtl(text: string): boolean {
+  return /^([1-9]\d*)?$/.test(text.trim()) || (parseSpan(text) ?? 0) > 0;
+}
 
 /** Returns the seconds that `900` or `15m` stand for; `undefined` for an empty field. */
 export function ttlOf(text: string): number | undefined {
-  if (text === "") return undefined;
+  if (text.trim() === "") return undefined;
   const span = parseSpan(text);
-  return span === null ? Number(text) : span / 1000;
+  return span === null ? Number(text) : Math.ceil(span / 1000);
 }
 
 /** Returns the seconds that are left until a key is deleted, as its field has them. */

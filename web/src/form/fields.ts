@@ -1,5 +1,6 @@
 import { ApiError } from "../api/request.ts";
 import type { Schema, Schemas } from "../api/schemas.ts";
+import { parseSpan } from "../time/format.ts";
 import { MASK } from "../ui/commands.ts";
 import { isFields } from "../ui/values.ts";
 
@@ -87,6 +88,8 @@ export function parseField(field: Field, text: string): Parsed {
   if (isExpression(trimmed)) return { value: trimmed };
   switch (field.kind) {
     case "number": {
+      // The server knows which parameters are durations, and their units.
+      if (parseSpan(trimmed) !== null) return { value: trimmed };
       const value = Number(trimmed);
       const isInteger = field.schema.type === "integer";
       if (Number.isNaN(value) || (isInteger && !Number.isInteger(value))) {
@@ -103,8 +106,16 @@ export function parseField(field: Field, text: string): Parsed {
     case "object":
       return parseJson(trimmed);
     default:
-      return { value: text };
+      return structureOf(field, text) ?? { value: text };
   }
+}
+
+/** Undoes `textOf` for a mapping or list in a field that also takes text, such as the body of `core.http`. */
+function structureOf(field: Field, text: string): Parsed | null {
+  const type = { "{": "object", "[": "array" }[text.charAt(0)];
+  if (!Array.isArray(field.schema.type) || !field.schema.type.some(one => one === type)) return null;
+  const parsed = parseJson(text);
+  return "value" in parsed && textOf(field, parsed.value) === text ? parsed : null;
 }
 
 function parseJson(text: string): Parsed {

@@ -8,6 +8,7 @@ import { useEntries } from "./entries.ts";
 import { Health } from "./Health.tsx";
 import { Logo } from "./Logo.tsx";
 import { Palette } from "./Palette.tsx";
+import { SavedWarnings } from "./SavedWarnings.tsx";
 import { Shortcuts } from "./Shortcuts.tsx";
 import { useTitle } from "./title.ts";
 import { UserMenu } from "./UserMenu.tsx";
@@ -70,6 +71,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
       <main id="main" ref={main} tabIndex={-1}>
         {children}
       </main>
+      <SavedWarnings />
       <Shortcuts />
     </div>
   );

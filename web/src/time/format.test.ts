@@ -49,7 +49,8 @@ describe("times", () => {
 it("parses spans", () => {
   expect(parseSpan("6h")).toBe(21_600_000);
   expect(parseSpan("90s")).toBe(90_000);
-  expect(parseSpan("6 hours")).toBeNull();
+  for (const text of ["1h30m", "90 min", "1.5h", "PT1H30M"]) expect(parseSpan(text)).toBe(5_400_000);
+  for (const text of ["", "90", "1h30", "1M", "P1M", "2026-12-24T14:02Z"]) expect(parseSpan(text)).toBeNull();
 });
 
 it.each([

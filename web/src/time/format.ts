@@ -82,12 +82,28 @@ export function exact(at: number, zone: string): string {
   return zone === "UTC" ? utc : `${date(at, zone)} ${clockWithMillis(at, zone)} ${zone} (${utc})`;
 }
 
-/** Parses `90s`, `15m`, `6h`, `2d`; `null` if it is no span. */
+/** `M` is missing, because it is a month in other programs. */
+const UNITS: [RegExp, number][] = [
+  [/^(ms|msecs?|milliseconds?)$/i, 1],
+  [/^(s|secs?|seconds?)$/i, SECOND],
+  [/^m$/, MINUTE],
+  [/^(mins?|minutes?)$/i, MINUTE],
+  [/^(h|hrs?|hours?)$/i, HOUR],
+  [/^(d|days?)$/i, DAY],
+  [/^(w|weeks?)$/i, 7 * DAY],
+];
+const MAX_SPAN = 5000 * 365 * DAY;
+
+/** Parses the durations that the server reads: `90s`, `1h30m`, `15 min`, `1.5h`, `PT15M`; `null` if it is none. */
 export function parseSpan(text: string): number | null {
-  const found = /^(\d{1,6})([smhd])$/.exec(text);
-  if (!found) return null;
-  const unit = { s: SECOND, m: MINUTE, h: HOUR, d: DAY }[found[2] as "s" | "m" | "h" | "d"];
-  return Number(found[1]) * unit;
+  const iso = /^P((?:[\d.]+[WD])*)(?:T((?:[\d.]+[HMS])+))?$/i.exec(text.trim());
+  const plain = iso ? `${iso[1]}${iso[2] ?? ""}`.toLowerCase() : text.trim();
+  let span = 0;
+  const rest = plain.replace(/([\d.]+)\s*([a-z]+)\s*/gi, (_, number: string, name: string) => {
+    span += Number(number) * (UNITS.find(([names]) => names.test(name))?.[1] ?? Number.NaN);
+    return "";
+  });
+  return plain !== "" && rest === "" && span <= MAX_SPAN ? Math.round(span) : null;
 }
 
 /** Returns the time that an address has: that of a span before now, or an absolute one. */

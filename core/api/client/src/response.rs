@@ -46,6 +46,12 @@ impl Response {
         self.headers.get(ETAG).cloned().map(Version)
     }
 
+    /// Returns the likely mistakes in the definition that the request has stored.
+    pub fn warnings(&self) -> Vec<String> {
+        let header = self.headers.get(api::definitions::WARNINGS_HEADER);
+        header.and_then(|header| serde_json::from_slice(header.as_bytes()).ok()).unwrap_or_default()
+    }
+
     /// Returns the number of entries on all pages of a list.
     pub fn total(&self) -> Option<usize> {
         self.headers.get("x-total-count")?.to_str().ok()?.parse().ok()

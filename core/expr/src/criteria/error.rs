@@ -54,3 +54,21 @@ pub enum OperatorError {
     #[error(transparent)]
     Limit(#[from] LimitExceeded),
 }
+
+impl OperatorError {
+    /// Returns `true` if the operator has rejected an operand for being null.
+    pub(crate) fn is_about_null(&self) -> bool {
+        match self {
+            Self::MissingDate => true,
+            Self::NoMethod { found, .. }
+            | Self::Unordered { left: found, .. }
+            | Self::SubstringNotAString(found)
+            | Self::NotAContainer(found)
+            | Self::DateNotAString(found)
+            | Self::WildcardOperandNotAString(found)
+            | Self::ValueNotAString(found)
+            | Self::NotSearchable(found) => *found == pycompat::type_name(&serde_json::Value::Null),
+            _ => false,
+        }
+    }
+}

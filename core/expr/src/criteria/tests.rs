@@ -169,7 +169,7 @@ fn failure_texts() {
     assert_eq!(
         verdict.unwrap().failures[0].reason("p.r", "abc"),
         "Failed to match rule \"p.r\" against trigger instance \"abc\": There might be a problem with the criteria \
-         in rule p.r: 'int' object has no attribute 'lower'"
+         in rule p.r: 'int' object has no attribute 'lower' (criterion \"trigger.a\")"
     );
 }
 

@@ -13,6 +13,8 @@ pub enum CastError {
     NotAString(Value),
     #[error("invalid literal for int() with base 10: {}", pycompat::to_repr(.0))]
     InvalidInteger(Value),
+    #[error("expected a number, but the value is null")]
+    NullForNumber,
     #[error("int too large to convert")]
     IntegerTooLarge,
     #[error("int() argument must be a string, a bytes-like object or a real number, not '{0}'")]
@@ -21,6 +23,11 @@ pub enum CastError {
     Float(#[from] FloatError),
     #[error(transparent)]
     Literal(#[from] LiteralError),
+}
+
+/// Returns `true` for the text that `use_none` makes of null. [`cast`] replaces it only for a schema with one type.
+pub fn is_null_marker(value: &Value) -> bool {
+    *value == MAGIC_NONE
 }
 
 /// Casts `value` to the schema type `kind`. Null values and unknown types are left unchanged.
@@ -35,6 +42,7 @@ pub fn cast(value: Value, kind: Option<&str>) -> Result<Value, CastError> {
     match (kind, value) {
         (Some("array" | "object"), Value::String(text)) => Ok(literal::parse_any(&text)?),
         (Some("boolean"), Value::String(text)) => Ok(literal::parse(&capitalized(&text))?),
+        (Some("integer" | "number"), Value::Null) => Err(CastError::NullForNumber),
         (Some("integer"), value) => integer(&value),
         // JSON has no infinity and no NaN; such a value stays as it was.
         (Some("number"), value) => Ok(Number::from_f64(to_float(&value)?).map_or(value, Value::Number)),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use api::Empty;
 use api::actions::{CreateAction, DeleteAction, UpdateAction};
 use api::definitions::ActionDefinition;
+use api::file_schemas::FileKind;
 use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
@@ -17,6 +18,7 @@ use serde_json::{Value, json};
 use store::Batch;
 
 use super::ownership::Ownership;
+use crate::api::definition_warnings::with_warnings;
 use crate::api::packs::changes::{self, FileChange};
 use crate::api::packs::files;
 use crate::api::{pools, refuse_duplicate, refuse_system_pack};
@@ -122,7 +124,8 @@ impl Handler for CreateAction {
         ctx.publish_change::<Action>(action.id);
         announce_files(&ctx, &action, &files).await?;
         tracing::info!(action = action.reference, user = ctx.identity.user, "action created");
-        Response::created(&action)
+        let response = Response::created(&action)?;
+        Ok(with_warnings(response, &ctx, FileKind::Action, &action.pack).await)
     }
 }
 
@@ -153,7 +156,8 @@ impl Handler for UpdateAction {
         ctx.publish_change::<Action>(action.id);
         announce_files(&ctx, &action, &files).await?;
         tracing::info!(action = action.reference, user = ctx.identity.user, "action changed");
-        Response::versioned(&action.doc, &action)
+        let response = Response::versioned(&action.doc, &action)?;
+        Ok(with_warnings(response, &ctx, FileKind::Action, &action.pack).await)
     }
 }
 

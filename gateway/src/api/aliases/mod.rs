@@ -11,6 +11,7 @@ use api::aliases::{
     MatchAndExecuteAlias, UpdateAlias,
 };
 use api::definitions::AliasDefinition;
+use api::file_schemas::FileKind;
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::{Change, Event};
@@ -20,6 +21,7 @@ use model::Versioned;
 use store::Order;
 
 use super::rules::require_action;
+use crate::api::definition_warnings::with_warnings;
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec,
     View,
@@ -99,7 +101,8 @@ impl Handler for CreateAlias {
         let shown = masked(ctx.services(), &alias).await?;
         ctx.insert(&alias).await.map_err(nameless)?;
         announce(&ctx, Change::Create, &shown);
-        Response::created(&shown)
+        let response = Response::created(&shown)?;
+        Ok(with_warnings(response, &ctx, FileKind::Alias, &alias.pack).await)
     }
 }
 
@@ -124,7 +127,8 @@ impl Handler for UpdateAlias {
         let shown = masked(ctx.services(), &doc).await?;
         let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;
         announce(&ctx, Change::Update, &shown);
-        Response::versioned(&shown, &alias)
+        let response = Response::versioned(&shown, &alias)?;
+        Ok(with_warnings(response, &ctx, FileKind::Alias, &alias.pack).await)
     }
 }
 

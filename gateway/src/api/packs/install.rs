@@ -95,7 +95,8 @@ impl Handler for PlanRegistration {
     async fn handle(self, ctx: RequestContext) -> Result<Response<RegisteredPacks>> {
         let (request, options) = registration(Self::body(&ctx)?);
         let counts = content::registration::register::dry_run(ctx.services(), &request, &options).await?;
-        let warnings = Some([counts.warnings, counts.skipped].concat());
+        let findings = content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?;
+        let warnings = Some([counts.warnings, counts.skipped, findings].concat());
         Response::json(&RegisteredPacks { counts: counts.processed, changes: Some(counts.changes), warnings })
     }
 }
@@ -116,7 +117,10 @@ impl Handler for RegisterPacks {
         {
             ctx.audit.set_version(&pack.version);
         }
-        let (changes, warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
+        let (changes, mut warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
+        if let Some(warnings) = &mut warnings {
+            warnings.extend(content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?);
+        }
         Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings })
     }
 }

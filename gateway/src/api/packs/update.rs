@@ -7,8 +7,8 @@ use api::packs::{UpdatePackFiles, UpdatedPack};
 use auth::Permission;
 use content::install::edit::{self, PackEdit};
 use content::install::planning::{drift, plan};
-use content::registration::register::FileChanges;
-use content::{Kind, PackDir, RegisterOptions, RegisterRequest, register};
+use content::registration::register::{self, FileChanges};
+use content::{Kind, PackDir, RegisterOptions, RegisterRequest, RegistrationCounts};
 use http::header::{ETAG, IF_MATCH};
 use model::{Id, Object, Pack};
 use serde_json::Value;
@@ -33,26 +33,20 @@ impl Handler for UpdatePackFiles {
         let changes = parse(body.files.unwrap_or_default())?;
         let revision = body.revision.map(|text| text.parse::<Id>()).transpose();
         let revision = revision.map_err(|error| ApiError::bad_request(error).field("revision"))?;
-        let mut draft = edit::begin(ctx.services(), name).await?;
-        let keep_removed = body.keep_removed == Some(true);
-        let lease = draft.as_mut().map(|draft| draft.begin_registration(ctx.services(), keep_removed));
+        let draft = edit::begin(ctx.services(), name).await?;
+        let options = RegisterOptions { keep_removed: body.keep_removed == Some(true), ..RegisterOptions::default() };
         check_version(&ctx, name).await?;
         let mut warnings = Vec::new();
-        let changed = match (draft, revision) {
-            (Some(draft), _) => Box::pin(change_revision(&ctx, name, draft, revision, &changes, &mut warnings)).await?,
-            (None, None) => Box::pin(change_in_place(&ctx, name, &changes)).await?,
+        let counts = match (draft, revision) {
+            (Some(draft), _) => {
+                Box::pin(change_revision(&ctx, name, draft, revision, &changes, options, &mut warnings)).await?
+            }
+            (None, None) => Box::pin(change_in_place(&ctx, name, &changes, &options)).await?,
             (None, Some(_)) => {
                 let fault = format!("Pack \"{name}\" is in a directory of this node and has no revisions.");
                 return Err(ApiError::bad_request(fault).field("revision"));
             }
         };
-        let kinds = changed.only.as_ref().map(|paths| Kind::of_files(paths.iter().map(String::as_str)));
-        let request = RegisterRequest { packs: Some(vec![name.to_owned()]), kinds, fail_on_failure: false };
-        let options = RegisterOptions { keep_removed, ..RegisterOptions::default() };
-        let counts = register::register_changes(ctx.services(), &request, &options, &changed).await?;
-        if let Some(lease) = &lease {
-            edit::end_registration(ctx.services(), name, lease).await?;
-        }
         // Sensors check their code.
         ctx.publish_change::<Pack>(pack.id);
         tracing::info!(pack = name, user = ctx.identity.user, files = changes.len(), "files of the pack were changed");
@@ -60,6 +54,8 @@ impl Handler for UpdatePackFiles {
             ctx.audit.set_version(&pack.version);
         }
         warnings.extend(counts.warnings);
+        let paths = changes.iter().map(|change| change.path.clone()).collect();
+        warnings.extend(content::lint::edit_warnings(ctx.services(), name, paths).await);
         let version = format!("\"{}\"", files::version(&ctx, name).await?);
         let updated = UpdatedPack {
             pack: name.to_owned(),
@@ -79,8 +75,9 @@ async fn change_revision(
     mut draft: PackEdit,
     former: Option<Id>,
     changes: &[FileChange],
+    options: RegisterOptions,
     warnings: &mut Vec<String>,
-) -> Result<FileChanges> {
+) -> Result<RegistrationCounts> {
     let (services, replaced) = (ctx.services(), draft.replaces());
     let mut paths = changes::real_paths(draft.directory(), changes).await?;
     let only = former.is_none().then(|| with_named(paths.clone(), changes));
@@ -97,22 +94,32 @@ async fn change_revision(
     changes::apply(draft.directory(), changes).await?;
     refuse_new(&known, problems(ctx, pack, draft.directory(), only.as_ref()).await)?;
     authors::record(ctx, pack, draft.directory(), changes).await?;
-    let mut batch = Batch::new();
-    draft.stage(services, &ctx.identity.user, paths, &mut batch).await?;
-    draft.commit(services, batch).await?;
-    draft.activate(services).await?;
-    Ok(FileChanges { only, replaced: replaced.map(|revision| (pack.to_owned(), revision)).into_iter().collect() })
+    draft.register(registration(pack, only.as_ref()), options, only);
+    draft.prepare(services, &ctx.identity.user, paths).await?;
+    draft.commit(services, Batch::new()).await?;
+    Ok(draft.complete(services).await?)
+}
+
+fn registration(pack: &str, only: Option<&BTreeSet<String>>) -> RegisterRequest {
+    let kinds = only.map(|paths| Kind::of_files(paths.iter().map(String::as_str)));
+    RegisterRequest { packs: Some(vec![pack.to_owned()]), kinds, fail_on_failure: false }
 }
 
 /// Changes the files of a pack in a directory of this node, after trying the changes on a copy.
-async fn change_in_place(ctx: &RequestContext, pack: &str, changes: &[FileChange]) -> Result<FileChanges> {
+async fn change_in_place(
+    ctx: &RequestContext,
+    pack: &str,
+    changes: &[FileChange],
+    options: &RegisterOptions,
+) -> Result<RegistrationCounts> {
     let copy = edit::copy(ctx.services(), pack, files::existing_directory(ctx, pack).await?).await?;
     let only = Some(with_named(changes::real_paths(copy.path(), changes).await?, changes));
     let known = problems(ctx, pack, copy.path(), only.as_ref()).await;
     changes::apply(copy.path(), changes).await?;
     refuse_new(&known, problems(ctx, pack, copy.path(), only.as_ref()).await)?;
     changes::write(ctx, pack, changes, Batch::new()).await?;
-    Ok(FileChanges { only, ..FileChanges::default() })
+    let (request, files) = (registration(pack, only.as_ref()), FileChanges { only, ..FileChanges::default() });
+    Ok(register::register_changes(ctx.services(), &request, options, &files).await?)
 }
 
 /// Adds the paths by which the request names the files: a directory of metadata may be a link.

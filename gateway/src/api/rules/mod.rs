@@ -6,6 +6,7 @@ mod types;
 use std::sync::Arc;
 
 use api::Empty;
+use api::file_schemas::FileKind;
 use api::rules::{
     self as shown, CreateRule, DeleteRule, GetRule, GetRuleView, ListRuleViews, ListRules, RuleListQuery, UpdateRule,
 };
@@ -18,6 +19,7 @@ use model::{Object, Rule, Trigger, Versioned};
 use serde_json::Value;
 use store::Order;
 
+use crate::api::definition_warnings::with_warnings;
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, Projection, RequestContext, Response, Result, Route,
     RouteAccess, Spec, View,
@@ -74,7 +76,8 @@ impl Handler for CreateRule {
         require(&ctx, Permission::RuleCreate, &input)?;
         let rule = rules::create(ctx.services(), input).await?;
         tracing::info!(rule = rule.reference, user = ctx.identity.user, "rule created");
-        Response::created(&rules::to_api(ctx.services(), rule, true).await?)
+        let response = Response::created(&rules::to_api(ctx.services(), rule.clone(), true).await?)?;
+        Ok(with_warnings(response, &ctx, FileKind::Rule, &rule.pack).await)
     }
 }
 
@@ -89,7 +92,11 @@ impl Handler for UpdateRule {
         let rule = rules::replace(ctx.services(), old.id, ctx.expected(&old), input).await?;
         tracing::info!(rule = rule.reference, user = ctx.identity.user, "rule changed");
         // The rule may contain secrets that the caller hasn't sent.
-        Response::versioned(&rules::to_api(ctx.services(), rule.doc.clone(), ctx.identity.is_admin()).await?, &rule)
+        let response = Response::versioned(
+            &rules::to_api(ctx.services(), rule.doc.clone(), ctx.identity.is_admin()).await?,
+            &rule,
+        )?;
+        Ok(with_warnings(response, &ctx, FileKind::Rule, &rule.pack).await)
     }
 }
 

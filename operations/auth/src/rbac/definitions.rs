@@ -180,7 +180,7 @@ fn read_one<T: DeserializeOwned>(path: &Path, folder: &str, what: &str) -> Resul
             object.insert("file_path".to_owned(), format!("{folder}/{name}").into());
         }
     }
-    serde_path_to_error::deserialize(value).map_err(|e| fail(format!("is invalid: {e}")))
+    model::input::read(&value).map_err(|e| fail(format!("is invalid: {e}")))
 }
 
 #[cfg(test)]

@@ -41,7 +41,8 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     if signature.parameters.is_empty() {
         return;
     }
-    let fixed = signature.check_input(&alias.immutable_parameters, &file.place.at("immutable_parameters"), findings);
+    let fixed = super::calls::with_plain_durations(&alias.immutable_parameters, action, known);
+    let fixed = signature.check_input(&fixed, &file.place.at("immutable_parameters"), findings);
     for format in formats.iter().map(|format| &format.representation) {
         let mut given = fixed.clone();
         for name in placeholders(format) {

@@ -1,7 +1,9 @@
 //! Checks of the parameters that a rule, a task or an alias passes to an action.
 
-use model::Object;
-use model::schema::validate_parameters;
+use domain::executions::{approval, approval_settings};
+use domain::services::catalog::durations::convert_durations;
+use model::schema::{MASK, validate_parameters};
+use model::{Action, Object};
 use serde_json::Value;
 
 use super::findings::{Findings, Place};
@@ -36,11 +38,26 @@ impl Call {
             return;
         }
         let Some(action) = known.resolve_action(&self.action, &self.action_place, findings) else { return };
+        if !action.enabled {
+            let message = format!("The action \"{}\" is disabled, so it can't run.", self.action);
+            findings.warning(Code::DisabledAction, self.action_place.clone(), message);
+        }
         let signature = Signature { action: &self.action, parameters: known.parameters(action) };
         let none = Object::new();
         let Some(input) = self.input.as_object().or(self.input.is_null().then_some(&none)) else { return };
         if signature.parameters.is_empty() && !is_inspected {
             return;
+        }
+        let input = &with_plain_durations(input, action, known);
+        if action.runner_type == approval::RUNNER {
+            let literal = |name: &str| input.get(name).filter(|value| !code::any_tag(value, |_| true))?.as_str();
+            if let Err(error) = approval_settings::check_texts(literal("title"), literal("details")) {
+                findings.warning(
+                    Code::InvalidParameter,
+                    self.input_place.clone(),
+                    format!("The approval fails: {error}"),
+                );
+            }
         }
         let given = signature.check_input(input, &self.input_place, findings);
         for name in signature.missing(&given) {
@@ -48,6 +65,15 @@ impl Call {
             findings.error(Code::MissingParameter, self.action_place.clone(), message);
         }
     }
+}
+
+/// Returns parameters with their durations as numbers, as admission reads them.
+pub fn with_plain_durations(input: &Object, action: &Action, known: &Known) -> Object {
+    let mut input = input.clone();
+    if let Some(runner) = known.runners.get(&action.runner_type) {
+        convert_durations(&mut input, action, runner);
+    }
+    input
 }
 
 /// An action with the schemas of all its parameters.
@@ -101,11 +127,15 @@ impl Signature<'_> {
     /// Returns the reason why a request would reject a value. Expressions are accepted.
     pub fn problem(&self, name: &str, value: &Value) -> Option<String> {
         let schema = self.parameters.get(name)?;
-        if expr::params::has_template(value) || code::any_tag(value, |_| true) {
+        // A request sends the mask to keep a stored secret.
+        if *value == MASK || expr::params::has_template(value) || code::any_tag(value, |_| true) {
             return None;
         }
         let alone = |value: Value| Object::from_iter([(name.to_owned(), value)]);
-        let problem = match expr::params::cast(value.clone(), schema["type"].as_str()) {
+        let problem = match expr::params::cast(
+            expr::params::join_hosts(name, value.clone(), &self.parameters),
+            schema["type"].as_str(),
+        ) {
             Ok(cast) => validate_parameters(&alone(schema.clone()), &alone(cast), false).err()?.message,
             Err(_) => format!("{} is not of type {}", pycompat::to_repr(value), pycompat::to_repr(&schema["type"])),
         };

@@ -1,5 +1,6 @@
 //! Checks of the criteria of rules.
 
+use api::file_schemas::FileKind;
 use expr::criteria::operator_names;
 use expr::jsonpath::JsonPath;
 use pycompat::regex::{Flags, LazyRegex};
@@ -9,6 +10,7 @@ use super::findings::{Findings, Place};
 use super::report::Code;
 use super::suggest;
 use super::templates::Scope;
+use crate::file_schemas;
 
 pub const SEARCH_CONDITIONS: [&str; 4] = ["all", "any", "all2any", "any2any"];
 
@@ -42,6 +44,8 @@ pub fn check(criteria: &Value, place: &Place, roots: &[&str], findings: &mut Fin
                     format!("A search needs criteria as its pattern, and one of the conditions {conditions}.");
                 findings.error(Code::InvalidDefinition, place.at("condition"), message);
             }
+            let schema = &file_schemas::cached(FileKind::Rule)["properties"]["criteria"];
+            super::fields::correct(schema, &mut pattern.clone(), &place.at("pattern"), findings);
             check(pattern, &place.at("pattern"), &["item"], findings);
         } else if let Some(text) = pattern.as_str() {
             if expr::is_template(text) {

@@ -134,7 +134,11 @@ impl Findings {
             let outline = budget::wait::compute_blocking(|| Outline::new(&text));
             findings.extend(of_file.iter().filter_map(|entry| {
                 let Position { line, column } = entry.locate(&outline)?;
-                let (severity, code, message) = (entry.severity, entry.code, entry.message.clone());
+                let (severity, code, mut message) = (entry.severity, entry.code, entry.message.clone());
+                if file.is_empty() && !entry.place.path.is_empty() {
+                    // Without a file, there is no line to point at.
+                    message = format!("{}: {message}", entry.place.path);
+                }
                 Some(Finding { file: file.clone(), line, column, severity, code, message })
             }));
         }

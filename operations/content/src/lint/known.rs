@@ -43,19 +43,41 @@ impl PackInterface {
         if actions.is_empty() && triggers.is_empty() && services.catalog.pack(pack).await?.is_none() {
             return Ok(None);
         }
-        let schema = services.catalog.config_schema(pack).await?;
         let mut interface = Self {
             actions: actions.into_iter().map(|action| (action.name.clone(), Some(action.doc))).collect(),
-            config_keys: Some(schema.iter().flat_map(|schema| schema.attributes.keys().cloned()).collect()),
+            config_keys: Some(config_keys(services, pack).await?),
             ..Self::default()
         };
         interface.add_triggers(triggers.into_iter().map(|trigger| trigger.doc).collect());
         Ok(Some(interface))
     }
 
+    /// Returns only these actions and triggers, from the node's cache, by pack; `None` if one of them doesn't exist.
+    pub async fn of_references(services: &Services, references: &[String]) -> Result<Option<BTreeMap<String, Self>>> {
+        let mut packs = BTreeMap::<String, Self>::new();
+        for reference in references {
+            let Some((pack, name)) = reference.split_once('.') else { return Ok(None) };
+            let action = services.catalog.action(reference).await?;
+            let trigger = services.catalog.trigger_type(reference).await?;
+            if action.is_none() && trigger.is_none() {
+                return Ok(None);
+            }
+            let interface = packs.entry(pack.to_owned()).or_default();
+            interface.actions.extend(action.map(|action| (name.to_owned(), Some(Action::clone(&action)))));
+            interface.triggers.extend(trigger.map(|trigger| (name.to_owned(), TriggerType::clone(&trigger))));
+            interface.config_keys = Some(config_keys(services, pack).await?);
+        }
+        Ok(Some(packs))
+    }
+
     pub fn add_triggers(&mut self, triggers: Vec<TriggerType>) {
         self.triggers.extend(triggers.into_iter().map(|trigger| (trigger.name.clone(), trigger)));
     }
+}
+
+async fn config_keys(services: &Services, pack: &str) -> Result<Vec<String>> {
+    let schema = services.catalog.config_schema(pack).await?;
+    Ok(schema.iter().flat_map(|schema| schema.attributes.keys().cloned()).collect())
 }
 
 #[derive(Debug, Default)]

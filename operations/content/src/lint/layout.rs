@@ -76,7 +76,7 @@ pub fn check(source: &PackSource, paths: &[String], findings: &mut Findings) {
     }
 }
 
-fn check_entry_point(file: &Metadata, source: &PackSource, paths: &[String], findings: &mut Findings) {
+pub fn check_entry_point(file: &Metadata, source: &PackSource, paths: &[String], findings: &mut Findings) {
     let Some(folder) = folder(file).filter(|_| !findings.is_full()) else { return };
     let (name, place) = (file.text("/entry_point"), file.place.at("entry_point"));
     let is_built_in =

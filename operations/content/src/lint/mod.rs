@@ -12,6 +12,7 @@ mod criteria;
 mod fields;
 mod files;
 mod findings;
+mod installed;
 mod known;
 mod layout;
 mod policies;
@@ -37,6 +38,7 @@ use model::Timestamp;
 
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
 use self::findings::{Findings, Place};
+pub use self::installed::{Summary, definition_warnings, edit_warnings, install_findings, registration_warnings};
 use self::known::{Known, PackInterface};
 use self::python::PythonFile;
 pub use self::report::{Code, Finding, Report, Severity};
@@ -46,8 +48,6 @@ pub use self::workflows::workflow_warnings;
 use crate::builtin;
 use crate::error::blocking;
 use crate::pack_dir::{self, PackDir};
-
-const MAX_INSTALL_WARNINGS: usize = 100;
 
 /// The surroundings in which a pack is checked.
 #[derive(Debug, Clone, Copy)]
@@ -79,32 +79,11 @@ pub fn check(dir: PackDir, environment: Environment<'_>) -> BoxFuture<'_, Result
         let others = environment.packs.to_vec();
         let mut run = blocking(move || Ok(Run::read(dir, &others, known))).await?;
         if let Some(services) = environment.installation {
-            for pack in run.missing_packs() {
-                if let Some(interface) = PackInterface::from_store(services, &pack).await? {
-                    run.known.packs.insert(pack, interface);
-                }
-            }
+            run.load_missing_packs(services).await?;
         }
         python::check_syntax(environment.python, &run.python_files, &mut run.findings).await;
         Ok(blocking(move || Ok(run.resolve())).await?)
     })
-}
-
-/// Returns the findings of a pack that is being installed `together` with others, as lines of text, errors first. They
-/// never stop an installation, because packs that work in part must still install.
-pub async fn install_warnings(services: &Services, dir: &PackDir, together: &[PackDir], python: &Path) -> Vec<String> {
-    let runner_types = &services.settings.runner_types;
-    let environment = Environment { runner_types, packs: together, installation: Some(services), python };
-    let mut findings = match check(dir.clone(), environment).await {
-        Ok(report) => report.findings,
-        Err(error) => return vec![format!("The pack {} wasn't checked: {error}", dir.name)],
-    };
-    findings.sort_by_key(|finding| finding.severity);
-    let mut lines: Vec<String> = findings.iter().take(MAX_INSTALL_WARNINGS).map(Finding::to_string).collect();
-    if findings.len() > lines.len() {
-        lines.push(format!("Run squall pack validate to see {} more.", findings.len() - lines.len()));
-    }
-    lines
 }
 
 /// The state of one check. Its functions block.
@@ -140,12 +119,26 @@ impl Run {
         run
     }
 
-    /// Returns the packs that files refer to and that aren't loaded. `core` is always needed, for suggestions.
-    fn missing_packs(&self) -> BTreeSet<String> {
+    async fn load_missing_packs(&mut self, services: &Services) -> Result<()> {
+        for pack in self.missing_packs() {
+            if let Some(interface) = PackInterface::from_store(services, &pack).await? {
+                self.known.packs.insert(pack, interface);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the actions and triggers that files refer to.
+    fn references(&self) -> BTreeSet<&str> {
         const REFERENCES: [&str; 4] = ["/action/ref", "/trigger/type", "/action_ref", "/resource_ref"];
         let in_metadata = self.source.metadata.iter().flat_map(|file| REFERENCES.map(|pointer| file.text(pointer)));
         let calls = self.workflows.values().flat_map(|workflow| &workflow.calls);
-        let references = in_metadata.chain(calls.map(|call| call.action.as_str()));
+        in_metadata.chain(calls.map(|call| call.action.as_str())).filter(|reference| !reference.is_empty()).collect()
+    }
+
+    /// Returns the packs that files refer to and that aren't loaded. `core` is always needed, for suggestions.
+    fn missing_packs(&self) -> BTreeSet<String> {
+        let references = self.references().into_iter();
         let packs = references.filter_map(|reference| reference.split_once('.')).map(|(pack, _)| pack).chain(["core"]);
         packs.filter(|pack| !self.known.packs.contains_key(*pack)).map(str::to_owned).collect()
     }

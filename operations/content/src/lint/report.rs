@@ -41,6 +41,7 @@ pub enum Code {
     UnreachableTask,
     ConstantCondition,
     DisabledRule,
+    DisabledAction,
     BroadCancellation,
     PolicyDeadlock,
     UnusedWebhook,

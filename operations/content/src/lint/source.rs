@@ -1,6 +1,6 @@
 //! The metadata files of a pack, each checked by itself as registration does.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
 use api::definitions;
@@ -17,7 +17,7 @@ use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
 use super::{fields, secret_references, suggest};
 use crate::pack_dir::{PackDir, is_pack_ref};
-use crate::{checks, file_schemas};
+use crate::{Kind, checks, file_schemas};
 
 /// The folders with metadata files.
 pub const FOLDERS: [(FileKind, &str); 7] = [
@@ -45,6 +45,15 @@ impl Metadata {
     }
 }
 
+/// What is checked of a pack whose other resources are registered.
+#[derive(Debug)]
+pub enum Part {
+    /// Paths in the pack.
+    Files(BTreeSet<String>),
+    /// A definition that a request has stored. Its findings have no file.
+    Definition(FileKind, Object),
+}
+
 #[derive(Debug)]
 pub struct PackSource {
     pub files: PackFiles,
@@ -57,10 +66,14 @@ pub struct PackSource {
 }
 
 impl PackSource {
+    fn new(dir: PackDir) -> Self {
+        let (files, interface) = (PackFiles::new(dir), PackInterface::default());
+        Self { files, dependencies: Vec::new(), pool: Value::Null, metadata: Vec::new(), interface }
+    }
+
     /// Reads a pack. Blocks.
     pub fn read(dir: PackDir, runners: &Runners, findings: &mut Findings) -> Self {
-        let (files, interface) = (PackFiles::new(dir), PackInterface::default());
-        let mut source = Self { files, dependencies: Vec::new(), pool: Value::Null, metadata: Vec::new(), interface };
+        let mut source = Self::new(dir);
         source.read_manifest(findings);
         source.read_config_schema(findings);
         for (kind, folder) in FOLDERS {
@@ -69,6 +82,31 @@ impl PackSource {
             }
         }
         source.check_duplicates(findings);
+        source
+    }
+
+    /// Like [`Self::read`], for a part of the pack.
+    pub fn read_part(dir: PackDir, part: Part, runners: &Runners, findings: &mut Findings) -> Self {
+        let mut source = Self::new(dir);
+        match part {
+            Part::Definition(kind, definition) => {
+                let (place, mut content) = (Place::default(), Value::Object(definition));
+                content["pack"] = source.files.dir.name.as_str().into();
+                Budget::within(|| fields::correct(file_schemas::cached(kind), &mut content, &place, findings));
+                source.metadata.push(Metadata { kind, place, content });
+            }
+            Part::Files(files) => {
+                for file in files {
+                    let (path, folder) = (source.files.dir.path.join(&file), Kind::of_file(&file).map(Kind::plural));
+                    match FOLDERS.iter().find(|(_, name)| Some(*name) == folder) {
+                        Some((kind, _)) if path.is_file() => source.read_resource(*kind, &path, runners, findings),
+                        None if file == "pack.yaml" => source.read_manifest(findings),
+                        None if file == "config.schema.yaml" => source.read_config_schema(findings),
+                        _ => {}
+                    }
+                }
+            }
+        }
         source
     }
 

@@ -73,7 +73,7 @@ impl Node {
 pub enum DefinitionError {
     /// A field is missing, unknown, or of the wrong type.
     #[error(transparent)]
-    Malformed(#[from] serde_path_to_error::Error<serde_json::Error>),
+    Malformed(#[from] model::input::InputError),
     #[error("'{name}' in \"{section}\" does not match '^\\w+$'")]
     InvalidVariableName { section: &'static str, name: String },
     #[error("Either \"params\" or \"parameters\" attribute needs to be provided, but not both")]
@@ -88,7 +88,7 @@ impl DefinitionError {
     /// Returns the path of a malformed part below the root, such as `chain[0].publish`.
     pub fn path(&self) -> Option<String> {
         match self {
-            Self::Malformed(error) if error.path().iter().next().is_some() => Some(error.path().to_string()),
+            Self::Malformed(error) if !error.path.is_empty() => Some(error.path.clone()),
             _ => None,
         }
     }
@@ -108,7 +108,7 @@ impl Definition {
                 node.retain(|key, value| !value.is_null() && (at == 0 || NODE_KEYS.contains(&key.as_str())));
             }
         }
-        let definition: Self = serde_path_to_error::deserialize(document)?;
+        let definition: Self = model::input::read(&document)?;
         definition.check()?;
         Ok(definition)
     }
@@ -200,7 +200,7 @@ mod tests {
         );
         assert!(fault(node(json!({"params": {"a": 1}, "parameters": {"a": 1}}))).starts_with("Either \"params\""));
         assert!(fault(node(json!({"retry": 1}))).contains("unknown field `retry`"));
-        assert!(fault(node(json!({"publish": "abc"}))).starts_with("chain[0].publish: invalid type"));
+        assert!(fault(node(json!({"publish": "abc"}))).starts_with("chain[0].publish: expected a mapping"));
         assert!(fault(json!({"chain": [], "vars": {"a-b": 1}})).contains("a-b"));
         assert!(fault(json!({})).contains("missing field `chain`"));
         let mut two = node(json!({}));

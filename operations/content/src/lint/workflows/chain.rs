@@ -46,6 +46,8 @@ pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Optio
         pools::check_name(node.pool.as_deref(), &file.at("chain").at(at), findings);
         assignments.extend(node.publish);
     }
+    // The result of a task is a variable with its name.
+    assignments.extend(names.into_iter().map(|name| (name, Value::Null)));
     Some(Workflow { notation: Notation::Plain, inputs: Vec::new(), assignments, calls })
 }
 

@@ -5,7 +5,7 @@ use workflow::mistral::{self, PackCall, Workbook};
 
 use super::Workflow;
 use crate::lint::calls::Call;
-use crate::lint::code::Notation;
+use crate::lint::code::{self, Notation};
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
 
@@ -29,6 +29,11 @@ pub fn read(document: &Value, file: &Place, findings: &mut Findings) -> Option<W
     }
     let workflow = Workflow { notation: Notation::Context, inputs: Vec::new(), assignments, calls };
     workflow.report(mistral::inspect(document), &tasks, file, findings);
+    code::each_template(document, file, &mut |text, place| {
+        if !place.path.ends_with("description") {
+            super::jinja_names::check(text, "_", place, findings);
+        }
+    });
     for warning in mistral::inline_warnings(document) {
         findings.warning(Code::IgnoredValue, file.at(warning.spec_path.unwrap_or_default()), warning.message);
     }

@@ -1,10 +1,13 @@
 //! Checks of workflow definitions. Each language reports its own faults, and yields a [`Workflow`] for the checks that
 //! all have in common.
 
+mod after_fail;
 mod chain;
 mod inquiries;
+mod jinja_names;
 mod mistral;
 mod orquesta;
+mod waits;
 
 use std::collections::BTreeMap;
 
@@ -27,7 +30,7 @@ use super::source::{Metadata, PackSource};
 use super::{layout, shell, suggest, templates};
 use crate::PackDir;
 use crate::error::blocking;
-use crate::install::edit;
+use crate::revisions::activation;
 
 #[derive(Debug)]
 pub struct Workflow {
@@ -68,7 +71,7 @@ fn inspect(language: WorkflowLanguage, document: Value, place: &Place, findings:
 /// Reads the current definition of a registered action. Returns `None` if it has none that can be read.
 pub async fn of_action(services: &Services, action: &Action) -> Result<Option<Workflow>> {
     let Some(language) = WorkflowLanguage::from_runner_type(&action.runner_type) else { return Ok(None) };
-    let Some(path) = edit::directory(services, &action.pack).await? else { return Ok(None) };
+    let Some(path) = activation::directory(services, &action.pack).await? else { return Ok(None) };
     let (dir, file) = (PackDir { name: action.pack.clone(), path }, format!("actions/{}", action.entry_point));
     let read = move || {
         let mut findings = Findings::default();
@@ -90,6 +93,14 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
         let parameters = parameters.remove(file).unwrap_or_default();
         Budget::within(|| {
             workflow.check_inputs(&parameters, &Place::file(file).at("input"), findings);
+            if workflow.notation == Notation::Plain {
+                let runner = known.runners.get(WorkflowLanguage::ActionChain.runner_type());
+                let all = runner
+                    .into_iter()
+                    .flat_map(|runner| runner.runner_parameters.keys())
+                    .chain(parameters.iter().copied());
+                jinja_names::check_chain(workflow, &Vec::from_iter(all), findings);
+            }
             for call in &workflow.calls {
                 call.check(workflow.notation == Notation::Context, known, findings);
                 if workflow.notation == Notation::Plain {

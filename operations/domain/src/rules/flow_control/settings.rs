@@ -3,7 +3,7 @@
 use expr::criteria::Selector;
 use model::rule::flow_control::check_window;
 use model::{FlowControl, Object};
-use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::{DomainError, Result};
@@ -31,8 +31,8 @@ pub fn parse(rule: &Object) -> Result<FlowControl> {
     Ok(flow)
 }
 
-fn field<'a, T: Deserialize<'a>>(rule: &'a Object, name: &str) -> Result<Option<T>> {
-    Option::deserialize(rule.get(name).unwrap_or(&Value::Null)).map_err(|error| invalid(name, &error.to_string()))
+fn field<T: DeserializeOwned>(rule: &Object, name: &str) -> Result<Option<T>> {
+    model::input::read(rule.get(name).unwrap_or(&Value::Null)).map_err(|error| invalid(name, &error.to_string()))
 }
 
 fn invalid(field: &str, text: &str) -> DomainError {

@@ -1,9 +1,9 @@
-//! Upper bounds for the parameters that Squall itself reads as durations. The schemas that the API shows have none, as in
-//! StackStorm.
+//! The parameters that Squall itself reads as durations. They have upper bounds, and may be given with units. The schemas
+//! that the API shows declare plain numbers, as in StackStorm.
 
 use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
-use model::{Action, Object, RunnerType};
+use model::{Action, ConfigDuration, Object, RunnerType};
 use serde_json::{Value, json};
 
 use super::Plan;
@@ -15,15 +15,36 @@ const DURATIONS: [(&str, u64); 5] =
 /// Packs whose actions declare such parameters themselves.
 const SYSTEM_PACKS: [&str; 3] = ["core", "linux", "packs"];
 
-/// Adds a maximum to the schemas of durations. Parameters with these names that only an action's code reads may have any
-/// unit, and get none.
-pub(super) fn add_maximums(schemas: &mut Object, action: &Action, runner: &RunnerType) {
-    for (name, unit) in DURATIONS {
-        let is_duration = runner.runner_parameters.contains_key(name)
+/// Returns an action's durations. Parameters with these names that only its own code reads may have any unit.
+fn of_action(action: &Action, runner: &RunnerType) -> impl Iterator<Item = (&'static str, u64)> {
+    DURATIONS.into_iter().filter(move |(name, _)| {
+        runner.runner_parameters.contains_key(*name)
             || SYSTEM_PACKS.contains(&action.pack.as_str())
-            || (runner.name == "http-request" && name == "timeout");
+            || (runner.name == "http-request" && *name == "timeout")
+    })
+}
+
+/// Replaces durations such as `30m` with numbers in the units of their parameters.
+pub fn convert_durations(parameters: &mut Object, action: &Action, runner: &RunnerType) {
+    for (name, unit) in of_action(action, runner) {
+        let Some(given) = parameters.get_mut(name) else { continue };
+        let Some(Ok(ConfigDuration(duration))) = given.as_str().map(str::parse::<ConfigDuration>) else { continue };
+        let schema = runner.runner_parameters.get(name).or_else(|| action.parameters.get(name));
+        let number = duration.as_secs_f64() / unit as f64;
+        match schema.and_then(|schema| schema["type"].as_str()) {
+            // Admission keeps a fraction of a minute.
+            Some("integer") if unit == 1 || number.fract() == 0.0 => *given = (number.ceil() as u64).into(),
+            Some("integer" | "number") => *given = number.into(),
+            _ => {}
+        }
+    }
+}
+
+/// Adds a maximum to the schemas of durations.
+pub(super) fn add_maximums(schemas: &mut Object, action: &Action, runner: &RunnerType) {
+    for (name, unit) in of_action(action, runner) {
         let schema = schemas.get_mut(name).and_then(Value::as_object_mut);
-        if let Some(schema) = schema.filter(|schema| is_duration && !schema.is_empty()) {
+        if let Some(schema) = schema.filter(|schema| !schema.is_empty()) {
             schema.entry("maximum").or_insert((MAX_DURATION.as_secs() / unit).into());
         }
     }

@@ -2,7 +2,7 @@
 //! other nodes.
 
 mod cache;
-mod durations;
+pub mod durations;
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -1,0 +1,37 @@
+//! Findings of validation in the responses to stored definitions. They are in a header, because clients send the body back.
+
+use api::definitions::WARNINGS_HEADER;
+use api::file_schemas::FileKind;
+use http::header::HeaderName;
+use pycompat::json::dumps;
+use serde_json::Value;
+
+use crate::http::{RequestContext, Response};
+
+/// By default, nginx rejects a response whose headers exceed 4 KiB.
+const MAX_HEADER_BYTES: usize = 2_000;
+
+/// Validates the request's body like a file of the pack, and adds the findings to the response.
+pub(super) async fn with_warnings<T>(
+    response: Response<T>,
+    ctx: &RequestContext,
+    kind: FileKind,
+    pack: &str,
+) -> Response<T> {
+    let Ok(Value::Object(definition)) = ctx.parsed_body() else { return response };
+    let mut lines = content::lint::definition_warnings(ctx.services(), pack, kind, definition).await;
+    if lines.is_empty() {
+        return response;
+    }
+    let mut bytes = 0;
+    let first_excess = lines.iter().position(|line| {
+        bytes += dumps(&line.as_str().into()).len();
+        bytes > MAX_HEADER_BYTES
+    });
+    if let Some(at) = first_excess {
+        let more = lines.split_off(at).len();
+        lines.push(format!("Run squall pack validate to see {more} more."));
+    }
+    // Unlike serde's JSON, Python's has only ASCII.
+    response.header(HeaderName::from_static(WARNINGS_HEADER), &dumps(&lines.into()))
+}
