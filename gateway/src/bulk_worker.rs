@@ -7,10 +7,11 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions};
+use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{DomainError, Missing, Services};
 use futures::future::join_all;
-use model::{BulkChange, BulkOperation, Execution, Id, Status, Versioned};
-use store::{Condition, Order, Query, StoreError, StoreExt};
+use model::{BulkChange, BulkOperation, Execution, Id, Status, Timestamp};
+use store::{Batch, Condition, Order, Query, StoreError, StoreExt};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -22,8 +23,15 @@ use crate::shared::Shared;
 const MAX_CONCURRENT_OPERATIONS: usize = 4;
 /// Number of an operation's executions that are changed at a time.
 const MAX_BATCH_EXECUTIONS: usize = 50;
-/// Time after the last record from which other nodes may take an operation.
-const LEASE_TTL: Duration = Duration::from_secs(30);
+/// Number of unfinished operations among which a node looks for one to take.
+const MAX_CANDIDATES: u64 = 32;
+/// An operation is held while its `check_at` is later than its creation.
+const LEASE: LeaseTerms<BulkOperation> = LeaseTerms {
+    ttl: Duration::from_secs(30),
+    mark: |operation, until| {
+        operation.check_at = Some(until.max(operation.created_at.saturating_add(Duration::from_secs(1))));
+    },
+};
 
 /// Works on operations until `cancel`.
 pub(crate) async fn run(gateway: &Shared, cancel: &CancellationToken) {
@@ -37,9 +45,9 @@ async fn work(gateway: &Shared, cancel: &CancellationToken) {
     let interval = gateway.options.limits.bulk_check_interval;
     while !cancel.is_cancelled() {
         match take(services).await {
-            Ok(Some(operation)) => {
-                let id = operation.id;
-                match carry_out(services, operation, cancel).await {
+            Ok(Some(lease)) => {
+                let id = lease.document().await.id;
+                match carry_out(services, &lease, cancel).await {
                     Ok(()) => continue,
                     Err(error) => {
                         tracing::warn!(operation = %id, %error, "the bulk change will continue later")
@@ -54,62 +62,47 @@ async fn work(gateway: &Shared, cancel: &CancellationToken) {
 }
 
 /// Takes the operation that has waited longest, if there is one.
-async fn take(services: &Services) -> Result<Option<Versioned<BulkOperation>>, StoreError> {
-    loop {
-        let now = services.now();
-        let due = Query::filter(Condition::Le("check_at", now.into())).order(Order::Asc("check_at"));
-        let Some(mut operation) = services.store.find_first::<BulkOperation>(&due).await? else { return Ok(None) };
-        operation.doc.check_at = Some(now.saturating_add(LEASE_TTL));
-        // Otherwise, another worker has taken it.
-        if let Some(taken) = services.store.try_update(operation).await? {
-            return Ok(Some(taken));
+async fn take(services: &Services) -> Result<Option<Lease<'_, BulkOperation>>, StoreError> {
+    let unfinished = Query::filter(Condition::Ge("check_at", Timestamp::default().into()));
+    let candidates = unfinished.order(Order::Asc("check_at")).limit(MAX_CANDIDATES);
+    for stored in services.store.find_all::<BulkOperation>(&candidates).await? {
+        if (stored.check_at <= Some(stored.created_at) || services.leases.has_expired(&stored, LEASE.ttl))
+            && let Some(lease) = Lease::acquire(services, LEASE, Some(&stored), stored.doc.clone()).await?
+        {
+            return Ok(Some(lease));
         }
     }
+    Ok(None)
 }
 
 /// Changes the executions that remain. After `cancel`, the rest is left to other nodes, or to this one when it is back.
 async fn carry_out(
     services: &Services,
-    mut operation: Versioned<BulkOperation>,
+    lease: &Lease<'_, BulkOperation>,
     cancel: &CancellationToken,
 ) -> Result<(), StoreError> {
-    while operation.check_at.is_some() {
+    while let operation @ BulkOperation { check_at: Some(_), .. } = lease.document().await {
         if cancel.is_cancelled() {
-            operation.doc.check_at = Some(services.now());
-            // Unless a user has stopped it.
-            return services.store.try_update(operation).await.map(drop);
+            return lease.commit(Batch::new(), |operation| operation.check_at = Some(operation.created_at)).await;
         }
         let ids: Vec<Id> = operation.remaining.iter().take(MAX_BATCH_EXECUTIONS).copied().collect();
-        let changes = join_all(ids.iter().map(|id| change(services, &operation, *id))).await;
+        let changes = lease.hold(join_all(ids.iter().map(|id| change(services, &operation, *id)))).await?;
         let mut outcomes = HashMap::new();
         for (id, outcome) in ids.into_iter().zip(changes) {
             outcomes.insert(id, outcome?);
         }
-        operation = record(services, operation, &outcomes).await?;
+        let recorded = lease.commit(Batch::new(), |operation| operation.record(&outcomes, services.now())).await;
+        // The outcomes count even if a user has stopped the operation meanwhile.
+        if recorded.is_err()
+            && let Some(mut stopped) = services.store.read::<BulkOperation>(operation.id).await?
+            && stopped.check_at.is_none()
+        {
+            stopped.doc.record(&outcomes, services.now());
+            return services.store.try_update(stopped).await.map(drop);
+        }
+        recorded?;
     }
     Ok(())
-}
-
-/// Stores outcomes, and extends the time for which the operation belongs to this node.
-async fn record(
-    services: &Services,
-    mut operation: Versioned<BulkOperation>,
-    outcomes: &HashMap<Id, Option<String>>,
-) -> Result<Versioned<BulkOperation>, StoreError> {
-    let id = operation.id;
-    loop {
-        let now = services.now();
-        operation.doc.record(outcomes, now);
-        operation.doc.check_at = operation.doc.check_at.map(|_| now.saturating_add(LEASE_TTL));
-        match services.store.update(operation).await {
-            // A user has stopped it, or another node has taken it.
-            Err(error) if error.is_stale() => match services.store.read::<BulkOperation>(id).await? {
-                Some(found) => operation = found,
-                None => return Err(error),
-            },
-            stored => return stored,
-        }
-    }
 }
 
 /// Changes one execution; returns the reason if that isn't possible. A repetition changes nothing.

@@ -13,10 +13,11 @@ use api::apikeys::CreateApiKey;
 use api::executions::CreateExecution;
 use axum::body::Body;
 use domain::Services;
+use domain::storage::lease::{Lease, LeaseTerms};
 use http::header::{HeaderName, HeaderValue};
 use http::{HeaderMap, Method, StatusCode, Uri};
 use model::execution::idempotency::{IdempotencyRecord, RecordedResponse};
-use model::{Id, Timestamp, Versioned};
+use model::{Id, Timestamp};
 use sha2::{Digest, Sha256};
 use store::{Batch, StoreError, StoreExt};
 
@@ -28,9 +29,10 @@ const MAX_KEY_BYTES: usize = 255;
 /// Time for which responses are kept.
 const RECORD_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 /// A request whose record hasn't been renewed for this long was lost with its node.
-const REQUEST_LEASE_TTL: Duration = Duration::from_secs(60);
-/// Interval at which the record of a request is renewed while the request is worked on.
-const LEASE_RENEWAL_INTERVAL: Duration = Duration::from_secs(20);
+const LEASE: LeaseTerms<IdempotencyRecord> =
+    LeaseTerms { ttl: Duration::from_secs(60), mark: |record, until| record.leased_until = until };
+/// `leased_until` of a record that no node works on.
+const RELEASED: Timestamp = Timestamp::from_micros(0);
 /// Maximum size in bytes of a response that is kept.
 const MAX_RECORDED_BYTES: usize = 1024 * 1024;
 /// Maximum number of attempts to take a key for which other requests compete.
@@ -55,10 +57,8 @@ pub fn key(headers: &HeaderMap, method: &Method) -> Result<Option<String>> {
 
 /// Request with a key that this node works on.
 #[derive(Debug)]
-pub struct IdempotentRequest {
-    /// Interval at which the record is renewed.
-    every: Duration,
-    record: Versioned<IdempotencyRecord>,
+pub struct IdempotentRequest<'a> {
+    lease: Lease<'a, IdempotencyRecord>,
     pattern: &'static str,
     /// Id for the resource that the request creates.
     pub id: Id,
@@ -66,52 +66,44 @@ pub struct IdempotentRequest {
 
 /// Looks the key up, and records it if it is new. A key that was used for another request is 422; one whose first
 /// request is still worked on is 409. Breaks with the response if it was stored.
-pub async fn begin(
-    services: &Services,
+pub async fn begin<'a>(
+    services: &'a Services,
     user: &str,
     key: &str,
     pattern: &'static str,
     uri: &Uri,
     body: &[u8],
-) -> Result<ControlFlow<Reply, Box<IdempotentRequest>>> {
+) -> Result<ControlFlow<Reply, Box<IdempotentRequest<'a>>>> {
     let fingerprint = fingerprint(uri, body);
     for _ in 0..MAX_CONFLICT_RETRIES {
         let now = services.now();
-        let fresh = IdempotencyRecord {
+        let mut record = IdempotencyRecord {
             id: IdempotencyRecord::derive_id(user, key),
             fingerprint: fingerprint.clone(),
             created_at: now,
-            leased_until: now.saturating_add(REQUEST_LEASE_TTL),
+            leased_until: RELEASED,
             expires_at: now.saturating_add(RECORD_RETENTION),
             answer: None,
         };
-        let execute = |record: Versioned<IdempotencyRecord>| {
-            let id = Id::derive("named-request", record.created_at, &[user, key]);
-            ControlFlow::Continue(Box::new(IdempotentRequest { every: LEASE_RENEWAL_INTERVAL, record, pattern, id }))
-        };
-        if services.store.insert_or_ignore(&fresh).await? {
-            return Ok(execute(Versioned { rev: 1, doc: fresh }));
-        }
-        let Some(mut known) = services.store.read::<IdempotencyRecord>(fresh.id).await? else { continue };
-        if known.expires_at <= now {
-            known.doc = fresh;
-        } else {
+        let stored = services.store.read::<IdempotencyRecord>(record.id).await?;
+        if let Some(known) = stored.as_ref().filter(|known| known.expires_at > now) {
             if known.fingerprint != fingerprint {
                 let fault = "\"Idempotency-Key\" was used for another request.";
                 return Err(ApiError::new(StatusCode::UNPROCESSABLE_ENTITY, fault));
             }
-            if let Some(answer) = known.doc.answer {
+            if let Some(answer) = known.answer.clone() {
                 return Ok(ControlFlow::Break(again(answer)));
             }
-            if known.leased_until > now && pattern != DERIVED {
+            if known.leased_until != RELEASED && pattern != DERIVED && !services.leases.has_expired(known, LEASE.ttl) {
                 let fault = "The first request with this \"Idempotency-Key\" is still in progress.";
                 return Err(ApiError { retry_after: Some(1), ..ApiError::new(StatusCode::CONFLICT, fault) });
             }
-            known.doc.leased_until = now.saturating_add(REQUEST_LEASE_TTL);
+            record = known.doc.clone();
         }
+        let id = Id::derive("named-request", record.created_at, &[user, key]);
         // Otherwise, another request with this key came first.
-        if let Some(record) = services.store.try_update(known).await? {
-            return Ok(execute(record));
+        if let Some(lease) = Lease::acquire(services, LEASE, stored.as_ref(), record).await? {
+            return Ok(ControlFlow::Continue(Box::new(IdempotentRequest { lease, pattern, id })));
         }
     }
     Err(ApiError { retry_after: Some(1), ..ApiError::new(StatusCode::CONFLICT, "Too many requests with one key.") })
@@ -137,45 +129,31 @@ fn again(answer: RecordedResponse) -> Reply {
     Reply { status, headers, body: Body::from(answer.body) }.header(REPLAYED, "true")
 }
 
-impl IdempotentRequest {
-    /// Works on the request, and keeps renewing its record so that no other node begins it.
-    pub async fn work<T>(&mut self, services: &Services, work: impl Future<Output = T>) -> T {
-        let mut work = std::pin::pin!(work);
-        loop {
-            match tokio::time::timeout(self.every, &mut work).await {
-                Ok(done) => return done,
-                Err(_) => self.renew(services).await,
-            }
-        }
-    }
-
-    async fn renew(&mut self, services: &Services) {
-        let mut record = self.record.clone();
-        record.doc.leased_until = services.now().saturating_add(REQUEST_LEASE_TTL);
-        match services.store.update(record).await {
-            Ok(record) => self.record = record,
-            Err(error) => tracing::warn!(%error, "a request with an idempotency key may run twice"),
-        }
+impl IdempotentRequest<'_> {
+    /// Works on the request for as long as no other node may begin it.
+    pub async fn work(&self, work: impl Future<Output = Result<Reply>>) -> Result<Reply> {
+        let work = Box::pin(work);
+        if self.pattern == DERIVED { work.await } else { self.lease.hold(work).await? }
     }
 
     /// Stores the response. After an error the key can be used again.
-    pub async fn finish(mut self, services: &Services, outcome: Result<Reply>) -> Result<Reply> {
+    pub async fn finish(self, outcome: Result<Reply>) -> Result<Reply> {
         let mut reply = match outcome {
             Ok(reply) => reply,
             Err(error) => {
                 if error.status.is_server_error() {
                     // The request may have been stored in part: the next one has to derive the same ids.
-                    self.store(services).await;
+                    self.store(None).await;
                 } else {
-                    self.forget(services).await;
+                    self.forget().await;
                 }
                 return Err(error);
             }
         };
         let bytes = axum::body::to_bytes(std::mem::take(&mut reply.body), usize::MAX).await;
         let bytes = bytes.map_err(|error| ApiError::internal(format!("response body: {error}")))?;
-        self.record.doc.answer = self.answer(&reply, &bytes);
-        self.store(services).await;
+        let answer = self.answer(&reply, &bytes);
+        self.store(answer).await;
         reply.body = Body::from(bytes);
         Ok(reply)
     }
@@ -201,57 +179,20 @@ impl IdempotentRequest {
     }
 
     /// Deletes the record: the client may have to send another request under the same key.
-    async fn forget(self, services: &Services) {
-        let mut batch = Batch::new();
-        batch.delete::<IdempotencyRecord>(self.record.id, Some(self.record.rev));
-        match services.store.commit(batch).await {
-            Ok(_) | Err(StoreError::Stale { .. }) => {}
+    async fn forget(self) {
+        match self.lease.delete().await {
+            Ok(()) | Err(StoreError::Stale { .. }) => {}
             Err(error) => tracing::warn!(%error, "an idempotency key remains reserved until its request expires"),
         }
     }
 
     /// Stores the record. Without a response, or if that fails, a repetition of the request is worked on again.
-    async fn store(mut self, services: &Services) {
-        if self.record.doc.answer.is_none() {
-            self.record.doc.leased_until = Timestamp::default();
-        }
+    async fn store(self, answer: Option<RecordedResponse>) {
+        let stored =
+            self.lease.commit(Batch::new(), |record| (record.answer, record.leased_until) = (answer, RELEASED));
         // Unless another request with the key took it over.
-        if let Err(error) = services.store.try_update(self.record).await {
+        if let Some(error) = stored.await.err().filter(|error| !error.is_stale()) {
             tracing::warn!(%error, "can't store the response to a request with an idempotency key");
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn long_work_keeps_its_key() {
-        let services = Services::new(domain::Parts::single_node(
-            Arc::new(store::sqlite::SqliteStore::temporary().await.unwrap()),
-            domain::Settings::default(),
-            domain::Rbac::Off,
-        ));
-        let uri = Uri::from_static("/v1/executions");
-        let begun = begin(&services, "ana", "k", "/x", &uri, b"").await.unwrap();
-        let ControlFlow::Continue(mut held) = begun else { panic!("{begun:?}") };
-        let first = held.record.doc.leased_until;
-        held.every = Duration::from_millis(1);
-        let id = held.record.id;
-        // The work lasts until the record has been renewed.
-        let renewed = async {
-            while services.store.read::<IdempotencyRecord>(id).await.unwrap().unwrap().leased_until <= first {
-                tokio::time::sleep(Duration::from_millis(1)).await;
-            }
-        };
-        let work = held.work(&services, renewed);
-        tokio::time::timeout(Duration::from_secs(30), work).await.unwrap();
-        let reply = held.finish(&services, Ok(Reply::text("done"))).await.unwrap();
-        assert_eq!(reply.status, StatusCode::OK);
-        let again = begin(&services, "ana", "k", "/x", &uri, b"").await.unwrap();
-        assert!(matches!(again, ControlFlow::Break(_)), "the answer is kept under the renewed record");
     }
 }

@@ -9,8 +9,10 @@ mod flow_control;
 #[path = "../../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
 mod jobs;
+mod leases;
 mod resources;
 mod results;
 mod running_claims;
 mod secrets;
 mod short_secrets;
+mod waits;

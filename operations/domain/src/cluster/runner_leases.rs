@@ -2,11 +2,11 @@
 //!
 //! An action must have stopped before recovery abandons its execution, or a concurrency policy would admit one too many.
 //! A runner relies on a renewal for less than the TTL from when it *sent* it. Recovery ends a lease by compare-and-set,
-//! once it has seen the same revision for the whole TTL. If a session has no lease, recovery inserts one that has ended, so
+//! once it has [expired](crate::storage::lease). If a session has no lease, recovery inserts one that has ended, so
 //! a node that was killed costs no time.
 
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use model::{Claim, Id, RunnerLease, Session, Versioned};
 use store::{Batch, StoreError, StoreExt};
@@ -54,17 +54,14 @@ async fn put(
 /// Recovery's view of the leases of sessions that have ended in the group.
 #[derive(Debug, Default)]
 pub struct LeaseObserver {
-    /// The leases that were still valid: each as it was last seen, and since when it has been so.
-    valid: HashMap<Id, (Versioned<RunnerLease>, Instant)>,
     /// The answers of the current round.
     answers: HashMap<Id, bool>,
 }
 
 impl LeaseObserver {
-    /// Begins a round of checks, in which each lease is read once. Forgets those that the last round didn't ask for.
+    /// Begins a round of checks, in which each lease is read once.
     pub fn begin_round(&mut self) {
-        let answers = std::mem::take(&mut self.answers);
-        self.valid.retain(|id, _| answers.get(id) == Some(&false));
+        self.answers.clear();
     }
 
     /// Returns `true` if this round has found a lease that is still valid.
@@ -81,7 +78,7 @@ impl LeaseObserver {
         let stored = services.store.read::<RunnerLease>(id).await?;
         let has_ended = match &stored {
             Some(lease) if lease.has_ended => true,
-            Some(lease) if self.age(lease) < Duration::from_millis(lease.ttl_ms) => false,
+            Some(lease) if !services.leases.has_expired(lease, Duration::from_millis(lease.ttl_ms)) => false,
             _ => {
                 let (node, epoch, at) = (claim.node.clone(), claim.session, services.now());
                 match put(services, stored.as_ref(), &RunnerLease { id, node, epoch, ttl_ms: 0, has_ended: true, at })
@@ -95,15 +92,5 @@ impl LeaseObserver {
         };
         self.answers.insert(id, has_ended);
         Ok(has_ended)
-    }
-
-    /// Returns the time for which a lease has been seen unchanged. Its revisions begin again after a release, so its
-    /// content counts too.
-    fn age(&mut self, lease: &Versioned<RunnerLease>) -> Duration {
-        let (seen, since) = self.valid.entry(lease.id).or_insert_with(|| (lease.clone(), Instant::now()));
-        if (seen.rev, seen.at) != (lease.rev, lease.at) {
-            (*seen, *since) = (lease.clone(), Instant::now());
-        }
-        since.elapsed()
     }
 }

@@ -28,6 +28,7 @@ use crate::secrets::crypto::Crypto;
 use crate::secrets::key_rotation::KeyDistribution;
 use crate::services::catalog::Catalog;
 use crate::services::compiled::Compiled;
+use crate::storage::lease::LeaseWatch;
 use crate::{DomainError, Result};
 
 pub use backlog::Backlog;
@@ -54,6 +55,7 @@ pub struct Services {
     /// Notifies this node's rules engine of a key that has to be checked soon.
     pub due_rule_keys: Notify,
     pub crash_guard: CrashGuard,
+    pub leases: LeaseWatch,
     pub releases: PermitReleaser,
     /// `None` if no key is configured: then secrets can't be stored.
     pub crypto: Option<Crypto>,
@@ -94,6 +96,7 @@ impl Services {
             backlog: Backlog::default(),
             due_rule_keys: Notify::new(),
             crash_guard: CrashGuard::default(),
+            leases: LeaseWatch::default(),
             releases: PermitReleaser::new(coordinator.clone()),
             store,
             bus,

@@ -1,4 +1,5 @@
 //! Ways to write to the store that all subjects share.
 
 pub mod conflict_retries;
+pub mod lease;
 pub mod transaction;
