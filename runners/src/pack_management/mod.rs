@@ -45,7 +45,7 @@ impl Runner for PackManagement {
 
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
         let (lines, mut progress) = tokio::sync::mpsc::channel(LINES);
-        let workshop = workshop(run, Progress::to(lines)).await?;
+        let context = install_context(run, Progress::to(lines)).await?;
         let (action, user) = (run.action.name.clone(), run.user().to_owned());
         let parameters = run.parameters.action.clone();
         let limit = run.parameters.action.get("timeout").or_else(|| run.parameters.runner.get("timeout"));
@@ -60,7 +60,7 @@ impl Runner for PackManagement {
         };
         // The work is never dropped half-way: it is told to stop and soon ends by itself.
         let stop = CancellationToken::new();
-        let mut work = pin!(perform(&workshop, &action, &user, &parameters, &stop));
+        let mut work = pin!(perform(&context, &action, &user, &parameters, &stop));
         let mut deadline = pin!(tokio::time::sleep(Duration::from_secs(seconds)));
         let mut stopped = None;
         let outcome = loop {
@@ -113,7 +113,7 @@ fn ending(
 }
 
 /// Prepares the environment for installing packs. Variables from the action's parameters take precedence.
-async fn workshop(run: &Attempt<'_>, progress: Progress) -> Result<InstallContext, AttemptError> {
+async fn install_context(run: &Attempt<'_>, progress: Progress) -> Result<InstallContext, AttemptError> {
     let mut environment = proxies::variables(run.services, run.user()).await?;
     for source in [run.parameters.action.get("env"), run.parameters.runner.get("env")] {
         for (name, value) in source.and_then(Value::as_object).into_iter().flatten() {
@@ -133,7 +133,7 @@ async fn workshop(run: &Attempt<'_>, progress: Progress) -> Result<InstallContex
 
 /// Runs an action. Must be polled to its end, so that a change is either completed or undone; `stop` ends it early.
 async fn perform(
-    workshop: &InstallContext,
+    context: &InstallContext,
     action: &str,
     user: &str,
     parameters: &Object,
@@ -164,49 +164,49 @@ async fn perform(
                 },
                 user: Some(user.to_owned()),
             };
-            let installed = whole::install(workshop, &request, stop).await?;
+            let installed = whole::install(context, &request, stop).await?;
             Ok(json!({"output": installed.to_output(), "plans": installed.plans}))
         }
         "uninstall" => {
-            uninstall(workshop, user, &packs).await?;
+            uninstall(context, user, &packs).await?;
             Ok(json!({"output": {"packs_list": packs}}))
         }
         "download" => {
             let more = texts(parameters.get("dependency_list"));
             let packs = if more.is_empty() { packs } else { more };
-            whole::download(workshop, &packs, flag("force"), timeout(parameters), stop).await
+            whole::download(context, &packs, flag("force"), timeout(parameters), stop).await
         }
         "unload" => {
-            content::registration::unregister::unload(&workshop.services, &packs).await?;
+            content::registration::unregister::unload(&context.services, &packs).await?;
             Ok(Value::Null)
         }
         "delete" => {
-            whole::delete(workshop, &packs, parameters.get("delete_env") != Some(&Value::Bool(false))).await?;
+            whole::delete(context, &packs, parameters.get("delete_env") != Some(&Value::Bool(false))).await?;
             Ok(Value::Null)
         }
         _ => {
-            let done = stop.run_until_cancelled(perform_part(workshop, action, parameters)).await;
+            let done = stop.run_until_cancelled(perform_part(context, action, parameters)).await;
             done.unwrap_or(Err(InstallError::Stopped))
         }
     }
 }
 
 /// Removes packs, and records the outcome in the audit log.
-async fn uninstall(workshop: &InstallContext, user: &str, packs: &[String]) -> Result<(), InstallError> {
+async fn uninstall(context: &InstallContext, user: &str, packs: &[String]) -> Result<(), InstallError> {
     let mut audited = Vec::new();
     for name in packs {
-        let version = workshop.services.catalog.pack(name).await?.map(|pack| pack.version.clone());
+        let version = context.services.catalog.pack(name).await?.map(|pack| pack.version.clone());
         audited.push(AuditedPack { name: name.clone(), version });
     }
-    let outcome = whole::uninstall(workshop, packs).await;
+    let outcome = whole::uninstall(context, packs).await;
     for pack in &audited {
-        audit::record::<UninstallPacks>(&workshop.services, user, pack, outcome.is_ok()).await;
+        audit::record::<UninstallPacks>(&context.services, user, pack, outcome.is_ok()).await;
     }
     outcome
 }
 
 /// Runs an action that may be dropped at any point: it only reads, or builds what is not active yet.
-async fn perform_part(workshop: &InstallContext, action: &str, parameters: &Object) -> Result<Value, InstallError> {
+async fn perform_part(context: &InstallContext, action: &str, parameters: &Object) -> Result<Value, InstallError> {
     let text = |name: &str| parameters.get(name).and_then(Value::as_str).unwrap_or_default();
     match action {
         "virtualenv_prerun" => {
@@ -214,33 +214,33 @@ async fn perform_part(workshop: &InstallContext, action: &str, parameters: &Obje
             list.extend(succeeded(parameters));
             Ok(list.into())
         }
-        "get_pack_dependencies" => dependencies(workshop, parameters).await,
-        "get_pack_warnings" => warnings(workshop, parameters).await,
+        "get_pack_dependencies" => dependencies(context, parameters).await,
+        "get_pack_warnings" => warnings(context, parameters).await,
         "setup_virtualenv" | "update_virtualenv" => {
             let packs = texts(parameters.get("packs"));
             // Updating also rebuilds the virtualenv, which installs the newest packages that requirements.txt allows.
             let (anew, timeout) = (true, timeout(parameters));
             for pack in &packs {
-                let settings = &workshop.services.settings;
+                let settings = &context.services.settings;
                 // The error names the directory that belongs to the users.
                 let missing = |_| content::pack_dir::missing(&packs_root(settings), pack);
                 let dir = content::pack_dir::find(&settings.pack_dirs, pack).map_err(missing)?;
-                let deployment = activation::desired_deployment(&workshop.services, pack).await?;
+                let deployment = activation::desired_deployment(&context.services, pack).await?;
                 let python = deployment.as_ref().map(|one| one.origin.python_settings.clone()).unwrap_or_default();
                 let order = virtualenv::BuildRequest::new(pack, &dir.path, &python);
-                let built = virtualenv::ensure(workshop, virtualenv::BuildRequest { anew, timeout, ..order }).await?;
-                for warning in import_check::warnings(workshop, dir, built).await {
-                    workshop.progress.report(format!("Warning: {warning}"));
+                let built = virtualenv::ensure(context, virtualenv::BuildRequest { anew, timeout, ..order }).await?;
+                for warning in import_check::warnings(context, dir, built).await {
+                    context.progress.report(format!("Warning: {warning}"));
                 }
-                sync::announce(&workshop.services, pack).await?;
+                sync::announce(&context.services, pack).await?;
                 if let Some(deployment) = &deployment {
-                    node_status::request_reports(&workshop.services, deployment).await?;
+                    node_status::request_reports(&context.services, deployment).await?;
                 }
             }
             Ok(format!("Successfully set up virtualenv for the following packs: {}", packs.join(", ")).into())
         }
         "search" | "show" => {
-            let indexes = index::read(&workshop.services.settings.index_urls, &workshop.environment).await;
+            let indexes = index::read(&context.services.settings.index_urls, &context.environment).await;
             if let Some(text) = indexes.all_failed() {
                 return Err(InstallError::refused(text));
             }
@@ -280,8 +280,8 @@ fn succeeded(parameters: &Object) -> Vec<String> {
     status.into_iter().flatten().filter(|(_, value)| is_good(value)).map(|(name, _)| name.clone()).collect()
 }
 
-async fn manifest(workshop: &InstallContext, pack: &str) -> Object {
-    let dirs = workshop.services.settings.pack_dirs.clone();
+async fn manifest(context: &InstallContext, pack: &str) -> Object {
+    let dirs = context.services.settings.pack_dirs.clone();
     let pack = pack.to_owned();
     let read = tokio::task::spawn_blocking(move || {
         let dir = content::pack_dir::find(&dirs, &pack).ok()?;
@@ -290,23 +290,23 @@ async fn manifest(workshop: &InstallContext, pack: &str) -> Object {
     read.await.ok().flatten().unwrap_or_default()
 }
 
-async fn dependencies(workshop: &InstallContext, parameters: &Object) -> Result<Value, InstallError> {
+async fn dependencies(context: &InstallContext, parameters: &Object) -> Result<Value, InstallError> {
     let nested = parameters.get("nested").and_then(Value::as_u64).unwrap_or(0);
     if nested == 0 || parameters.get("packs_status").is_none_or(Value::is_null) {
         return Ok(json!({}));
     }
     let mut wanted = Vec::new();
     for pack in succeeded(parameters) {
-        wanted.extend(texts(manifest(workshop, &pack).await.get("dependencies")));
+        wanted.extend(texts(manifest(context, &pack).await.get("dependencies")));
     }
-    let missing = staging::missing(workshop, &[], &wanted).await?;
+    let missing = staging::missing(context, &[], &wanted).await?;
     Ok(json!({"dependency_list": missing.sources, "conflict_list": missing.conflicts, "nested": nested - 1}))
 }
 
-async fn warnings(workshop: &InstallContext, parameters: &Object) -> Result<Value, InstallError> {
+async fn warnings(context: &InstallContext, parameters: &Object) -> Result<Value, InstallError> {
     let mut warnings = Vec::new();
     for pack in succeeded(parameters) {
-        let versions = texts(manifest(workshop, &pack).await.get("python_versions"));
+        let versions = texts(manifest(context, &pack).await.get("python_versions"));
         warnings.extend(whole::python_2_warning(&pack, &versions));
     }
     Ok(json!({"warning_list": warnings}))

@@ -22,6 +22,7 @@ use super::{base_modules, virtualenv};
 use crate::error::{InstallError, Result, blocking};
 use crate::install::{InstallContext, packs_root, proxies};
 use crate::revisions::managed_link::entries;
+use crate::revisions::pack_path::virtualenv_link;
 
 /// Name of the virtualenv, which no pack can have.
 pub(crate) const NAME: &str = ".base";
@@ -61,10 +62,10 @@ impl State {
 
 /// State of the base packages on this node, shared by all clones. By default a node has no base packages.
 #[derive(Debug, Clone, Default)]
-pub struct BasePackages(Option<Arc<Wished>>);
+pub struct BasePackages(Option<Arc<Requested>>);
 
 #[derive(Debug)]
-struct Wished {
+struct Requested {
     requirements: Vec<String>,
     /// Modules that they provide, as far as these are known before the installation.
     modules: Vec<String>,
@@ -85,13 +86,13 @@ impl BasePackages {
         // It may be left from an earlier process of this node.
         drop(std::fs::remove_file(&outcome));
         let modules = base_modules::modules(&requirements);
-        Self(Some(Arc::new(Wished { requirements, modules, outcome, state: watch::Sender::default() })))
+        Self(Some(Arc::new(Requested { requirements, modules, outcome, state: watch::Sender::default() })))
     }
 
     /// Requests the installation, unless that has been done before.
     pub fn request_build(&self) {
-        let Some(wished) = &self.0 else { return };
-        wished.state.send_if_modified(|state| {
+        let Some(requested) = &self.0 else { return };
+        requested.state.send_if_modified(|state| {
             let is_first = state.requested.is_none();
             state.requested.get_or_insert_with(Instant::now);
             is_first
@@ -106,10 +107,10 @@ impl BasePackages {
     /// Returns what a process that starts without the packages has to know to wait for them, in the format of
     /// `sdk/python/squall_host/pending_packages.py`.
     pub fn awaited(&self) -> Option<Value> {
-        let wished = self.0.as_ref()?;
-        let since = wished.state.borrow().awaited_since();
+        let requested = self.0.as_ref()?;
+        let since = requested.state.borrow().awaited_since();
         let left = since.map_or(Duration::ZERO, |since| MAX_WAIT.saturating_sub(since.elapsed()));
-        Some(json!({"names": wished.modules, "file": wished.outcome, "seconds": left.as_secs()}))
+        Some(json!({"names": requested.modules, "file": requested.outcome, "seconds": left.as_secs()}))
     }
 
     /// Waits until the first attempt to install the packages has ended or has taken too long, then returns the
@@ -143,27 +144,27 @@ impl BasePackages {
     /// Installs the packages when they are requested, or at once if there are packs already. Returns after `cancel`.
     pub async fn run_builder(&self, context: InstallContext, cancel: CancellationToken) {
         let built = async {
-            let Some(wished) = &self.0 else { return };
+            let Some(requested) = &self.0 else { return };
             let root = packs_root(&context.services.settings);
             let is_pack = |entry: &DirEntry| entry.path().join("pack.yaml").is_file();
             if blocking(move || Ok(entries(&root).iter().any(is_pack))).await.unwrap_or(false) {
                 self.request_build();
             }
-            let mut state = wished.state.subscribe();
+            let mut state = requested.state.subscribe();
             // This can't fail: the sender belongs to `self`.
             drop(state.wait_for(|state| state.requested.is_some()).await);
             let old = installed_before(&context).await;
-            if old.is_some() && wished.requirements == base_modules::default_requirements() {
+            if old.is_some() && requested.requirements == base_modules::default_requirements() {
                 // The requirements are the default ones, so the old packages serve until the new ones are there.
-                wished.report(old.clone(), Some("new packages are being installed".to_owned())).await;
+                requested.report(old.clone(), Some("new packages are being installed".to_owned())).await;
             }
             let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
             loop {
                 let delay = backoff.next_delay();
-                match install(&context, &wished.requirements).await {
+                match install(&context, &requested.requirements).await {
                     Ok(directory) => {
                         tracing::info!(directory = %directory.display(), "base packages are installed");
-                        return wished.report(Some(directory), None).await;
+                        return requested.report(Some(directory), None).await;
                     }
                     Err(error) => {
                         tracing::warn!(
@@ -172,7 +173,7 @@ impl BasePackages {
                             has_old = old.is_some(),
                             "can't install the packages in content.base_requirements"
                         );
-                        wished.report(old.clone(), Some(error.to_string())).await;
+                        requested.report(old.clone(), Some(error.to_string())).await;
                     }
                 }
                 tokio::time::sleep(delay).await;
@@ -185,7 +186,7 @@ impl BasePackages {
     }
 }
 
-impl Wished {
+impl Requested {
     /// Records how an attempt ended, also for the imports that wait for it.
     async fn report(&self, directory: Option<PathBuf>, problem: Option<String>) {
         let reason = problem.as_deref().and_then(|problem| problem.lines().last()).unwrap_or_default();
@@ -246,7 +247,7 @@ async fn installed_before(context: &InstallContext) -> Option<PathBuf> {
     if !directory.parent()?.ends_with(format!("python{}", version.join("."))) {
         return None;
     }
-    let (old, current) = (virtualenv::link(base_path, OLD), virtualenv::link(base_path, NAME));
+    let (old, current) = (virtualenv_link(base_path, OLD), virtualenv_link(base_path, NAME));
     // The link keeps it from being deleted: sensors may use it long after another one has replaced it. A directory that
     // was made by hand needs none.
     let kept = blocking(move || old.switch(current.target().as_deref()).map_err(InstallError::disk("virtualenvs")));
