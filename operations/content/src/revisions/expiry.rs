@@ -1,20 +1,24 @@
-//! Removal of revisions and virtualenvs that have been inactive for a day, unless a running action may still use them.
+//! Removal of revisions and virtualenvs that have been inactive for a day, and of revisions beyond a size limit,
+//! unless a running action may still use them.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::fs::DirEntry;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use domain::Services;
 use domain::executions::unfinished;
 use model::{Execution, Key, Resource};
-use store::Condition;
+use store::{Condition, Order, StoreExt};
+use walkdir::WalkDir;
 
-use super::draft::is_draft;
-use super::managed_link::{entries, mark_targets_used, take_expired};
-use super::pack_path::{PackPath, REVISIONS, TURN};
+use super::draft::{delete_in_background, is_draft};
+use super::managed_link::{REPLACED, entries, mark_targets_used, take_expired, take_if_older};
+use super::pack_path::{ENVIRONMENTS, PackPath, REVISIONS, TURN, linked, revision_of};
 use crate::error::{Result, blocking};
-use crate::install::python::virtualenv::{self, ENVIRONMENTS};
-use crate::install::{SYSTEM_PACKS, delete_in_background, packs_root};
+use crate::pack_dir::{SYSTEM_PACKS, packs_root};
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3600);
 
@@ -25,6 +29,51 @@ const LONG_RUNNING_AGE: Duration = Duration::from_secs(22 * 3600);
 /// Maximum number of different actions that have run for [`LONG_RUNNING_AGE`]; if there are more, nothing is removed.
 const MAX_LONG_RUNNING_ACTIONS: u64 = 10_000;
 
+/// Maximum disk space in bytes for those revisions of a pack that nothing needs.
+const MAX_UNUSED_BYTES: u64 = 64 * 1024 * 1024;
+
+/// Time for which a revision counts as needed after its last use: the nodes' clocks differ.
+const GRACE_PERIOD: Duration = Duration::from_secs(60);
+
+/// Removes the least recently used revisions of a pack beyond [`MAX_UNUSED_BYTES`]. Those that were used since its oldest
+/// unfinished action was requested stay; workflows get theirs from the store again. The caller holds [`TURN`].
+pub(super) async fn trim(services: &Services, pack: &str) {
+    let taking = async {
+        let (desired, name) = (services.catalog.revision(pack).await?, pack.to_owned());
+        let find = move |path: &PackPath| {
+            let needed = [path.current(), desired];
+            let mut inactive = Vec::from_iter(entries(&path.revisions()).iter().map(DirEntry::path));
+            inactive.retain(|directory| revision_of(&name, directory).is_some_and(|id| !needed.contains(&Some(id))));
+            Ok(beyond_limit(inactive))
+        };
+        let excess = PackPath::new(&services.settings, pack).blocking(find).await?;
+        if excess.is_empty() {
+            return Ok(excess);
+        }
+        let running = unfinished::needing_pack_files().and(Condition::Prefix("action", format!("{pack}.")));
+        let oldest = services.store.find_first::<Execution>(&running.order(Order::Asc("start_timestamp"))).await?;
+        let age = oldest.map(|oldest| services.now().saturating_duration_since(oldest.start_timestamp));
+        let unused_for = age.unwrap_or_default() + GRACE_PERIOD;
+        blocking(move || Ok(Vec::from_iter(excess.iter().filter_map(|path| take_if_older(path, unused_for))))).await
+    };
+    match taking.await {
+        Ok(excess) if excess.is_empty() => {}
+        Ok(excess) => delete_in_background(excess),
+        Err(error) => tracing::debug!(pack, %error, "can't remove old pack files yet"),
+    }
+}
+
+fn beyond_limit(mut revisions: Vec<PathBuf>) -> Vec<PathBuf> {
+    revisions.sort_by_cached_key(|path| path.metadata().and_then(|meta| meta.modified()).ok());
+    let mut bytes = 0;
+    let excess = revisions.into_iter().rev().skip_while(|revision| {
+        let files = WalkDir::new(revision).into_iter().filter_map(|entry| entry.ok()?.metadata().ok());
+        bytes += files.map(|file| file.len().max(file.blocks() * 512)).sum::<u64>();
+        bytes <= MAX_UNUSED_BYTES
+    });
+    excess.collect()
+}
+
 /// Removes expired revisions, including those of removed packs. It may be called often: it searches at an interval,
 /// never while a revision is being activated, and deletes in the background.
 pub(crate) async fn sweep(services: &Services) {
@@ -34,8 +83,12 @@ pub(crate) async fn sweep(services: &Services) {
     }
     *last = Some(Instant::now());
     let overdue = overdue(services).await;
+    let root = packs_root(&services.settings);
+    for pack in blocking(move || Ok(linked(&root))).await.unwrap_or_default() {
+        trim(services, &pack).await;
+    }
     drop(last);
-    if let Err(error) = crate::install::source::uploads::expire(services).await {
+    if let Err(error) = super::blobs::expire_uploads(services).await {
         tracing::debug!(%error, "can't remove old uploads of packs yet");
     }
     match overdue {
@@ -55,7 +108,7 @@ pub(crate) async fn overdue(services: &Services) -> Result<Vec<PathBuf>> {
         let mut overdue = prune(&root, &busy);
         // Packs share virtualenvs, and their links may have changed since: any of them may be in use by a busy pack.
         if busy.iter().all(|pack| SYSTEM_PACKS.contains(&pack.as_str())) {
-            overdue.extend(virtualenv::prune(&virtualenvs));
+            overdue.extend(prune_virtualenvs(&virtualenvs));
         }
         Ok(overdue)
     })
@@ -90,6 +143,21 @@ fn prune(root: &Path, busy: &BTreeSet<String>) -> Vec<PathBuf> {
     overdue
 }
 
+/// Moves virtualenvs away that no link leads to and that have been unused for long, and replaced local ones. Returns the
+/// directories to delete.
+pub(crate) fn prune_virtualenvs(virtualenvs: &Path) -> Vec<PathBuf> {
+    let environments = virtualenvs.join(ENVIRONMENTS);
+    let builds = entries(virtualenvs).into_iter().filter_map(|entry| entry.path().canonicalize().ok());
+    let used: BTreeSet<_> = builds.filter_map(|build| build.file_name().map(OsStr::to_owned)).collect();
+    let mut overdue = take_expired(&environments.join(REPLACED), |_| false);
+    overdue.extend(take_expired(&environments, |build| build.file_name().is_some_and(|name| used.contains(name))));
+    for name in entries(&environments).iter().map(DirEntry::path).filter(|name| !name.exists()) {
+        // Its last build has expired.
+        drop(std::fs::remove_file(name));
+    }
+    overdue
+}
+
 #[cfg(test)]
 mod tests {
     use std::time::SystemTime;
@@ -99,7 +167,6 @@ mod tests {
     use super::*;
     use crate::revisions::bundle;
     use crate::revisions::draft::Draft;
-    use crate::revisions::pack_path::linked;
 
     fn bytes(text: &str) -> (Id, Vec<u8>) {
         let dir = tempfile::tempdir().unwrap();

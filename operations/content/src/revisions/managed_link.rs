@@ -102,12 +102,14 @@ pub fn mark_targets_used(parent: &Path, hidden: &'static str) {
 pub fn take_expired(parent: &Path, is_used: impl Fn(&Path) -> bool) -> Vec<PathBuf> {
     let retention = if parent.ends_with(REPLACED) { REPLACED_RETENTION } else { UNUSED_RETENTION };
     let directories = entries(parent).into_iter().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-    let is_expired = |path: &PathBuf| !path.ends_with(REPLACED) && !is_used(path) && is_older(path, retention);
-    let take = |path: PathBuf| {
-        let trash = draft::new_path(parent);
-        std::fs::rename(path, &trash).is_ok().then_some(trash)
-    };
-    directories.map(|entry| entry.path()).filter(is_expired).filter_map(take).collect()
+    let unused = directories.map(|entry| entry.path()).filter(|path| !path.ends_with(REPLACED) && !is_used(path));
+    unused.filter_map(|path| take_if_older(&path, retention)).collect()
+}
+
+/// Like [`take_expired`], for one directory.
+pub fn take_if_older(directory: &Path, unused_for: Duration) -> Option<PathBuf> {
+    let trash = draft::new_path(directory.parent()?);
+    (is_older(directory, unused_for) && std::fs::rename(directory, &trash).is_ok()).then_some(trash)
 }
 
 /// Returns the current entries of a directory; entries that are renamed later don't affect the list.
