@@ -153,7 +153,7 @@ async fn manifests_and_overrides_reach_every_node(lab: &TestCluster, apis: &[Api
         repo.write(&format!("policies/{name}.yaml"), &format!("name: {name}\n{rest}"))?;
     }
     let run = apply(&apis[2], &publish("bad")?).await?;
-    assert!(run["error"].to_string().contains("All changes were rolled back"), "{run}");
+    assert!(run["error"].to_string().contains("Nothing was changed"), "{run}");
     assert_eq!(apis[0].get("/v1/keys/rule").await?["value"], "new");
     for (node, api) in lab.nodes.iter().zip(apis) {
         api.post("/v1/packs/register", &json!({"packs": ["shop"]})).await?;

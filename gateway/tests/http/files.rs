@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
-use content::install::edit;
 use content::revisions::activation;
 use domain::{Parts, Rbac, Services, Settings};
 use gateway::GatewayOptions;
@@ -161,7 +160,7 @@ async fn file_written_into_bundled_pack_survives_upgrade() {
     let (store, bus, coordinator) = (ours.store.clone(), ours.bus.clone(), ours.coordinator.clone());
     let node = Services::new(Parts { bus, coordinator, ..Parts::single_node(store, settings, Rbac::Off) });
     assert!(activation::desired_deployment(&node, "default").await.unwrap().is_some());
-    let there = edit::directory(&node, "default").await.unwrap().unwrap();
+    let there = activation::directory(&node, "default").await.unwrap().unwrap();
     assert_eq!(std::fs::read_to_string(there.join("actions/one.sh")).unwrap(), "1");
 
     let gone = server.call(Method::DELETE, "/v1/actions/default.one", Some(json!({"remove_files": true}))).await;

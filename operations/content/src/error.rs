@@ -47,10 +47,10 @@ impl From<InstallError> for DomainError {
     }
 }
 
-/// Runs a function on a blocking thread; a panic there is returned as an error.
+/// Runs a function on a blocking thread; a panic there is returned as an internal error.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
     match tokio::task::spawn_blocking(work).await {
         Ok(done) => done,
-        Err(error) => Err(InstallError::refused(format!("file operation failed: {error}"))),
+        Err(error) => Err(DomainError::Internal(format!("file operation failed: {error}")).into()),
     }
 }

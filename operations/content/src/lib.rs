@@ -1,14 +1,13 @@
 //! Content of packs: reading, checking, registering and installing it.
 //!
-//! * [`register()`] reads pack directories and updates the store from them; [`bootstrap()`] does so for the system
-//!   packs when a node starts, and is quick if nothing has changed.
-//! * [`checks`] converts untrusted objects, from files or from the API, to resources; errors name the field.
-//! * [`lint`] finds the mistakes in a pack; [`file_schemas`] describes its files for editors.
-//! * [`install`] installs packs on every node; [`unregister::unload`] deletes the resources of a pack.
-//! * [`apply`] brings packs, their settings and roles to the state that a manifest describes.
-//! * [`configure()`] changes a pack's configuration.
-//! * [`system_user`] is the user that the code of packs runs as.
-//! * [`builtin`] contains the rows that no pack defines: trigger types, policy types, rule types.
+//! Each part uses only those before it:
+//!
+//! 1. Files: [`pack_dir`] finds packs, and [`revisions`] keeps the installed ones on this node's disk.
+//! 2. Checks: [`checks`] converts untrusted objects to resources, [`lint`] finds the mistakes in a pack, and
+//!    [`file_schemas`] describes its files for editors.
+//! 3. [`registration`] makes the resources in the store match the files.
+//! 4. [`install`] changes the files on every node.
+//! 5. [`apply`] brings packs, their settings and roles to the state that a manifest describes.
 //!
 //! The changes are made by functions of `domain`. The gateway and the node call this crate.
 
@@ -28,10 +27,10 @@ pub mod revisions;
 pub mod system_user;
 pub mod upgrade_review;
 
-pub use crate::registration::bootstrap::{BootstrapOptions, DEMO_PACK, bootstrap};
+pub use crate::registration::bootstrap::{BootstrapOptions, bootstrap};
 pub use crate::registration::config_sync::configure;
 pub use crate::registration::register::{RegisterOptions, RegisterRequest, RegistrationCounts, register};
 pub use install::{InstallContext, InstallError, InstallRequest, Installed};
 pub use kind::Kind;
-pub use pack_dir::PackDir;
+pub use pack_dir::{DEMO_PACK, PackDir};
 pub use system_user::SystemUser;

@@ -9,6 +9,12 @@ use pycompat::yaml::{self, YamlError};
 use serde_json::Value;
 use walkdir::{DirEntry, WalkDir};
 
+/// System packs, which can't be replaced by an installation or removed.
+pub const SYSTEM_PACKS: [&str; 4] = ["core", "packs", "linux", "chatops"];
+
+/// The pack of `squall dev --demo`. Its rule is enabled, so it is registered only by name, and not with all packs.
+pub const DEMO_PACK: &str = "demo";
+
 /// Maximum size of a metadata file.
 const MAX_FILE_SIZE: u64 = 4 * 1024 * 1024;
 
@@ -162,6 +168,16 @@ fn kind_of(value: &Value) -> &'static str {
         Value::Array(_) => "a list",
         Value::Object(_) => "a mapping",
     }
+}
+
+/// Returns the directory in which packs are installed: `packs` in the base path, if packs are read from there, or else
+/// the second of the configured directories, because the first is that of the system packs.
+pub fn packs_root(settings: &domain::Settings) -> PathBuf {
+    let usual = settings.base_path.join("packs");
+    if settings.pack_dirs.contains(&usual) {
+        return usual;
+    }
+    settings.pack_dirs.get(1).cloned().unwrap_or(usual)
 }
 
 #[cfg(test)]

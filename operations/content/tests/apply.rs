@@ -1,8 +1,11 @@
 //! Runs of manifests: whatever fails, and wherever the node stops, all of a manifest is applied or none of it.
 
+#[path = "apply/crashes.rs"]
+mod crashes;
+
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -23,13 +26,21 @@ use crate::intercept::{Intercept, Intercepted};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
+#[derive(Debug, Clone, Copy)]
+enum Fault {
+    CrashBefore,
+    CrashAfter,
+    Error,
+    LostResponse,
+}
+
 /// A store at one of whose commits the node stops, or gets an error.
 #[derive(Debug)]
 struct Faulty {
     inner: SqliteStore,
     /// Number of commits before the fault; negative for none.
     remaining: AtomicI64,
-    stops_node: AtomicBool,
+    fault: OnceLock<Fault>,
     stopped: Notify,
 }
 
@@ -43,7 +54,11 @@ impl Intercept for Faulty {
         if self.remaining.fetch_sub(1, Ordering::SeqCst) != 0 {
             return self.inner.commit(batch).await;
         }
-        if !self.stops_node.load(Ordering::SeqCst) {
+        let fault = *self.fault.get().unwrap();
+        if matches!(fault, Fault::CrashAfter | Fault::LostResponse) {
+            self.inner.commit(batch).await?;
+        }
+        if matches!(fault, Fault::Error | Fault::LostResponse) {
             return Err(StoreError::Unavailable("injected fault".to_owned()));
         }
         self.stopped.notify_one();
@@ -61,7 +76,7 @@ impl Node {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
         let inner = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let faulty = Faulty { inner, remaining: (-1).into(), stops_node: false.into(), stopped: Notify::new() };
+        let faulty = Faulty { inner, remaining: (-1).into(), fault: OnceLock::new(), stopped: Notify::new() };
         let node = Self::with_store(dir, Arc::new(Intercepted(faulty)));
         content::registration::register::register_trigger_types(&node.context.services).await.unwrap();
         node.register("core").await;
@@ -181,44 +196,6 @@ impl Node {
 fn write(path: &Path, text: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, text).unwrap();
-}
-
-/// Puts the fault at each commit of a run in turn.
-async fn check_all_or_nothing(stops_node: bool) {
-    let node = Node::new().await;
-    node.store.0.stops_node.store(stops_node, Ordering::SeqCst);
-    node.apply(2).await;
-    let mut rule = node.store.find_first::<Rule>(&Query::eq("ref", "shop.steady")).await.unwrap().unwrap();
-    rule.doc.enabled = false;
-    node.store.update(rule).await.unwrap();
-    let states = [node.state().await, node.apply(1).await];
-    assert!(states[0] != states[1] && states[1][1].as_array().unwrap().contains(&json!(["shop.steady", false])));
-    let (mut current, mut failures) = (1, 0);
-    for commits in 0..200 {
-        let id = node.enqueue(3 - current, None).await;
-        node.store.0.remaining.store(commits, Ordering::SeqCst);
-        let run = node.complete(id).await;
-        let has_passed_all = node.store.0.remaining.swap(-1, Ordering::SeqCst) >= 0;
-        match run.status {
-            ApplyStatus::Succeeded => current = 3 - current,
-            _ => failures += 1,
-        }
-        assert_eq!(node.state().await, states[current as usize % 2], "after {commits} commits: {:?}", run.error);
-        if has_passed_all {
-            return assert!(failures > 3 && run.error.is_none(), "{failures} failures, then {:?}", run.error);
-        }
-    }
-    panic!("no run got past its last commit");
-}
-
-#[tokio::test]
-async fn node_that_stops_at_any_commit_applies_all_or_nothing() {
-    Box::pin(check_all_or_nothing(true)).await;
-}
-
-#[tokio::test]
-async fn failure_of_any_commit_applies_all_or_nothing() {
-    Box::pin(check_all_or_nothing(false)).await;
 }
 
 #[tokio::test]

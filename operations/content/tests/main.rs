@@ -6,5 +6,6 @@ mod apply;
 mod install;
 #[path = "../../../ports/store/tests/intercept/mod.rs"]
 mod intercept;
+mod layers;
 mod recorded;
 mod system_packs;

@@ -104,7 +104,7 @@ named_enum! {
 /// Everything that another node needs to roll a run back, or to complete it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Journal {
-    /// Written before the packs are activated, which depend on them.
+    /// Settings that packs depend on. Release 0.2.0 writes them before its commit.
     pub early: Vec<SettingChange>,
     pub packs: Vec<PackStep>,
     /// Written with the commit, like `record`.

@@ -89,25 +89,29 @@ pub struct PackDeployment {
     pub source: String,
     pub installed_at: Timestamp,
     /// The unfinished registration; absent if the resources of this content are registered.
-    pub registering: Option<RegistrationLease>,
+    pub registering: Option<PendingRegistration>,
     #[serde(flatten)]
     pub origin: RevisionOrigin,
 }
 
-/// An unfinished registration. If it takes too long, another node finishes it.
+/// The journal entry of a committed revision: all that any node needs to register it.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegistrationLease {
+pub struct PendingRegistration {
     /// Kinds of resources to register; all if absent.
     pub kinds: Option<Vec<String>>,
-    #[serde(rename = "since")]
-    pub renewed_at: Timestamp,
+    /// Identifies the change: packs with the same time are registered together. Zero asks any node to do so at once.
+    pub since: Timestamp,
     /// Resources whose files are gone are removed.
     #[serde(default)]
     pub removes_dropped: bool,
     /// Resources that users have disabled stay so.
     #[serde(default)]
     pub keeps_disabled: bool,
+    /// The revision that this one has replaced.
+    pub replaced: Option<Id>,
+    /// States that `st2 apply` preserves. If present, only the stored overrides count, and no node's files.
+    pub pinned: Option<Vec<apply::Switch>>,
 }
 resource!(PackDeployment: "pack_contents", |document| { pack: Text }, [unique(&["pack"])]);
 

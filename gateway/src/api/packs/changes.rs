@@ -50,7 +50,7 @@ pub async fn commit(ctx: &RequestContext, pack: &str, changes: &[FileChange], ba
 }
 
 /// Like [`commit`], for files that are registered afterwards.
-pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChange], mut batch: Batch) -> Result<()> {
+pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChange], batch: Batch) -> Result<()> {
     let services = ctx.services();
     if changes.is_empty() {
         services.store.commit(batch).await?;
@@ -60,9 +60,10 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
         let paths = real_paths(draft.directory(), changes).await?;
         apply(draft.directory(), changes).await?;
         authors::record(ctx, pack, draft.directory(), changes).await?;
-        draft.stage(services, &ctx.identity.user, paths, &mut batch).await?;
+        draft.prepare(services, &ctx.identity.user, paths).await?;
         draft.commit(services, batch).await?;
-        return Ok(draft.activate(services).await?);
+        draft.complete(services).await?;
+        return Ok(());
     }
     let missing = || ApiError::bad_request(format!("Directory for pack \"{pack}\" doesn't exist"));
     let root = directory(ctx, pack).await?.ok_or_else(missing)?;
@@ -73,16 +74,16 @@ pub(super) async fn write(ctx: &RequestContext, pack: &str, changes: &[FileChang
         }
         authors::record(ctx, pack, &root, changes).await
     };
-    let (mut outcome, mut goes_on) = (prepared.await, false);
+    let (mut outcome, mut may_be_committed) = (prepared.await, false);
     if outcome.is_ok() {
         let committed = services.store.commit(batch).await;
         // If the store was unavailable, it may have committed all the same. The client will repeat its request, which
         // completes a change that was begun, but doesn't restore one that was undone.
-        goes_on = matches!(committed, Ok(_) | Err(StoreError::Unavailable(_)));
+        may_be_committed = matches!(committed, Ok(_) | Err(StoreError::Unavailable(_)));
         outcome = committed.map(drop).map_err(ApiError::from);
     }
     for (step, change) in steps {
-        if !goes_on {
+        if !may_be_committed {
             step.undo().await;
         } else if let Err(error) = step.finish(change).await {
             // The other changes are still made, as the store records all of them.

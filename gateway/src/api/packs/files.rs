@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use content::install::edit;
+use content::revisions::activation;
 use content::revisions::listing::{self, Listing};
 
 use crate::http::{ApiError, RequestContext, Result};
@@ -19,7 +19,7 @@ pub struct File {
 
 /// Returns the pack's directory: where this node looks for packs, otherwise where the pack was registered from.
 pub async fn directory(ctx: &RequestContext, pack: &str) -> Result<Option<PathBuf>> {
-    if let Some(found) = edit::directory(ctx.services(), pack).await? {
+    if let Some(found) = activation::directory(ctx.services(), pack).await? {
         return Ok(Some(found));
     }
     let registered = super::find(ctx, pack).await?.and_then(|pack| pack.doc.path).map(PathBuf::from);

@@ -1,8 +1,8 @@
 //! The documents that a manifest defines: their names, and the batches that write and restore them.
 
 use domain::{DomainError, Result, Services, datastore};
-use model::pack::apply::{ManagedKind, Setting, SettingChange};
-use model::{Id, KeyValue, Resource};
+use model::pack::apply::{Journal, ManagedKind, Setting, SettingChange};
+use model::{AppliedManifest, Id, KeyValue, PackDeployment, Resource};
 use store::{Batch, StoreExt};
 
 /// Evaluates the expression with the document of a setting, whatever its type.
@@ -103,23 +103,31 @@ fn delete<T: Resource>(batch: &mut Batch, document: &T, rev: Option<u64>) {
 }
 
 /// Tells all nodes that the documents have changed.
-pub fn publish(services: &Services, changes: &[SettingChange]) {
+pub fn publish(services: &Services, journal: &Journal) {
     fn one<T: Resource>(services: &Services, document: &T) {
         services.publish_change::<T>(document.id());
     }
-    changes.iter().filter_map(subject).for_each(|setting| with_document!(setting, |document| one(services, document)));
+    let changes = journal.early.iter().chain(&journal.late);
+    changes.filter_map(subject).for_each(|setting| with_document!(setting, |document| one(services, document)));
 }
 
 /// Dispatches the triggers for committed changes of keys.
-pub async fn dispatch_key_triggers(services: &Services, changes: &[SettingChange]) {
+pub async fn dispatch_key_triggers(services: &Services, journal: &Journal) {
     fn key(setting: Option<&Setting>) -> Option<&KeyValue> {
         if let Setting::Key(pair) = setting? { Some(pair) } else { None }
     }
-    for change in changes {
+    for change in journal.early.iter().chain(&journal.late) {
         match (key(change.before.as_ref()), key(change.after.as_ref())) {
             (old, Some(pair)) => datastore::on_written(services, old, pair).await,
             (Some(old), None) => datastore::on_deleted(services, old).await,
             (None, None) => {}
         }
+    }
+}
+
+/// Ties a manifest's pack to its deployment.
+pub fn record_deployment(record: &mut AppliedManifest, deployment: &PackDeployment) {
+    for pack in record.resources.iter_mut().filter(|one| one.kind == ManagedKind::Pack && one.name == deployment.pack) {
+        pack.document = Some(deployment.id);
     }
 }

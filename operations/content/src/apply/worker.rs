@@ -3,20 +3,20 @@
 use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
-use domain::storage::conflict_retries::is_overtaken;
+use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::pack::apply::ApplyStatus;
-use model::{ApplyRun, Id, Resource, Versioned};
+use model::{ApplyRun, Resource, Versioned};
 use store::{Order, StoreExt};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::lease::{LEASE_TTL, Lease};
 use super::transaction::Transaction;
 use super::{active_run, with_status};
 use crate::install::InstallContext;
 
+const LEASE: LeaseTerms<ApplyRun> = LeaseTerms { ttl: Duration::from_secs(20), mark: |_, _| {} };
 /// Interval between checks for runs whose event was missed.
 const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// Interval between checks while another node has a run, or the store fails.
@@ -24,14 +24,13 @@ const BUSY_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Number of succeeded runs that are kept, and of failed ones.
 const MAX_COMPLETED_RUNS: u64 = 100;
 
-/// Carries out runs until `cancel`, which rolls back a run that isn't committed.
+/// Carries out runs until `cancel`, which fails a run that isn't committed.
 pub fn run_worker(context: &InstallContext, cancel: CancellationToken) -> BoxFuture<'_, ()> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
         let mut events = context.services.bus.subscribe(&[Topic::Content]);
-        let mut worker = Worker { context, cancel: &cancel, watched: None };
         while !cancel.is_cancelled() {
-            let pause = worker.step().await.unwrap_or_else(|error| {
+            let pause = step(context, &cancel).await.unwrap_or_else(|error| {
                 tracing::warn!(%error, "can't process the runs of `st2 apply`; trying again");
                 BUSY_POLL_INTERVAL
             });
@@ -55,51 +54,26 @@ fn is_about_runs(event: &Event) -> bool {
     matches!(event, Event::Content { collection, .. } if collection == ApplyRun::COLLECTION.name)
 }
 
-struct Worker<'a> {
-    context: &'a InstallContext,
-    cancel: &'a CancellationToken,
-    /// Id and revision of another node's run, and since when this node has seen them.
-    watched: Option<((Id, u64), Instant)>,
-}
-
-impl Worker<'_> {
-    /// Carries out at most one run. Returns the time until the next check.
-    async fn step(&mut self) -> Result<Duration> {
-        let (context, stop) = (self.context, self.cancel);
-        let services = &*context.services;
-        let node = services.nodes.as_ref().map_or("", |nodes| nodes.name());
-        let Some(mut run) = stop.run_until_cancelled(next_run(services)).await.transpose()?.flatten() else {
-            return Ok(IDLE_POLL_INTERVAL);
-        };
-        if run.node.as_ref().is_some_and(|holder| holder != node) && !self.is_abandoned(&run) {
-            return Ok(BUSY_POLL_INTERVAL);
-        }
-        run.doc.node = Some(node.to_owned());
-        // The sources in a request may contain passwords, so it isn't kept.
-        let request = run.doc.request.take();
-        if run.status == ApplyStatus::Queued {
-            run.doc.status = ApplyStatus::Planning;
-        }
-        let lease = match services.store.update(run).await {
-            Err(error) if is_overtaken(&error) => return Ok(BUSY_POLL_INTERVAL),
-            run => Lease::new(services, run?),
-        };
-        let transaction = Transaction { context, lease: &lease, stop };
-        // Without the lease the work ends at once, as in a crash: the next holder continues from the journal.
-        tokio::select! {
-            biased;
-            lost = lease.keep_alive() => return Err(lost),
-            outcome = transaction.carry_out(request) => outcome?,
-        }
-        delete_old_runs(services).await?;
-        Ok(Duration::ZERO)
+/// Carries out at most one run. Returns the time until the next check.
+async fn step(context: &InstallContext, stop: &CancellationToken) -> Result<Duration> {
+    let services = &*context.services;
+    let node = services.nodes.as_ref().map_or("", |nodes| nodes.name());
+    let Some(stored) = stop.run_until_cancelled(next_run(services)).await.transpose()?.flatten() else {
+        return Ok(IDLE_POLL_INTERVAL);
+    };
+    if stored.node.as_ref().is_some_and(|holder| holder != node) && !services.leases.has_expired(&stored, LEASE.ttl) {
+        return Ok(BUSY_POLL_INTERVAL);
     }
-
-    fn is_abandoned(&mut self, run: &Versioned<ApplyRun>) -> bool {
-        let version = (run.id, run.rev);
-        self.watched.take_if(|(seen, _)| *seen != version);
-        self.watched.get_or_insert_with(|| (version, Instant::now())).1.elapsed() >= LEASE_TTL
+    let mut run = ApplyRun { node: Some(node.to_owned()), ..stored.doc.clone() };
+    // The sources in a request may contain passwords, so it isn't kept.
+    let request = run.request.take();
+    if run.status == ApplyStatus::Queued {
+        run.status = ApplyStatus::Planning;
     }
+    let Some(lease) = Lease::acquire(services, LEASE, Some(&stored), run).await? else { return Ok(BUSY_POLL_INTERVAL) };
+    lease.hold(Transaction { context, lease: &lease, stop }.carry_out(request)).await??;
+    delete_old_runs(services).await?;
+    Ok(Duration::ZERO)
 }
 
 async fn next_run(services: &Services) -> Result<Option<Versioned<ApplyRun>>> {

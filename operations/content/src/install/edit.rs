@@ -11,14 +11,15 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use domain::Services;
-use model::{Id, PackDeployment, RegistrationLease, RevisionCause, RevisionOrigin, Versioned};
-use store::{Batch, Query, StoreError, StoreExt};
+use model::{Id, PackDeployment, RevisionCause, RevisionOrigin};
+use store::{Batch, StoreError};
 
+use super::change::{Base, Change, NewRevision};
 use super::planning::drift;
-use super::registration_lease;
 use super::source::resolution;
-use crate::error::{InstallError, Result, blocking};
+use crate::error::{InstallError, Result};
 use crate::pack_dir;
+use crate::registration::register::{RegisterOptions, RegisterRequest, RegistrationCounts};
 use crate::revisions::activation::{Obstacle, SHIPPED};
 use crate::revisions::bundle::{Entry, Tree};
 use crate::revisions::draft::Draft;
@@ -45,36 +46,22 @@ pub struct PackEdit {
     base: Vec<u8>,
     source: String,
     origin: RevisionOrigin,
-    before: Option<Versioned<PackDeployment>>,
-    after: Option<PackDeployment>,
-    lease: Option<RegistrationLease>,
-    _turn: Turn,
-}
-
-/// Returns the directory of the pack's files on this node: the local override, or else the desired revision, even if it
-/// isn't active here. Returns `None` if there is no such pack.
-pub async fn directory(services: &Services, pack: &str) -> Result<Option<PathBuf>> {
-    if let Some(deployment) = activation::desired_deployment(services, pack).await?
-        && !activation::is_active(services, &deployment).await?
-        && activation::obstacle(services, &deployment).await? != Some(Obstacle::LocalOverride)
-    {
-        return activation::fetch(services, &deployment).await.map(Some);
-    }
-    let (dirs, pack) = (services.settings.pack_dirs.clone(), pack.to_owned());
-    blocking(move || Ok(pack_dir::find(&dirs, &pack).ok().map(|found| found.path))).await
+    before: Option<PackDeployment>,
+    change: Change,
+    turn: Turn,
 }
 
 /// Copies a pack to edit it. Returns `None` for a local pack, which is edited in place.
 pub async fn begin(services: &Services, pack: &str) -> Result<Option<PackEdit>> {
     let turn = TURN.lock().await;
-    let before = services.store.find_first::<PackDeployment>(&Query::eq("pack", pack)).await?;
+    let before = activation::desired_deployment(services, pack).await?;
     if let Some(deployment) = &before
         && activation::obstacle(services, deployment).await? == Some(Obstacle::LocalOverride)
     {
         return Ok(None);
     }
     let missing = || InstallError::refused(format!("Directory for pack \"{pack}\" doesn't exist"));
-    let found = directory(services, pack).await?.ok_or_else(missing)?;
+    let found = activation::directory(services, pack).await?.ok_or_else(missing)?;
     let is_shipped = services.settings.shipped_packs.as_ref().is_some_and(|shipped| found.starts_with(shipped));
     if before.is_none() && !is_shipped {
         return Ok(None);
@@ -97,24 +84,7 @@ pub async fn begin(services: &Services, pack: &str) -> Result<Option<PackEdit>> 
             path.blocking(copy).await?
         }
     };
-    Ok(Some(PackEdit {
-        pack: pack.to_owned(),
-        files,
-        base,
-        source,
-        origin,
-        before,
-        after: None,
-        lease: None,
-        _turn: turn,
-    }))
-}
-
-/// Records that the files of an edit are registered.
-pub async fn end_registration(services: &Services, pack: &str, lease: &RegistrationLease) -> Result<()> {
-    // Otherwise the next edit on this node could fail with a conflict.
-    let _turn = TURN.lock().await;
-    registration_lease::release(services, pack, lease).await
+    Ok(Some(PackEdit { pack: pack.to_owned(), files, base, source, origin, before, change: Change::default(), turn }))
 }
 
 /// Returns `base` with the `changed` files as the directory has them, and makes them executable, as on every other node.
@@ -165,21 +135,14 @@ impl PackEdit {
         self.before.as_ref().map(|before| before.content)
     }
 
-    /// Makes a node register the new revision, unless the caller does so in time and calls [`end_registration`].
-    pub fn begin_registration(&mut self, services: &Services, keep_removed: bool) -> RegistrationLease {
-        let (renewed_at, removes_dropped) = (services.now(), !keep_removed);
-        self.lease.insert(RegistrationLease { kinds: None, renewed_at, removes_dropped, keeps_disabled: true }).clone()
+    /// Has [`complete`](Self::complete) register these files, or all.
+    pub fn register(&mut self, request: RegisterRequest, options: RegisterOptions, only: Option<BTreeSet<String>>) {
+        (self.change.registration, self.change.options, self.change.files.only) = (Some(request), options, only);
     }
 
-    /// Stages the current files: they become the pack's when the batch is committed. `changed` are the real paths,
-    /// relative to the pack, of all files that `user` has written or removed.
-    pub async fn stage(
-        &mut self,
-        services: &Services,
-        user: &str,
-        changed: BTreeSet<String>,
-        batch: &mut Batch,
-    ) -> Result<()> {
+    /// Makes a revision of the current files. `changed` are the real paths, relative to the pack, of all files that
+    /// `user` has written or removed.
+    pub async fn prepare(&mut self, services: &Services, user: &str, changed: BTreeSet<String>) -> Result<()> {
         let (path, directory) = (PackPath::new(&services.settings, &self.pack), self.directory().to_owned());
         let base = std::mem::take(&mut self.base);
         let bundling = path.blocking(move |path| {
@@ -191,57 +154,42 @@ impl PackEdit {
         });
         let (base, bytes, content, version) = bundling.await?;
         let mut origin = RevisionOrigin { user: Some(user.to_owned()), version, ..self.origin.clone() };
-        let before = match &self.before {
+        let (before, published) = match &self.before {
             Some(before) if before.content == content => return Ok(()),
             // This is not an installation: its time stays, and with it local overrides on other nodes.
-            Some(before) => before.doc.clone(),
+            Some(before) => (before.clone(), None),
             None => {
-                let shipped = activation::new_deployment(services, &self.pack, &base, SHIPPED, None);
+                let shipped = activation::new_deployment(services, &self.pack, &base, SHIPPED);
                 origin.published = Some(shipped.content);
-                services.store.put_blob(shipped.content, base).await?;
-                shipped
+                (shipped, Some(base))
             }
         };
-        let registering = before.registering.clone().or(self.lease.take());
-        let deployment = PackDeployment {
-            content,
-            size: bytes.len() as u64,
-            source: self.source.clone(),
-            origin,
-            registering,
-            ..before
-        };
-        services.store.put_blob(deployment.content, bytes).await?;
-        batch.put(self.before.as_ref(), &deployment);
-        self.after = Some(deployment);
+        let deployment =
+            PackDeployment { content, size: bytes.len() as u64, source: self.source.clone(), origin, ..before };
+        let base = Base::Edit(self.before.clone().map(Box::new));
+        self.change.revisions = vec![NewRevision { deployment, bundle: bytes, published, base }];
         Ok(())
     }
 
-    /// Returns the new revision; `None` before the files are staged, or if nothing has changed.
+    /// Returns the new revision; `None` before it is prepared, or if nothing has changed.
     pub fn content(&self) -> Option<Id> {
-        self.after.as_ref().map(|after| after.content)
+        self.change.revisions.first().map(|revision| revision.deployment.content)
     }
 
-    /// Commits the batch with the staged files. If the store rejects it, the new bundle is deleted.
-    pub async fn commit(&self, services: &Services, batch: Batch) -> Result<(), StoreError> {
-        let outcome = services.store.commit(batch).await.map(drop);
-        if let (Err(error), Some(deployment)) = (&outcome, &self.after)
-            && !error.is_retryable()
-        {
-            activation::drop_bundles(services, deployment.content, &deployment.origin).await;
+    /// Commits the prepared revision together with the batch.
+    pub async fn commit(&mut self, services: &Services, batch: Batch) -> Result<(), StoreError> {
+        self.change.writes = batch;
+        Box::pin(self.change.commit(services, services)).await
+    }
+
+    /// Activates the new files on this node, and registers them if that was requested. The other nodes follow.
+    pub async fn complete(self, services: &Services) -> Result<RegistrationCounts> {
+        for revision in &self.change.revisions {
+            activation::activate(services, &revision.deployment).await?;
         }
-        outcome
-    }
-
-    /// Activates the new files on this node, after the commit. The other nodes follow.
-    pub async fn activate(mut self, services: &Services) -> Result<()> {
-        let Some(deployment) = self.after.take() else { return Ok(()) };
-        services.publish_change::<PackDeployment>(deployment.id);
-        activation::activate(services, &deployment).await?;
-        activation::retire(services, &deployment.pack, self.before.take().map(|before| before.doc)).await;
-        drop(self);
+        drop(self.turn);
         // On nodes that run neither actions nor sensors, nothing else removes old revisions.
         sweep(services).await;
-        Ok(())
+        Box::pin(self.change.complete(services)).await
     }
 }

@@ -7,7 +7,7 @@ use model::{Id, PackDeployment, PackRevision, PythonSettings, RevisionCause, Tim
 use store::{Order, Query, StoreError, StoreExt};
 
 use crate::registration::former_actions;
-use crate::revisions::activation::drop_bundles;
+use crate::revisions::blobs::drop_bundles;
 
 /// Maximum number of former revisions of a pack.
 const MAX_REVISIONS: usize = 10;
@@ -45,16 +45,12 @@ pub fn to_revision(current: PackDeployment, former: &[PackRevision], replaced_at
     PackRevision { id, pack, content, size, source, installed_at, active_since, replaced_at, origin }
 }
 
-/// Adds the revision that another one has replaced, and deletes the oldest ones beyond the limits, unless running
-/// workflows need them.
-pub(crate) async fn add(services: &Services, old: PackDeployment) -> Result<(), DomainError> {
-    let pack = old.pack.clone();
-    let revision = to_revision(old, &of_pack(services, &pack).await?, services.now());
-    services.store.insert(&revision).await?;
-    let former = of_pack(services, &pack).await?;
+/// Deletes the oldest revisions beyond the limits, unless running workflows need them.
+pub(super) async fn trim(services: &Services, pack: &str) -> Result<(), DomainError> {
+    let former = of_pack(services, pack).await?;
     let mut expired = beyond_limits(&former);
     if !expired.is_empty() {
-        let used = former_actions::revisions_in_use(services, &pack).await?;
+        let used = former_actions::revisions_in_use(services, pack).await?;
         expired.retain(|revision| !used.contains(&revision.content));
     }
     for revision in expired {

@@ -2,18 +2,21 @@
 
 use std::path::Path;
 
+use domain::storage::conflict_retries::ConflictRetries;
+use domain::storage::transaction::Transaction;
 use domain::{DomainError, Feature, Result, Services};
+use model::pack::apply::Switch;
 use model::pack::overrides::{GLOBAL, OverrideValues};
 use model::{Config, ConfigSchema, Id, Object, Pack, PackOverrides};
 use store::{Query, StoreExt};
 
-use super::edit;
-use crate::apply::has_uncommitted_changes;
 use crate::error::blocking;
 use crate::pack_dir::{PackDir, is_pack_ref, read_object};
+use crate::registration::config_sync::has_uncommitted_changes;
 use crate::registration::overrides::{Overrides, stored};
 use crate::registration::switches::{self, Declared};
 use crate::registration::upsert::upsert;
+use crate::revisions::activation;
 use crate::{Kind, checks, configure};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,6 +90,7 @@ pub async fn apply_overrides(services: &Services, pack: &str, file: Option<&Path
         return Ok(FileOutcome::Applied);
     }
     let affected = if pack == GLOBAL { Query::all() } else { Query::eq("ref", pack) };
+    let mut changed = Vec::new();
     for installed in services.store.find_all::<Pack>(&affected).await? {
         let name = installed.reference.as_str();
         let unchanged = stored(services, if pack == GLOBAL { name } else { GLOBAL }).await?.unwrap_or_default();
@@ -94,30 +98,36 @@ pub async fn apply_overrides(services: &Services, pack: &str, file: Option<&Path
             GLOBAL => Overrides::new(changed.clone(), unchanged.clone()),
             _ => Overrides::new(unchanged.clone(), changed.clone()),
         });
-        switch_resources(services, name, &before, &after).await?;
+        changed.extend(plan_switches(services, name, &before, &after).await?);
     }
-    // Stored last, so that an interrupted attempt is repeated.
     let overrides = PackOverrides { id: Id::fresh(services.now()), pack: pack.to_owned(), values };
-    upsert(services, &Query::eq("pack", pack), overrides).await?;
-    Ok(FileOutcome::Applied)
+    let mut retries = ConflictRetries::default();
+    loop {
+        let transaction = Transaction::begin(services);
+        for switch in &changed {
+            switches::set(transaction.services(), switch).await?;
+        }
+        let outcome = upsert(transaction.services(), &Query::eq("pack", pack), overrides.clone()).await;
+        if transaction.finish(outcome, &mut retries).await? {
+            return Ok(FileOutcome::Applied);
+        }
+    }
 }
 
-/// Enables or disables the resources whose override changes. The others keep the state that users gave them.
-async fn switch_resources(services: &Services, pack: &str, before: &Overrides, after: &Overrides) -> Result<()> {
-    let Some(path) = edit::directory(services, pack).await? else {
+/// Returns the new states of the resources whose override changes. The others keep the state that users gave them.
+async fn plan_switches(services: &Services, pack: &str, before: &Overrides, after: &Overrides) -> Result<Vec<Switch>> {
+    let Some(path) = activation::directory(services, pack).await? else {
         tracing::warn!(pack, "this node lacks the pack's files; its overrides apply from its next registration");
-        return Ok(());
+        return Ok(Vec::new());
     };
     let declared = Declared::read(PackDir { name: pack.to_owned(), path }).await?;
     for (kind, name) in after.exceptions().filter(|(kind, name)| declared.get(*kind, name).is_none()) {
         tracing::warn!(pack, kind = kind.name(), name, "an override names a resource that the pack doesn't define");
     }
     let states = switches::stored_states(services, pack).await?;
-    for switch in switches::compare(pack, &states, (&declared, before), (&declared, after)).changed {
-        let is_affected = |kind| before.enabled(kind, &switch.name) != after.enabled(kind, &switch.name);
-        if Kind::parse(&switch.kind).is_some_and(is_affected) {
-            switches::set(services, &switch).await?;
-        }
-    }
-    Ok(())
+    let mut changed = switches::compare(pack, &states, (&declared, before), (&declared, after)).changed;
+    changed.retain(|Switch { kind, name, .. }| {
+        Kind::parse(kind).is_some_and(|kind| before.enabled(kind, name) != after.enabled(kind, name))
+    });
+    Ok(changed)
 }

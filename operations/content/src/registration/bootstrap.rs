@@ -11,7 +11,7 @@ use store::{Query, StoreError, StoreExt};
 
 use super::register::{RegisterOptions, RegisterRequest, register_trigger_types, register_with};
 use crate::error::blocking;
-use crate::pack_dir;
+use crate::pack_dir::{self, DEMO_PACK};
 
 #[derive(Debug, Clone)]
 pub struct BootstrapOptions {
@@ -20,9 +20,6 @@ pub struct BootstrapOptions {
     /// Directory of the file that records what was registered.
     pub data_dir: PathBuf,
 }
-
-/// The pack of `squall dev --demo`. Its rule is enabled, so it is registered only by name, and not with all packs.
-pub const DEMO_PACK: &str = "demo";
 
 /// System packs that are only registered on request, as in `st2 pack register examples`.
 const OPTIONAL_PACKS: [&str; 2] = ["examples", DEMO_PACK];

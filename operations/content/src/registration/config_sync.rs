@@ -7,7 +7,8 @@
 use std::path::Path;
 
 use domain::{DomainError, Feature, Missing, Result, Services};
-use model::{Config, Id, Object, PackOverrides, Versioned};
+use model::pack::apply::ApplyStatus;
+use model::{ApplyRun, Config, Id, Object, PackOverrides, Versioned};
 use pycompat::yaml;
 use serde_json::Value;
 use store::{Query, StoreExt};
@@ -16,7 +17,6 @@ use tokio::sync::Mutex;
 use super::overrides;
 use super::synced_file::{Mark, SyncedFile};
 use super::upsert::upsert;
-use crate::apply;
 use crate::error::{InstallError, blocking};
 use crate::pack_dir::{config_file, is_pack_ref};
 
@@ -44,12 +44,9 @@ fn write_mark(base_path: &Path, config: &Config) -> std::io::Result<()> {
     synced.set_mark(Some(Mark { values: hash(&config.values), file }))
 }
 
-/// Records that this node's file was edited: it isn't updated from the store until it is registered again.
-pub(crate) async fn mark_locally_edited(services: &Services, pack: &str) {
-    let synced = synced_file(&services.settings.base_path, pack);
-    if let Err(error) = blocking(move || synced.set_mark(None).map_err(InstallError::disk("configs/.synced"))).await {
-        tracing::warn!(pack, %error, "can't remove the pack's configuration marker");
-    }
+/// Returns `true` while a node of release 0.2.0 applies a manifest: it stores settings that it may still roll back.
+pub(crate) async fn has_uncommitted_changes(services: &Services) -> Result<bool> {
+    Ok(services.store.count_all::<ApplyRun>(&Query::eq("status", ApplyStatus::Applying.as_str())).await? > 0)
 }
 
 /// Updates this node's configuration and override files from the store, except for those that were edited.
@@ -57,12 +54,12 @@ pub(crate) async fn write_changed_files(services: &Services) -> Result<(), Insta
     static WRITE_LOCK: Mutex<()> = Mutex::const_new(());
     let _alone = WRITE_LOCK.lock().await;
     // A file would outlast the rollback of values that aren't committed. A run may start or end during the reads.
-    if apply::has_uncommitted_changes(services).await? {
+    if has_uncommitted_changes(services).await? {
         return Ok(());
     }
     let configs = services.store.find_all::<Config>(&Query::all()).await?;
     let all_overrides = services.store.find_all::<PackOverrides>(&Query::all()).await?;
-    if apply::has_uncommitted_changes(services).await? {
+    if has_uncommitted_changes(services).await? {
         return Ok(());
     }
     let base_path = services.settings.base_path.clone();

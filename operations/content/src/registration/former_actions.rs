@@ -118,7 +118,7 @@ pub(crate) async fn keep(services: &Services, action: &Action, revision: Option<
 pub async fn keep_for_masking(services: &Services, action: &Action) -> Result<()> {
     let query = Query::eq("ref", action.reference.as_str());
     if !is_referenced(services, action).await? {
-        return super::unregister::all::<DroppedAction>(services, &query).await;
+        return super::unregister::delete_all::<DroppedAction>(services, &query).await;
     }
     let (id, dropped_at) = (Id::fresh(services.now()), Timestamp::from_micros(0));
     upsert(services, &query, DroppedAction { id, action: action.clone(), revision: None, dropped_at }).await

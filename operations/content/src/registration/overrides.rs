@@ -26,7 +26,7 @@ pub struct Overrides {
     global: OverrideValues,
     own: OverrideValues,
     /// States that `st2 apply` preserves. They take precedence over the rest.
-    pinned: Vec<Switch>,
+    pub(crate) pinned: Vec<Switch>,
     /// Changes of this node's files that aren't stored yet.
     edits: Vec<Edit>,
 }
@@ -40,12 +40,15 @@ impl Overrides {
         Self { pinned, ..self }
     }
 
+    /// Returns the stored overrides, whatever this node's files say.
+    pub(crate) async fn from_store(services: &Services, pack: &str) -> Result<Self> {
+        let (global, own) = (stored(services, GLOBAL).await?, stored(services, pack).await?);
+        Ok(Self::new(global.unwrap_or_default(), own.unwrap_or_default()))
+    }
+
     /// Returns the stored overrides, or those of this node's files where they were edited. Writes nothing.
     pub async fn load(services: &Services, pack: &str) -> Result<Self> {
         let (global, own) = (stored(services, GLOBAL).await?, stored(services, pack).await?);
-        if let Some(pinned) = crate::apply::pinned_switches(services, pack).await? {
-            return Ok(Self::new(global.unwrap_or_default(), own.unwrap_or_default()).with_pinned(pinned));
-        }
         let (base_path, pack) = (services.settings.base_path.clone(), pack.to_owned());
         let reading = blocking(move || {
             let mut edits = Vec::new();

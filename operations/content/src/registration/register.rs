@@ -1,7 +1,7 @@
 //! Registration: updates the store from the files of packs, and removes the resources whose files are gone. It is
 //! one transaction, so it takes effect whole or not at all.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use api::packs::{RegisteredCounts, ResourceChanges};
@@ -9,52 +9,20 @@ use domain::storage::conflict_retries::ConflictRetries;
 use domain::storage::transaction::Transaction;
 use domain::{DomainError, Result, Services, triggers};
 use futures::future::BoxFuture;
-use model::{Id, Pack, PackDeployment, RunnerType};
-use store::{Query, StoreExt};
+use model::{Pack, PackDeployment, RunnerType};
+use store::{Batch, Query, StoreExt};
 
-use super::bootstrap::DEMO_PACK;
-use super::overrides::Overrides;
-use super::pack_registration::PackRegistration;
+use super::pack_registration::{PackRegistration, runner_types};
 use super::registration_plan::{RegistrationPlan, plan_all};
+pub use super::request::{FileChanges, RegisterOptions, RegisterRequest};
 use super::upsert::{announce, upsert};
 use super::{config_sync, removal, resource_origins};
+use crate::builtin;
 use crate::error::blocking;
-use crate::install::{edit, packs_root};
 use crate::kind::Kind;
-use crate::pack_dir::{self, PackDir};
+use crate::pack_dir::{self, DEMO_PACK, PackDir, packs_root};
 use crate::revisions::activation;
 use crate::revisions::pack_path::is_revision;
-use crate::{builtin, checks};
-
-#[derive(Debug, Clone)]
-pub struct RegisterRequest {
-    /// Names of packs; `None` means all.
-    pub packs: Option<Vec<String>>,
-    /// Kinds of resources; `None` means all.
-    pub kinds: Option<Vec<Kind>>,
-    /// Fails at the first bad file. Otherwise bad files are skipped and listed in [`RegistrationCounts::skipped`].
-    pub fail_on_failure: bool,
-}
-
-#[derive(Debug, Clone, Default)]
-pub struct RegisterOptions {
-    /// Keeps the resources whose files are gone.
-    pub keep_removed: bool,
-    /// Leaves resources disabled that users have disabled, unless the value of their files and overrides has changed.
-    pub keep_disabled: bool,
-    /// Overrides that apply instead of the stored ones, by pack.
-    pub overrides: BTreeMap<String, Overrides>,
-}
-
-/// The change of files that a registration follows.
-#[derive(Debug, Clone, Default)]
-pub struct FileChanges {
-    /// Paths of the only files whose resources are registered; `None` means all. Other resources may have been changed
-    /// since they were registered.
-    pub only: Option<BTreeSet<String>>,
-    /// The revisions that were replaced, by pack.
-    pub replaced: BTreeMap<String, Id>,
-}
 
 /// Outcome of a registration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -109,54 +77,63 @@ pub fn register_changes<'a>(
     options: &'a RegisterOptions,
     files: &'a FileChanges,
 ) -> BoxFuture<'a, Result<RegistrationCounts>> {
+    transact(services, request, options, files, None)
+}
+
+/// Returns what [`register_with`] would return, and changes nothing.
+pub async fn dry_run(
+    services: &Services,
+    request: &RegisterRequest,
+    options: &RegisterOptions,
+) -> Result<RegistrationCounts> {
+    transact(services, request, options, &FileChanges::default(), Some(&Batch::new())).await
+}
+
+/// Registers packs in one transaction. With `dry_run_after`, that begins with these writes and is never committed.
+pub(crate) fn transact<'a>(
+    services: &'a Services,
+    request: &'a RegisterRequest,
+    options: &'a RegisterOptions,
+    files: &'a FileChanges,
+    dry_run_after: Option<&'a Batch>,
+) -> BoxFuture<'a, Result<RegistrationCounts>> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
-        let builtin = register_builtin(services, request).await?;
-        let (only, mut retries) = (files.only.as_ref(), ConflictRetries::default());
+        let (is_dry, mut retries) = (dry_run_after.is_some(), ConflictRetries::default());
         loop {
             let transaction = Transaction::begin(services);
-            let (mut runs, mut plans) = prepare(services, request, options, only, only).await?;
-            if only.is_some() && plans.iter().any(|plan| plan.has_moves) {
+            let buffered = transaction.services();
+            let mut counts = register_builtin(if is_dry { buffered } else { services }, request).await?;
+            let mut first = dry_run_after.cloned().unwrap_or_default();
+            // Read before the files, so that the commit fails if a later revision replaces them.
+            for pack in request.packs.as_deref().filter(|_| files.completes.is_some()).unwrap_or_default() {
+                if let Some(mut stored) = activation::stored_deployment(services, pack).await? {
+                    stored.doc.registering.take_if(|entry| Some(entry.since) == files.completes);
+                    first.update(&stored);
+                }
+            }
+            buffered.store.commit(first).await?;
+            let (mut runs, mut plans) = prepare(services, request, options, files, files.only.as_ref()).await?;
+            if files.only.is_some() && plans.iter().any(|plan| plan.has_moves) {
                 // Files that haven't changed may define the same resources.
-                (runs, plans) = prepare(services, request, options, only, None).await?;
+                (runs, plans) = prepare(services, request, options, files, None).await?;
             }
             for run in &mut runs {
-                run.services = transaction.services();
+                run.services = buffered;
             }
-            let mut counts = builtin.clone();
             let outcome = Box::pin(apply(&runs, &mut plans, files, &mut counts)).await;
-            if !transaction.finish(outcome, &mut retries).await? {
+            if (!is_dry || outcome.is_err()) && !transaction.finish(outcome, &mut retries).await? {
                 continue;
             }
             for (run, plan) in runs.iter().zip(plans) {
-                Box::pin(after_commit(services, run, &plan, options)).await?;
+                if !is_dry {
+                    Box::pin(after_commit(services, run, &plan, options)).await?;
+                }
                 counts.changes.append(plan.changes);
                 counts.warnings.extend(plan.warnings);
             }
             return Ok(counts);
         }
-    })
-}
-
-/// Returns what [`register_with`] would return, and changes nothing: its transaction is never committed.
-pub fn dry_run<'a>(
-    services: &'a Services,
-    request: &'a RegisterRequest,
-    options: &'a RegisterOptions,
-) -> BoxFuture<'a, Result<RegistrationCounts>> {
-    Box::pin(async move {
-        let transaction = Transaction::begin(services);
-        let mut counts = register_builtin(transaction.services(), request).await?;
-        let (mut runs, mut plans) = prepare(services, request, options, None, None).await?;
-        for run in &mut runs {
-            run.services = transaction.services();
-        }
-        Box::pin(apply(&runs, &mut plans, &FileChanges::default(), &mut counts)).await?;
-        for plan in plans {
-            counts.changes.append(plan.changes);
-            counts.warnings.extend(plan.warnings);
-        }
-        Ok(counts)
     })
 }
 
@@ -187,18 +164,18 @@ pub(crate) fn reject_problems(plans: &[RegistrationPlan]) -> Result<()> {
     problem.map_or(Ok(()), |problem| Err(DomainError::Invalid(problem.clone())))
 }
 
-/// Reads packs and compares them with the store. `only` limits the files to register, `read` those to read.
+/// Reads packs and compares them with the store. `read` limits the files to read.
 async fn prepare<'a>(
     services: &'a Services,
     request: &'a RegisterRequest,
     options: &RegisterOptions,
-    only: Option<&'a BTreeSet<String>>,
+    files: &'a FileChanges,
     read: Option<&'a BTreeSet<String>>,
 ) -> Result<(Vec<PackRegistration<'a>>, Vec<RegistrationPlan>)> {
     let deployments = services.store.find_all::<PackDeployment>(&Query::all()).await?;
     let runners = services.store.find_all::<RunnerType>(&Query::all()).await?;
-    let mut runs = Vec::new();
-    for (dir, place) in located(services, request.packs.as_deref()).await? {
+    let (only, mut runs) = (files.only.as_ref(), Vec::new());
+    for (dir, place) in located(services, request.packs.as_deref(), files).await? {
         let mut run = PackRegistration::read(services, dir.clone(), read).await?;
         run.load_overrides(options.overrides.get(&dir.name)).await;
         run.listing = blocking(move || Ok(dir.files())).await?;
@@ -277,7 +254,11 @@ async fn apply(
 
 /// Finds the named packs, or all. Each comes with the directory of its desired revision, which may not be active on
 /// this node, and with the path that it has once it is active.
-async fn located(services: &Services, names: Option<&[String]>) -> Result<Vec<(PackDir, PathBuf)>> {
+async fn located(
+    services: &Services,
+    names: Option<&[String]>,
+    files: &FileChanges,
+) -> Result<Vec<(PackDir, PathBuf)>> {
     let names = match names {
         Some(names) => names.to_vec(),
         None => {
@@ -297,7 +278,10 @@ async fn located(services: &Services, names: Option<&[String]>) -> Result<Vec<(P
     let mut found = Vec::new();
     for name in names {
         // The error names the directory that belongs to the users.
-        let path = edit::directory(services, &name).await?.ok_or_else(|| pack_dir::missing(&root, &name))?;
+        let path = match files.staged.get(&name) {
+            Some(staged) => staged.clone(),
+            None => activation::directory(services, &name).await?.ok_or_else(|| pack_dir::missing(&root, &name))?,
+        };
         let place = if is_revision(&root, &path) { root.join(&name) } else { path.clone() };
         found.push((PackDir { name, path }, place));
     }
@@ -310,24 +294,6 @@ pub async fn check(services: &Services, dir: PackDir, only: Option<&BTreeSet<Str
     let run = PackRegistration::read(services, dir, only).await?;
     let skipped = run.check().await?;
     Ok((run.pack()?, skipped))
-}
-
-/// Returns the runner types that this program's runners declare.
-pub(crate) fn runner_types(services: &Services) -> Result<Vec<RunnerType>> {
-    let declared = services.settings.runner_types.iter();
-    let types = declared.map(|declaration| RunnerType::from_declaration(declaration, services.now()));
-    let types = types.collect::<Result<Vec<_>, _>>();
-    let mut types = types.map_err(|error| DomainError::Invalid(format!("a runner type: {error}")))?;
-    // This is listed as a separate type; actions with it are registered with the new name.
-    let (old, new) = checks::runner_names::ORCHESTRA;
-    let orchestra = types.iter().find(|known| known.name == new).map(|known| RunnerType {
-        id: Id::fresh(services.now()),
-        uid: format!("runner_type:{old}"),
-        name: old.to_owned(),
-        ..known.clone()
-    });
-    types.extend(orchestra);
-    Ok(types)
 }
 
 pub async fn register_trigger_types(services: &Services) -> Result<()> {

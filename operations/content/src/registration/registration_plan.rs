@@ -11,11 +11,11 @@ use store::{Query, StoreExt};
 
 use super::pack_registration::{PackRegistration, resource_name};
 use super::pack_resource::{PackResource, ResourceKey};
-use super::register::RegisterOptions;
+use super::request::RegisterOptions;
 use super::resource_origins;
 use super::switches;
-use crate::install::SYSTEM_PACKS;
 use crate::kind::Kind;
+use crate::pack_dir::SYSTEM_PACKS;
 
 #[derive(Debug, Default)]
 pub struct RegistrationPlan {

@@ -11,7 +11,7 @@ use store::Query;
 use super::former_actions;
 use super::pack_resource::PackResource;
 use super::registration_plan::RegistrationPlan;
-use super::unregister::{all, remove, remove_rule};
+use super::unregister::{delete_all, remove, remove_rule};
 
 /// Removes the dropped resources whose unique keys, such as the URL of a webhook, their successors may need.
 pub async fn before(services: &Services, plan: &RegistrationPlan) -> Result<()> {
@@ -38,7 +38,7 @@ pub async fn after(services: &Services, plan: &RegistrationPlan, revision: Optio
                 remove::<Action>(services, action.id).await?;
             }
             PackResource::Trigger(trigger_type) => {
-                all::<Trigger>(services, &Query::eq("type", reference)).await?;
+                delete_all::<Trigger>(services, &Query::eq("type", reference)).await?;
                 remove::<TriggerType>(services, trigger_type.id).await?;
             }
             PackResource::Rule(input) => remove_rule(services, input.rule.id).await?,
@@ -57,7 +57,7 @@ pub async fn clean_up(services: &Services, plan: &RegistrationPlan) -> Result<()
         let reference = resource.reference();
         tracing::info!(kind = resource.kind().as_str(), reference, "removed, because no file defines it any more");
         if matches!(resource, PackResource::Sensor(_)) {
-            all::<SensorOutput>(services, &Query::eq("ref", reference)).await?;
+            delete_all::<SensorOutput>(services, &Query::eq("ref", reference)).await?;
         }
     }
     if !plan.dropped.is_empty() {

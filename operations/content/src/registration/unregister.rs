@@ -10,7 +10,7 @@ use store::{Condition, Query, StoreExt};
 
 use super::former_actions::keep_for_masking;
 use super::resource_origins;
-use crate::install::SYSTEM_PACKS;
+use crate::pack_dir::SYSTEM_PACKS;
 
 /// Deletes the resources of packs. Fails for system packs; a pack that doesn't exist has no resources.
 pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
@@ -20,16 +20,16 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
     for pack in packs {
         let of_pack = Query::eq("pack", pack.as_str());
         // Sensors and rules come first, so that nothing starts actions that are being deleted.
-        all::<SensorType>(services, &of_pack).await?;
-        all::<SensorOutput>(services, &Query::filter(Condition::Prefix("ref", format!("{pack}.")))).await?;
+        delete_all::<SensorType>(services, &of_pack).await?;
+        delete_all::<SensorOutput>(services, &Query::filter(Condition::Prefix("ref", format!("{pack}.")))).await?;
         for rule in services.store.find_all::<Rule>(&of_pack).await? {
             remove_rule(services, rule.id).await?;
         }
-        all::<WebhookSettings>(services, &of_pack).await?;
-        all::<TriggerType>(services, &of_pack).await?;
-        all::<Trigger>(services, &of_pack).await?;
-        all::<Policy>(services, &of_pack).await?;
-        all::<ActionAlias>(services, &of_pack).await?;
+        delete_all::<WebhookSettings>(services, &of_pack).await?;
+        delete_all::<TriggerType>(services, &of_pack).await?;
+        delete_all::<Trigger>(services, &of_pack).await?;
+        delete_all::<Policy>(services, &of_pack).await?;
+        delete_all::<ActionAlias>(services, &of_pack).await?;
         for dropped in services.store.find_all::<DroppedAction>(&of_pack).await? {
             keep_for_masking(services, &dropped.action).await?;
         }
@@ -39,14 +39,14 @@ pub async fn unload(services: &Services, packs: &[String]) -> Result<()> {
         }
         let origins = services.store.ids(ResourceOrigin::COLLECTION, &of_pack).await?;
         resource_origins::write(services, &[], &origins).await?;
-        all::<ConfigSchema>(services, &of_pack).await?;
-        all::<Config>(services, &of_pack).await?;
-        all::<Pack>(services, &Query::eq("ref", pack.as_str())).await?;
+        delete_all::<ConfigSchema>(services, &of_pack).await?;
+        delete_all::<Config>(services, &of_pack).await?;
+        delete_all::<Pack>(services, &Query::eq("ref", pack.as_str())).await?;
     }
     Ok(())
 }
 
-pub(crate) async fn all<T: Resource>(services: &Services, query: &Query) -> Result<()> {
+pub(crate) async fn delete_all<T: Resource>(services: &Services, query: &Query) -> Result<()> {
     for found in services.store.find_all::<T>(query).await? {
         remove::<T>(services, found.doc.id()).await?;
     }

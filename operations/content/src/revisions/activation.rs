@@ -6,16 +6,14 @@
 use std::path::PathBuf;
 
 use domain::Services;
-use model::{Id, PackDeployment, PackNodeStatus, PackRevision, PackUpload, RegistrationLease, RevisionOrigin};
+use model::{Id, PackDeployment, RevisionOrigin, Versioned};
 use store::{Query, StoreExt};
 
-use super::expiry::sweep;
+use super::expiry::{sweep, trim};
 use super::managed_link::mark_used;
-use super::pack_path::PackPath;
-use crate::error::{InstallError, Result};
-use crate::install::history;
-use crate::install::python::virtualenv;
-use crate::registration::upsert::upsert;
+use super::pack_path::{PackPath, virtualenv_link};
+use crate::error::{InstallError, Result, blocking};
+use crate::pack_dir;
 
 /// Source that is recorded for a changed pack that came with the program.
 pub const SHIPPED: &str = "squall";
@@ -31,18 +29,18 @@ pub(crate) enum Obstacle {
 
 /// Returns the desired revision of a pack, or `None` if the pack wasn't installed.
 pub async fn desired_deployment(services: &Services, pack: &str) -> Result<Option<PackDeployment>> {
-    let found = services.store.find_first::<PackDeployment>(&Query::eq("pack", pack)).await?;
-    Ok(found.map(|found| found.doc))
+    Ok(stored_deployment(services, pack).await?.map(|found| found.doc))
+}
+
+pub(crate) async fn stored_deployment(
+    services: &Services,
+    pack: &str,
+) -> store::Result<Option<Versioned<PackDeployment>>> {
+    services.store.find_first(&Query::eq("pack", pack)).await
 }
 
 /// Creates the record of a pack that is installed now.
-pub(crate) fn new_deployment(
-    services: &Services,
-    pack: &str,
-    bytes: &[u8],
-    source: &str,
-    registering: Option<RegistrationLease>,
-) -> PackDeployment {
+pub(crate) fn new_deployment(services: &Services, pack: &str, bytes: &[u8], source: &str) -> PackDeployment {
     let now = services.now();
     PackDeployment {
         id: Id::fresh(now),
@@ -51,21 +49,9 @@ pub(crate) fn new_deployment(
         size: bytes.len() as u64,
         source: source.to_owned(),
         installed_at: now,
-        registering,
+        registering: None,
         origin: RevisionOrigin::default(),
     }
-}
-
-/// Stores a bundle and makes it the desired revision, which every node then deploys.
-pub(crate) async fn publish(services: &Services, deployment: &PackDeployment, bytes: Vec<u8>) -> Result<()> {
-    services.store.put_blob(deployment.content, bytes).await?;
-    let mut deployment = deployment.clone();
-    if let Some(begun) = &mut deployment.registering {
-        // Storing the bundle may have taken long, and the registration must not seem lost.
-        begun.renewed_at = begun.renewed_at.max(services.now());
-    }
-    let query = Query::eq("pack", deployment.pack.as_str());
-    Ok(upsert(services, &query, deployment).await?)
 }
 
 /// Identifies the installation that the revision comes from, which stays the same when the API changes files.
@@ -73,73 +59,10 @@ pub(crate) fn installation(deployment: &PackDeployment) -> String {
     deployment.installed_at.as_micros().to_string()
 }
 
-/// Makes the previous revision a former one after a successful change.
-pub async fn retire(services: &Services, pack: &str, old: Option<PackDeployment>) {
-    let (Some(old), Ok(now)) = (old, desired_deployment(services, pack).await) else { return };
-    match now {
-        Some(now) if now.content == old.content && now.origin.pin == old.origin.pin => {
-            drop_bundles(services, old.content, &old.origin).await
-        }
-        Some(_) => {
-            if let Err(error) = history::add(services, old).await {
-                tracing::warn!(pack, %error, "the pack's revision history is incomplete");
-            }
-        }
-        None => drop_bundles(services, old.content, &old.origin).await,
-    }
-}
-
-/// Makes the previous revision the desired one again, and deletes the one that replaced it.
-pub async fn restore(services: &Services, old: &PackDeployment) -> Result<()> {
-    let failed = desired_deployment(services, &old.pack).await?;
-    upsert(services, &Query::eq("pack", old.pack.as_str()), old.clone()).await?;
-    if let Some(failed) = failed.filter(|failed| failed.content != old.content) {
-        drop_bundles(services, failed.content, &failed.origin).await;
-    }
-    Ok(())
-}
-
-/// Deletes a pack's desired revision, so that every node removes the pack, and the nodes' reports on it.
-pub async fn withdraw(services: &Services, pack: &str) -> Result<()> {
-    let Some(deployment) = desired_deployment(services, pack).await? else { return Ok(()) };
-    services.store.remove::<PackDeployment>(deployment.id).await?;
-    services.publish_change::<PackDeployment>(deployment.id);
-    history::clear(services, pack).await?;
-    drop_bundles(services, deployment.content, &deployment.origin).await;
-    for report in services.store.find_all::<PackNodeStatus>(&Query::eq("pack", pack)).await? {
-        services.store.remove::<PackNodeStatus>(report.doc.id).await?;
-    }
-    Ok(())
-}
-
-/// Deletes the bundles of a revision with and without its edits, unless they are still needed.
-pub(crate) async fn drop_bundles(services: &Services, content: Id, origin: &RevisionOrigin) {
-    drop_blob(services, content).await;
-    if let Some(published) = origin.published.filter(|published| *published != content) {
-        drop_blob(services, published).await;
-    }
-}
-
-/// Deletes a bundle from the store, unless a pack, a former revision or an upload has the same content.
-pub(crate) async fn drop_blob(services: &Services, content: Id) {
-    let deleted = async {
-        let current = services.store.find_all::<PackDeployment>(&Query::all()).await?;
-        let former = services.store.find_all::<PackRevision>(&Query::all()).await?;
-        let uploads = services.store.find_all::<PackUpload>(&Query::all()).await?;
-        let mut used: Vec<Id> = uploads.iter().map(|one| one.content).collect();
-        used.extend(current.iter().flat_map(|one| [Some(one.content), one.origin.published]).flatten());
-        used.extend(former.iter().flat_map(|one| [Some(one.content), one.origin.published]).flatten());
-        if used.contains(&content) { Ok(()) } else { services.store.delete_blob(content).await }
-    };
-    if let Err(error) = deleted.await {
-        tracing::warn!(%content, %error, "can't delete old pack content from the store");
-    }
-}
-
 /// Returns what keeps this node from activating the desired revision, if anything does.
 pub(crate) async fn obstacle(services: &Services, deployment: &PackDeployment) -> Result<Option<Obstacle>> {
     let (source, installation) = (deployment.source.clone(), installation(deployment));
-    let virtualenv = virtualenv::link(&services.settings.base_path, &deployment.pack);
+    let virtualenv = virtualenv_link(&services.settings.base_path, &deployment.pack);
     let is_unfinished = deployment.registering.is_some();
     let path = PackPath::new(&services.settings, &deployment.pack);
     let obstacle = path.blocking(move |path| {
@@ -249,10 +172,25 @@ pub async fn activate(services: &Services, deployment: &PackDeployment) -> Resul
     // It may have been removed while its virtualenv was built.
     fetch(services, deployment).await?;
     let content = deployment.content;
-    PackPath::new(&services.settings, &deployment.pack).blocking(move |path| path.switch(Some(content))).await
+    PackPath::new(&services.settings, &deployment.pack).blocking(move |path| path.switch(Some(content))).await?;
+    trim(services, &deployment.pack).await;
+    Ok(())
 }
 
 /// Removes a pack from this node; a local override is moved away.
 pub async fn remove(services: &Services, pack: &str) -> Result<()> {
     PackPath::new(&services.settings, pack).blocking(|path| path.switch(None)).await
+}
+
+/// Returns the directory of the pack's files on this node: the local override, or else the desired revision, even if it
+/// isn't active here. Returns `None` if there is no such pack.
+pub async fn directory(services: &Services, pack: &str) -> Result<Option<PathBuf>> {
+    if let Some(deployment) = desired_deployment(services, pack).await?
+        && !is_active(services, &deployment).await?
+        && obstacle(services, &deployment).await? != Some(Obstacle::LocalOverride)
+    {
+        return fetch(services, &deployment).await.map(Some);
+    }
+    let (dirs, pack) = (services.settings.pack_dirs.clone(), pack.to_owned());
+    blocking(move || Ok(pack_dir::find(&dirs, &pack).ok().map(|found| found.path))).await
 }

@@ -4,7 +4,6 @@ use std::io::Result;
 use std::path::{Path, PathBuf};
 
 use super::managed_link::mark_used;
-use crate::install::delete_in_background;
 
 const PREFIX: &str = ".staging-";
 
@@ -56,5 +55,13 @@ pub fn publish(directory: &Path, target: &Path) -> Result<()> {
     match std::fs::rename(directory, target) {
         Err(_) if target.is_dir() => Ok(()),
         renamed => renamed,
+    }
+}
+
+/// Deletes unused directories in the background, because large ones take a while.
+pub(crate) fn delete_in_background(directories: Vec<PathBuf>) {
+    let work = move || directories.iter().for_each(|directory| drop(std::fs::remove_dir_all(directory)));
+    if let Err(error) = std::thread::Builder::new().name("discard".to_owned()).spawn(work) {
+        tracing::warn!(%error, "can't start a thread to remove old pack files; leaving them for the next sweep");
     }
 }

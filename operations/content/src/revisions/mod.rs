@@ -1,6 +1,7 @@
 //! Revisions of packs on this node's disk: bundles, their unpacked directories, and the link to the active one.
 
 pub mod activation;
+pub(crate) mod blobs;
 pub mod bundle;
 pub mod differences;
 pub mod draft;

@@ -15,7 +15,7 @@ use super::draft::{self, Draft};
 use super::managed_link::{ManagedLink, entries};
 use super::{bundle, linked_tree, ownership};
 use crate::error::{InstallError, Result, blocking};
-use crate::install::packs_root;
+use crate::pack_dir::packs_root;
 
 /// Directory of the revisions, below that of the packs.
 pub const REVISIONS: &str = ".content";
@@ -56,7 +56,7 @@ impl PackPath {
         ManagedLink::new(self.root.join(&self.pack), REVISIONS)
     }
 
-    fn revisions(&self) -> PathBuf {
+    pub fn revisions(&self) -> PathBuf {
         self.root.join(REVISIONS).join(&self.pack)
     }
 
@@ -155,4 +155,12 @@ pub fn revision_of(pack: &str, directory: &Path) -> Option<Id> {
 pub fn linked(root: &Path) -> Vec<String> {
     let names = entries(root).into_iter().filter_map(|entry| entry.file_name().into_string().ok());
     names.filter(|name| PackPath::below(root, name).link().target().is_some()).collect()
+}
+
+/// Directory of the virtualenvs, below that of the links.
+pub(crate) const ENVIRONMENTS: &str = ".envs";
+
+/// Returns the link to a pack's virtualenv.
+pub(crate) fn virtualenv_link(base_path: &Path, pack: &str) -> ManagedLink {
+    ManagedLink::new(base_path.join("virtualenvs").join(pack), ENVIRONMENTS)
 }

@@ -21,8 +21,8 @@ use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
 use self::changes::Change;
-use crate::install::SYSTEM_PACKS;
 use crate::lint::{code, workflows};
+use crate::pack_dir::SYSTEM_PACKS;
 use crate::registration::resource_origins;
 
 /// Reviews all content except that of the system packs.

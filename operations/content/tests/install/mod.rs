@@ -16,8 +16,8 @@ use content::install::{InstallContext, Progress, edit, install, uninstall};
 use content::{InstallError, InstallRequest, Kind, RegisterRequest, register};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, Pack, PackDeployment, Policy, Resource, Rule, SensorType, Timestamp,
-    Trigger, TriggerType,
+    Action, ActionAlias, Config, ConfigSchema, Pack, PackDeployment, Policy, Resource, Rule, SensorType, Trigger,
+    TriggerType,
 };
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -171,7 +171,7 @@ async fn a_failed_upgrade_changes_nothing() {
     let bad = ("rules/lost.yaml", "name: lost\nenabled: true\ntrigger: {type: p.unheard_of}\naction: {ref: p.say}\n");
     let two = bench.draft("two", &[MORE, &[bad]].concat());
     let error = bench.install(&two, &go_on).await.unwrap_err().to_string();
-    assert!(error.contains("p.unheard_of") && !error.contains("could not roll back"), "{error}");
+    assert!(error.contains("p.unheard_of"), "{error}");
     assert_eq!(bench.everything().await, before);
 
     // The same for a pack that the store doesn't know.
@@ -269,7 +269,7 @@ async fn an_installation_that_fails_before_it_takes_a_packs_place_leaves_what_is
         write(&own.join("pack.yaml"), "mine\n");
         let before = bench.everything().await;
         let error = bench.install(&two, &go_on).await.unwrap_err().to_string();
-        assert!(error.contains("can't unpack the pack") && !error.contains("could not roll back"), "{error}");
+        assert!(error.contains("can't unpack the pack"), "{error}");
         assert_eq!(bench.everything().await, before);
         assert_eq!(before["manifest"], "mine\n");
     }
@@ -294,41 +294,37 @@ async fn a_failed_download_leaves_the_content_that_is_wanted() {
     assert_eq!(now["actions"], before["actions"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_registration_whose_node_was_lost_is_finished_by_whoever_follows() {
+#[tokio::test]
+async fn old_revisions_are_bounded_in_bytes_unless_an_action_may_use_them() {
     let bench = Bench::new().await;
-    let two = bench.draft("two", MORE);
-    let (lines, mut said) = tokio::sync::mpsc::channel(100);
-    let context = InstallContext { progress: Progress::to(lines), ..bench.context.clone() };
-    let installing = Bench { context, dir: tempfile::tempdir().unwrap() };
-    let go_on = CancellationToken::new();
-    tokio::select! {
-        outcome = installing.install(&two, &go_on) => panic!("it came to {outcome:?}"),
-        () = async { while !said.recv().await.unwrap().starts_with("registering") {} } => {}
-    }
-    let store = &bench.context.services.store;
-    let mut deployment = store.find_first::<PackDeployment>(&Query::eq("pack", "p")).await.unwrap().unwrap();
-    assert!(bench.everything().await["policies"].as_array().unwrap().is_empty());
-    // Makes the registration seem lost.
-    deployment.doc.registering.as_mut().unwrap().renewed_at = Timestamp::default();
-    store.update(deployment).await.unwrap();
-
-    let (context, cancel) = (bench.context.clone(), CancellationToken::new());
-    let following = tokio::spawn({
-        let cancel = cancel.clone();
-        async move { content::install::nodes::sync::run_sync(&context, cancel).await }
+    let (services, hour) = (&bench.context.services, Duration::from_secs(3600));
+    // Each has 40 MiB, and was last used that many hours ago.
+    let old = [1, 2, 4].map(|hours: u8| {
+        let directory = bench.dir.path().join(format!("packs/.content/p/{}", model::Id::of_content(&[hours])));
+        std::fs::create_dir_all(&directory).unwrap();
+        std::fs::File::create(directory.join("data")).unwrap().set_len(40 << 20).unwrap();
+        let used = std::time::SystemTime::now() - hour * u32::from(hours);
+        std::fs::File::open(&directory).unwrap().set_modified(used).unwrap();
+        directory
     });
-    let limit = Instant::now() + Duration::from_secs(30);
-    loop {
-        let now = bench.everything().await;
-        if now["content"][0]["registering"].is_null() && now["policies"][0]["ref"] == "p.say.limit" {
-            break;
-        }
-        assert!(Instant::now() < limit, "{now}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    cancel.cancel();
-    following.await.unwrap();
+    let id = model::Id::fresh(services.now());
+    let running = json!({
+        "id": id, "liveaction_id": id, "status": "running", "action": "p.say", "action_is_workflow": false,
+        "runner_type": "local-shell-cmd", "action_snapshot": id, "runner_snapshot": id, "log": [],
+        "start_timestamp": services.now().saturating_sub(hour * 3),
+    });
+    services.store.insert_fixture(&serde_json::from_value::<model::Execution>(running).unwrap()).await.unwrap();
+    bench.install(&bench.draft("one", &[]), &CancellationToken::new()).await.unwrap();
+    assert_eq!(old.each_ref().map(|directory| directory.exists()), [true, true, false]);
+    services.store.remove::<model::Execution>(id).await.unwrap();
+    bench.install(&bench.draft("two", MORE), &CancellationToken::new()).await.unwrap();
+    assert_eq!(old.each_ref().map(|directory| directory.exists()), [true, false, false]);
+}
+
+#[tokio::test]
+async fn panic_in_a_file_operation_is_an_internal_error() {
+    let error = content::error::blocking::<()>(|| panic!("a bug")).await.unwrap_err();
+    assert!(matches!(error, InstallError::Domain(domain::DomainError::Internal(_))), "{error:?}");
 }
 
 #[tokio::test]
@@ -398,20 +394,20 @@ async fn a_change_of_files_that_is_refused_leaves_nothing_in_the_store() {
     for is_refused in [true, false] {
         let mut draft = edit::begin(services, "p").await.unwrap().unwrap();
         write(&draft.directory().join("actions/more.sh"), "#!/bin/sh\n");
-        let mut batch = Batch::new();
-        draft.stage(services, "ana", ["actions/more.sh".to_owned()].into(), &mut batch).await.unwrap();
+        draft.prepare(services, "ana", ["actions/more.sh".to_owned()].into()).await.unwrap();
         let content = draft.content().unwrap();
-        assert!(services.store.get_blob(content).await.unwrap().is_some());
         if is_refused {
             // Another change comes first.
-            services.store.update(read().await).await.unwrap();
+            let mut reinstalled = read().await;
+            reinstalled.doc.installed_at = services.now();
+            services.store.update(reinstalled).await.unwrap();
         }
-        let outcome = draft.commit(services, batch).await;
+        let outcome = draft.commit(services, Batch::new()).await;
         assert_eq!(matches!(outcome, Err(StoreError::Stale { .. })), is_refused, "{outcome:?}");
         assert_eq!(services.store.get_blob(content).await.unwrap().is_none(), is_refused);
         assert!(services.store.get_blob(before.content).await.unwrap().is_some());
         if !is_refused {
-            draft.activate(services).await.unwrap();
+            draft.complete(services).await.unwrap();
         }
     }
     let new = std::fs::metadata(bench.dir.path().join("packs/p/actions/more.sh")).unwrap();

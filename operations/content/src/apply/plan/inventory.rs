@@ -10,13 +10,13 @@ use store::{Query, StoreExt};
 
 use super::all_by;
 use super::ledger::{Ledger, State};
-use crate::install::edit;
 use crate::install::planning::drift;
 use crate::install::planning::staging::StagedPack;
 use crate::install::source::Source;
 use crate::pack_dir::PackDir;
 use crate::registration::former_actions::running_workflows_of;
 use crate::registration::switches::{Declared, stored_states};
+use crate::revisions::activation;
 
 pub struct Inventory {
     /// The packs of the manifest, and their missing dependencies.
@@ -120,7 +120,7 @@ impl Inventory {
 
 /// Returns what the current files of a pack declare.
 pub async fn declared_now(services: &Services, pack: &str) -> Result<Declared> {
-    match edit::directory(services, pack).await? {
+    match activation::directory(services, pack).await? {
         Some(path) => Declared::read(PackDir { name: pack.to_owned(), path }).await,
         None => Ok(Declared::default()),
     }

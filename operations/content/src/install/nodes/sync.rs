@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bus::{Event, SubscriptionItem, Topic};
 use futures::future::BoxFuture;
-use model::{Backoff, Config, Id, PackDeployment, PackOverrides, PythonSettings, Resource, Versioned};
+use model::{Backoff, Config, Id, PackDeployment, PackOverrides, PythonSettings, Resource, Timestamp, Versioned};
 use store::{Query, StoreExt};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use super::node_status;
 use crate::error::{Result, blocking};
 use crate::install::python::virtualenv::{self, BuildRequest};
-use crate::install::{InstallContext, packs_root, proxies, registration_lease};
+use crate::install::{InstallContext, change, packs_root, proxies};
 use crate::registration::config_sync;
 pub use crate::registration::upsert::announce;
 use crate::revisions::activation::Obstacle;
@@ -24,6 +24,10 @@ use crate::revisions::pack_path::{self, PackPath, TURN};
 use crate::revisions::{activation, expiry};
 
 const SYNC_INTERVAL: Duration = Duration::from_secs(30);
+
+/// Time for which a journal entry is left to the node that wrote it. Nodes up to release 0.2.0 renew theirs, because they
+/// may still undo the installation.
+const REGISTRATION_TTL: Duration = Duration::from_secs(30);
 
 /// Delay after the first failure. It doubles with each further one, up to [`MAX_BACKOFF`].
 const INITIAL_BACKOFF: Duration = Duration::from_secs(3);
@@ -142,12 +146,12 @@ async fn sync_once(context: &InstallContext, work: &mut SyncState) -> Result<Dur
         if !node_status::is_done(&context.services, deployment).await? {
             let (context, deployment) = (with_proxies(context).await, deployment.clone());
             work.start(found, async move { deploy_pack(&context, &deployment).await });
-        } else if registration_lease::is_lease_expired(deployment, context.services.now())
+        } else if let Some(since) = deployment.registering.as_ref().map(|entry| entry.since)
+            && (since == Timestamp::default() || context.services.leases.has_expired(found, REGISTRATION_TTL))
             && activation::obstacle(&context.services, deployment).await? != Some(Obstacle::LocalOverride)
-            && !crate::apply::is_changing(&context.services, &deployment.pack).await?
         {
-            let (services, lost) = (context.services.clone(), found.clone());
-            work.start(found, async move { registration_lease::take_over_registration(&services, lost).await });
+            let services = context.services.clone();
+            work.start(found, async move { change::resume(&services, since).await });
         } else {
             // A failed deployment may have been completed by an installation.
             work.attempts.remove(&deployment.pack);
@@ -164,7 +168,8 @@ async fn sync_once(context: &InstallContext, work: &mut SyncState) -> Result<Dur
     // The end of a running deployment starts the next check anyway.
     let again = work.attempts.values().filter_map(|attempt| attempt.again).min();
     let pause = again.map_or(SYNC_INTERVAL, |again| again.saturating_duration_since(Instant::now()));
-    Ok(pause.clamp(Duration::from_millis(100), SYNC_INTERVAL))
+    let is_watching = deployments.iter().any(|deployment| deployment.registering.is_some());
+    Ok(pause.clamp(Duration::from_millis(100), if is_watching { INITIAL_BACKOFF } else { SYNC_INTERVAL }))
 }
 
 /// Removes this node's packs that the store no longer has.

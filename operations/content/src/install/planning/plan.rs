@@ -10,9 +10,9 @@ use store::{Query, StoreExt};
 use super::drift;
 use super::staging::StagedPack;
 use crate::error::{Result, blocking};
+use crate::install::InstallRequest;
 use crate::install::python::virtualenv;
 use crate::install::source::Source;
-use crate::install::{InstallRequest, edit};
 use crate::registration::pack_registration::PackRegistration;
 use crate::registration::register::reject_problems;
 use crate::registration::registration_plan::plan_all;
@@ -63,7 +63,7 @@ pub async fn current_bundle(services: &Services, pack: &str) -> Result<Option<Ve
     if let Some(current) = activation::desired_deployment(services, pack).await? {
         return Ok(services.store.get_blob(current.content).await?);
     }
-    let directory = edit::directory(services, pack).await?;
+    let directory = activation::directory(services, pack).await?;
     blocking(move || directory.map(|directory| bundle::write(&directory)).transpose()).await
 }
 

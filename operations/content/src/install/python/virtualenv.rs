@@ -8,8 +8,6 @@
 //! the one in use.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
-use std::fs::DirEntry;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -24,14 +22,12 @@ use super::{build_failure, requirements};
 use crate::error::{InstallError, Result, blocking};
 use crate::install::InstallContext;
 use crate::install::packs_root;
-use crate::revisions::managed_link::{ManagedLink, REPLACED, entries, mark_used, take_expired};
+use crate::revisions::managed_link::{ManagedLink, mark_used};
+use crate::revisions::pack_path::{ENVIRONMENTS, virtualenv_link};
 use crate::system_user::SystemUser;
 
 /// Requirement that is installed in every virtualenv, as StackStorm does.
 const DEFAULT_REQUIREMENT: &str = "six>=1.9.0,<2.0";
-
-/// Directory of the virtualenvs, below that of the links.
-pub(crate) const ENVIRONMENTS: &str = ".envs";
 
 /// Directory in the virtualenv of a pack with its own interpreter, which can't use the node's base packages.
 pub const OWN_BASE_PACKAGES: &str = "base-packages";
@@ -90,7 +86,7 @@ pub async fn ensure(context: &InstallContext, order: BuildRequest<'_>) -> Result
 /// Returns `true` if the installed pack has the virtualenv that it requires, with an interpreter that exists.
 pub(crate) async fn is_there(settings: &domain::Settings, deployment: &PackDeployment) -> Result<bool> {
     let (pack, wanted) = (&deployment.pack, deployment.origin.python_settings.fingerprint());
-    let (directory, link) = (packs_root(settings).join(pack), link(&settings.base_path, pack));
+    let (directory, link) = (packs_root(settings).join(pack), virtualenv_link(&settings.base_path, pack));
     let virtualenv = settings.base_path.join("virtualenvs").join(pack);
     blocking(move || {
         let built = std::fs::read_to_string(virtualenv.join(COMPLETE_MARKER)).unwrap_or_default();
@@ -222,21 +218,16 @@ async fn is_complete(environment: &Path) -> bool {
     tokio::fs::try_exists(environment.join(PYTHON)).await.unwrap_or(false)
 }
 
-/// Returns the link to a pack's virtualenv.
-pub(crate) fn link(base_path: &Path, pack: &str) -> ManagedLink {
-    ManagedLink::new(base_path.join("virtualenvs").join(pack), ENVIRONMENTS)
-}
-
 /// Returns the pack's active virtualenv, unless that is a local one.
 pub(crate) async fn current(base_path: &Path, pack: &str) -> Result<Option<Id>> {
-    let link = link(base_path, pack);
+    let link = virtualenv_link(base_path, pack);
     blocking(move || Ok(link.target().and_then(|target| target.to_str()?.parse().ok()))).await
 }
 
 /// Activates a virtualenv for everything that starts from now on, or none. A local virtualenv is only replaced by
 /// another one.
 pub async fn activate(base_path: &Path, pack: &str, environment: Option<Id>) -> Result<()> {
-    let (link, target) = (link(base_path, pack), environment.map(|hash| PathBuf::from(hash.to_string())));
+    let (link, target) = (virtualenv_link(base_path, pack), environment.map(|hash| PathBuf::from(hash.to_string())));
     blocking(move || {
         if link.target() == target {
             return Ok(());
@@ -248,23 +239,8 @@ pub async fn activate(base_path: &Path, pack: &str, environment: Option<Id>) -> 
 
 /// Removes the pack's link. The virtualenv is kept for what still runs in it; a local one is moved away.
 pub async fn remove(base_path: &Path, pack: &str) -> Result<()> {
-    let link = link(base_path, pack);
+    let link = virtualenv_link(base_path, pack);
     blocking(move || link.switch(None).map_err(InstallError::disk("can't remove the virtualenv"))).await
-}
-
-/// Moves virtualenvs away that no link leads to and that have been unused for long, and replaced local ones. Returns the
-/// directories to delete.
-pub(crate) fn prune(virtualenvs: &Path) -> Vec<PathBuf> {
-    let environments = virtualenvs.join(ENVIRONMENTS);
-    let builds = entries(virtualenvs).into_iter().filter_map(|entry| entry.path().canonicalize().ok());
-    let used: BTreeSet<_> = builds.filter_map(|build| build.file_name().map(OsStr::to_owned)).collect();
-    let mut overdue = take_expired(&environments.join(REPLACED), |_| false);
-    overdue.extend(take_expired(&environments, |build| build.file_name().is_some_and(|name| used.contains(name))));
-    for name in entries(&environments).iter().map(DirEntry::path).filter(|name| !name.exists()) {
-        // Its last build has expired.
-        drop(std::fs::remove_file(name));
-    }
-    overdue
 }
 
 /// Returns the version and the path of an interpreter, on which its virtualenvs depend.
@@ -302,6 +278,7 @@ mod tests {
     use std::time::SystemTime;
 
     use super::*;
+    use crate::revisions::expiry::prune_virtualenvs;
     use crate::revisions::managed_link::mark_targets_used;
 
     #[test]
@@ -312,21 +289,21 @@ mod tests {
         let (name, build) = (environments.join("a"), environments.join("a.1"));
         std::fs::create_dir_all(&build).unwrap();
         ManagedLink::new(name.clone(), "").switch(Some(Path::new("a.1"))).unwrap();
-        link(dir.path(), "p").switch(Some(Path::new("a"))).unwrap();
+        virtualenv_link(dir.path(), "p").switch(Some(Path::new("a"))).unwrap();
         let age = |directory: &Path| {
             let long_ago = SystemTime::now() - Duration::from_secs(25 * 3600);
             std::fs::File::open(directory).unwrap().set_modified(long_ago).unwrap();
         };
         age(&build);
-        assert!(prune(&virtualenvs).is_empty(), "it is active");
+        assert!(prune_virtualenvs(&virtualenvs).is_empty(), "it is active");
         mark_targets_used(&virtualenvs, ENVIRONMENTS);
         std::fs::remove_file(virtualenvs.join("p")).unwrap();
-        assert!(prune(&virtualenvs).is_empty(), "an action may have begun a moment ago");
+        assert!(prune_virtualenvs(&virtualenvs).is_empty(), "an action may have begun a moment ago");
         age(&build);
-        let trash = prune(&virtualenvs);
+        let trash = prune_virtualenvs(&virtualenvs);
         assert!(trash.len() == 1 && trash[0].is_dir() && !build.exists() && name.symlink_metadata().is_err());
         // The node stopped before it had deleted it.
         age(&trash[0]);
-        assert_eq!(prune(&virtualenvs).len(), 1);
+        assert_eq!(prune_virtualenvs(&virtualenvs).len(), 1);
     }
 }

@@ -1,19 +1,12 @@
 //! Bundles that clients have sent. They wait in the store, because any node may install them.
 
-use std::time::Duration;
-
 use domain::{Feature, Services};
 use model::{Id, PackUpload};
-use store::{Order, Query, StoreExt};
+use store::StoreExt;
 
 use super::UPLOADS;
 use crate::error::{InstallError, Result, blocking};
-use crate::revisions::activation::drop_blob;
-
-const UPLOAD_RETENTION: Duration = Duration::from_secs(24 * 3600);
-
-/// Maximum number of uploads; further ones replace the oldest.
-const MAX_UPLOADS: usize = 500;
+use crate::revisions::blobs::expire_uploads;
 
 /// Stores a bundle, and returns the source that names it.
 pub async fn store(services: &Services, bundle: Vec<u8>, commit: Option<String>) -> Result<String> {
@@ -23,23 +16,11 @@ pub async fn store(services: &Services, bundle: Vec<u8>, commit: Option<String>)
     // The record comes first, so that no blob is ever without one.
     services.store.insert(&upload).await?;
     services.store.put_blob(content, bundle).await?;
-    expire(services).await?;
+    expire_uploads(services).await?;
     Ok(format!("{UPLOADS}/{}", upload.id))
 }
 
 pub(crate) async fn find(services: &Services, id: &str) -> Result<PackUpload> {
     let missing = || InstallError::refused("The upload doesn't exist or has expired: upload the directory again.");
     Ok(services.store.read::<PackUpload>(id.parse().map_err(|_| missing())?).await?.ok_or_else(missing)?.doc)
-}
-
-/// Deletes the uploads beyond the limits.
-pub(crate) async fn expire(services: &Services) -> Result<()> {
-    let uploads = services.store.find_all::<PackUpload>(&Query::all().order(Order::Desc("uploaded_at"))).await?;
-    for (index, upload) in uploads.iter().enumerate() {
-        if index >= MAX_UPLOADS || upload.uploaded_at.saturating_add(UPLOAD_RETENTION) < services.now() {
-            services.store.remove::<PackUpload>(upload.id).await?;
-            drop_blob(services, upload.content).await;
-        }
-    }
-    Ok(())
 }

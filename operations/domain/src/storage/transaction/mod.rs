@@ -9,7 +9,7 @@ mod pending;
 
 use std::sync::Arc;
 
-use model::{Action, DroppedAction, FormerSecrets, Resource, ResourceOrigin};
+use model::{Action, DroppedAction, FormerSecrets, PackDeployment, Resource, ResourceOrigin};
 use store::limits::{MAX_BATCH_BYTES, MAX_BATCH_WRITES};
 use store::{Batch, Write};
 
@@ -64,7 +64,7 @@ impl<'a> Transaction<'a> {
 }
 
 /// Returns one batch, unless the writes exceed its limits. Then actions are written first and deleted last, so that the
-/// resources that react to events can still change together.
+/// resources that react to events can still change together. Deployments come last of all: they record that the rest is done.
 fn into_batches(writes: Vec<Write>) -> Vec<Batch> {
     if writes.len() <= MAX_BATCH_WRITES && writes.iter().map(size).sum::<usize>() <= MAX_BATCH_BYTES {
         return split(writes);
@@ -75,10 +75,12 @@ fn into_batches(writes: Vec<Write>) -> Vec<Batch> {
         FormerSecrets::COLLECTION.name,
         ResourceOrigin::COLLECTION.name,
     ];
+    let (deployments, writes): (Vec<_>, Vec<_>) =
+        writes.into_iter().partition(|write| write.collection().name == PackDeployment::COLLECTION.name);
     let (passive, reactive): (Vec<_>, Vec<_>) =
         writes.into_iter().partition(|write| passive.contains(&write.collection().name));
     let (last, first): (Vec<_>, Vec<_>) = passive.into_iter().partition(|write| matches!(write, Write::Delete { .. }));
-    [first, reactive, last].into_iter().flat_map(split).collect()
+    [first, reactive, last, deployments].into_iter().flat_map(split).collect()
 }
 
 fn split(writes: Vec<Write>) -> Vec<Batch> {

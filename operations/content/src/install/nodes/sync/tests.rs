@@ -4,13 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use domain::{ClusterNodes, Feature, Parts, Rbac, Services, Settings};
-use model::{Execution, PackNodeStatus, RegistrationLease};
+use model::{Execution, PackNodeStatus, PendingRegistration};
 use serde_json::json;
 use store::Store;
 use store::sqlite::{SqliteOptions, SqliteStore};
 
 use super::*;
 use crate::install::{Progress, edit};
+use crate::registration::upsert::upsert;
 use crate::revisions::activation::SHIPPED;
 use crate::revisions::bundle;
 
@@ -105,9 +106,10 @@ impl Node {
 
     async fn publish_directory(&self, dir: &Path, change: impl FnOnce(&mut PackDeployment)) -> PackDeployment {
         let bytes = bundle::write(dir).unwrap();
-        let mut deployment = activation::new_deployment(&self.context.services, "p", &bytes, "file:///p", None);
+        let mut deployment = activation::new_deployment(&self.context.services, "p", &bytes, "file:///p");
         change(&mut deployment);
-        activation::publish(&self.context.services, &deployment, bytes).await.unwrap();
+        self.context.services.store.put_blob(deployment.content, bytes).await.unwrap();
+        upsert(&self.context.services, &Query::eq("pack", "p"), deployment.clone()).await.unwrap();
         deployment
     }
 
@@ -172,51 +174,25 @@ async fn local_override_is_replaced_only_by_successful_install() {
     let dir = tempfile::tempdir().unwrap();
     let mut node = Node::new(&store(dir.path()).await, "b");
     node.put_by_hand("p", "mine");
-    // The registration must not seem lost, however slow this machine is.
-    let since = node.context.services.now().saturating_add(Duration::from_secs(3600));
-    let registering = RegistrationLease { kinds: None, renewed_at: since, ..RegistrationLease::default() };
+    let registering = PendingRegistration { since: node.context.services.now(), ..PendingRegistration::default() };
     let begun = |deployment: &mut PackDeployment| deployment.registering = Some(registering.clone());
     node.publish("one", begun).await;
     node.sync_once().await;
     assert_eq!(node.text("p").as_deref(), Some("mine"));
     // The installing node undoes the installation.
-    activation::withdraw(&node.context.services, "p").await.unwrap();
+    change::withdraw(&node.context.services, "p").await.unwrap();
     node.sync_once().await;
     assert_eq!(node.text("p").as_deref(), Some("mine"));
 
     let deployment = node.publish("one", begun).await;
     node.sync_once().await;
-    registration_lease::end_lease(&node.context.services, &deployment).await.unwrap();
+    node.publish("one", |registered| registered.installed_at = deployment.installed_at).await;
     node.sync_once().await;
     assert_eq!((node.text("p").as_deref(), node.said("p").await), (Some("one"), None));
     // The pack is removed: the old local override doesn't come back.
-    activation::withdraw(&node.context.services, "p").await.unwrap();
+    change::withdraw(&node.context.services, "p").await.unwrap();
     node.sync_once().await;
     assert!(node.place("p").symlink_metadata().is_err());
-}
-
-#[tokio::test]
-async fn renewed_registration_lease_is_not_taken_over() {
-    let dir = tempfile::tempdir().unwrap();
-    let node = Node::new(&store(dir.path()).await, "a");
-    let services = &node.context.services;
-    let registering =
-        Some(RegistrationLease { kinds: None, renewed_at: services.now(), ..RegistrationLease::default() });
-    let deployment = node.publish("one", |deployment| deployment.registering = registering).await;
-    let now = async || services.store.find_first::<PackDeployment>(&Query::eq("pack", "p")).await.unwrap().unwrap();
-    let is_lost = async || registration_lease::is_lease_expired(&now().await.doc, services.now());
-    // The installation takes long.
-    let mut late = now().await;
-    late.doc.registering.as_mut().unwrap().renewed_at = services.now().saturating_sub(Duration::from_secs(60));
-    services.store.update(late).await.unwrap();
-    assert!(is_lost().await);
-    registration_lease::renew_lease(services, "p", deployment.installed_at).await.unwrap();
-    assert!(!is_lost().await);
-    // Another node has registered other content over it, so that its end doesn't complete the registration.
-    registration_lease::request_registration(services, "p").await.unwrap();
-    registration_lease::renew_lease(services, "p", deployment.installed_at).await.unwrap();
-    registration_lease::end_lease(services, &deployment).await.unwrap();
-    assert!(is_lost().await);
 }
 
 #[tokio::test]
@@ -261,7 +237,7 @@ async fn files_in_the_place_of_a_shipped_pack_stay_when_the_api_writes_into_it_e
     // On that node the API shows and edits the local files.
     let services = &one.context.services;
     assert!(edit::begin(services, "p").await.unwrap().is_none());
-    assert_eq!(edit::directory(services, "p").await.unwrap(), Some(one.place("p")));
+    assert_eq!(activation::directory(services, "p").await.unwrap(), Some(one.place("p")));
 }
 
 /// Fake interpreter that creates virtualenvs with itself in them.

@@ -1,0 +1,192 @@
+//! Every way to change a pack, with a fault at each of its writes in turn: all of it takes effect, or nothing.
+
+use content::install::{edit, history, install, mounted};
+use content::{InstallRequest, RegisterOptions};
+use model::{PackDeployment, PendingRegistration};
+
+use super::*;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Way {
+    Apply,
+    Install,
+    RollBack,
+    Edit,
+    Register,
+    Mount,
+}
+
+impl Node {
+    /// Creates a node with the second manifest, on which an operator has disabled a rule.
+    async fn in_use() -> Self {
+        let node = Self::new().await;
+        node.apply(2).await;
+        let mut rule = node.store.find_first::<Rule>(&Query::eq("ref", "shop.steady")).await.unwrap().unwrap();
+        rule.doc.enabled = false;
+        node.store.update(rule).await.unwrap();
+        node
+    }
+
+    /// Changes to the state `number`, 1 or 2.
+    async fn change(&self, way: Way, number: u32) -> Result<(), Box<dyn std::error::Error>> {
+        let (services, manifest) = (&*self.context.services, self.manifest(number));
+        let source = manifest["packs"][0]["source"].as_str().unwrap();
+        let options = RegisterOptions { keep_disabled: true, ..RegisterOptions::default() };
+        let request =
+            |pack: &str| RegisterRequest { packs: Some(vec![pack.into()]), kinds: None, fail_on_failure: true };
+        let paths = ["pack.yaml", "rules/only1.yaml", "rules/only2.yaml"].map(str::to_owned);
+        let copy_to = |directory: &Path, pack: &str| {
+            for path in &paths {
+                drop(std::fs::remove_file(directory.join(path)));
+                if let Ok(text) = std::fs::read_to_string(Path::new(source).join(path)) {
+                    write(&directory.join(path), &text.replace("shop", pack));
+                }
+            }
+        };
+        match way {
+            Way::Apply => unreachable!("the worker carries out runs"),
+            Way::Install | Way::RollBack => {
+                let mut source = source.to_owned();
+                if way == Way::RollBack {
+                    source = format!("squall://packs/shop/{}", history::of_pack(services, "shop").await?[0].content);
+                }
+                let request = InstallRequest { packs: vec![source], options, ..InstallRequest::default() };
+                install(&self.context, &request, &CancellationToken::new()).await?;
+            }
+            Way::Edit => {
+                let mut draft = edit::begin(services, "shop").await?.unwrap();
+                copy_to(draft.directory(), "shop");
+                draft.register(request("shop"), options, Some(paths.clone().into()));
+                draft.prepare(services, "ana", paths.into()).await?;
+                draft.commit(services, Batch::new()).await?;
+                draft.complete(services).await?;
+            }
+            Way::Register => {
+                copy_to(&self.dir.path().join("packs/local"), "local");
+                register(services, &request("local")).await?;
+            }
+            Way::Mount => {
+                let file = self.dir.path().join("mounted.yaml");
+                write(&file, &manifest["overrides"]["core"].to_string());
+                mounted::apply_overrides(services, "core", Some(&file)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes a change with the fault after that many commits, and recovers. Returns whether the change has reported
+    /// success, and whether it has met the fault.
+    async fn attempt(&self, way: Way, number: u32, commits: i64) -> (bool, bool) {
+        let run = if way == Way::Apply { Some(self.enqueue(number, None).await) } else { None };
+        self.store.0.remaining.store(commits, Ordering::SeqCst);
+        let has_succeeded = match run {
+            Some(id) => self.complete(id).await.status == ApplyStatus::Succeeded,
+            None => tokio::select! {
+                outcome = Box::pin(self.change(way, number)) => outcome.is_ok(),
+                () = self.store.0.stopped.notified() => false,
+            },
+        };
+        let has_met_fault = self.store.0.remaining.swap(-1, Ordering::SeqCst) < 0;
+        if !has_succeeded && run.is_none() {
+            self.recover().await;
+        }
+        (has_succeeded, has_met_fault)
+    }
+
+    /// Lets the journal entry of `shop` expire, and runs the regular check until it is gone.
+    async fn recover(&self) {
+        self.context.services.leases.has_expired(&self.shop().await, Duration::ZERO);
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(30)).await;
+        tokio::time::resume();
+        let completed = async {
+            while self.shop().await.registering.is_some() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        if self.shop().await.registering.is_some() {
+            tokio::select! {
+                completed = tokio::time::timeout(TIMEOUT, completed) => completed.unwrap(),
+                () = sync::run_sync(&self.context, CancellationToken::new()) => unreachable!(),
+            }
+        }
+    }
+
+    async fn shop(&self) -> model::Versioned<PackDeployment> {
+        self.store.find_first(&Query::eq("pack", "shop")).await.unwrap().unwrap()
+    }
+}
+
+#[tokio::test]
+async fn every_change_is_all_or_nothing_after_a_fault_at_any_step() {
+    for fault in [Fault::CrashBefore, Fault::CrashAfter, Fault::Error, Fault::LostResponse] {
+        let node = Node::in_use().await;
+        node.store.0.fault.set(fault).unwrap();
+        for way in [Way::Apply, Way::Install, Way::RollBack, Way::Edit, Way::Register, Way::Mount] {
+            let mut states = Vec::new();
+            for number in [1, 2] {
+                assert!(node.attempt(way, number, -1).await.0, "{way:?}");
+                states.push(node.state().await);
+            }
+            assert_ne!(states[0], states[1], "{way:?}");
+            assert!(states[1][1].as_array().unwrap().contains(&json!(["shop.steady", false])));
+            let mut target = 1;
+            for commits in 0.. {
+                let (has_succeeded, has_met_fault) = node.attempt(way, target, commits).await;
+                let (state, case) = (node.state().await, format!("{way:?}, {fault:?} at commit {commits}"));
+                assert!(states.contains(&state), "{case}: {state}");
+                let has_changed = state == states[target as usize - 1];
+                // Only a run can still report its outcome after a fault.
+                if has_succeeded || way == Way::Apply {
+                    assert_eq!(has_changed, has_succeeded, "{case}");
+                }
+                target = if has_changed { 3 - target } else { target };
+                if !has_met_fault {
+                    assert!(has_succeeded, "{case}");
+                    break;
+                }
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn failure_that_only_registration_finds_changes_nothing() {
+    let node = Node::in_use().await;
+    let before = (node.state().await, node.shop().await);
+    for name in ["a", "b"] {
+        let rest = "resource_ref: core.noop, policy_type: action.concurrency, parameters: {threshold: 1}";
+        write(&node.dir.path().join(format!("shop-1/policies/{name}.yaml")), &format!("{{name: {name}, {rest}}}"));
+    }
+    let error = node.complete(node.enqueue(1, None).await).await.error.unwrap();
+    assert!(error.ends_with("Nothing was changed."), "{error}");
+    assert_eq!((node.state().await, node.shop().await), before);
+}
+
+#[tokio::test]
+async fn run_that_release_0_2_0_has_left_is_completed_or_rolled_back() {
+    for is_registered in [true, false] {
+        let node = Node::in_use().await;
+        let (old, before) = (node.state().await, node.shop().await.doc);
+        Box::pin(node.change(Way::Install, 1)).await.unwrap();
+        let (new, mut now) = (node.state().await, node.shop().await);
+        let switches = json!([{"pack": "shop", "kind": "rule", "name": "steady", "enabled": false}]);
+        let step = json!({
+            "pack": "shop", "content": now.content, "before": before, "was_registered": true, "added": [],
+            "switched": switches, "kept": switches,
+        });
+        let (id, since) = (Id::of_content(b"old"), now.installed_at);
+        let run = json!({
+            "id": id, "name": "old", "user": "ana", "created_at": since, "status": "applying", "dry_run": false, "node": "",
+            "journal": {
+                "early": [], "packs": [step], "late": [], "switches": [], "removed_packs": [],
+                "record": {"id": id, "name": "old", "resources": []},
+            },
+        });
+        now.doc.registering = (!is_registered).then(|| PendingRegistration { since, ..PendingRegistration::default() });
+        node.store.update(now).await.unwrap();
+        node.store.insert(&serde_json::from_value::<ApplyRun>(run).unwrap()).await.unwrap();
+        assert_eq!(node.complete(id).await.error.is_none(), is_registered);
+        assert_eq!(node.state().await, if is_registered { new } else { old });
+    }
+}
