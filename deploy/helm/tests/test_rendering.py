@@ -130,7 +130,11 @@ class Rendering(unittest.TestCase):
     def test_pods_that_share_a_volume_share_an_selinux_level(self):
         def contexts(*values):
             found = render(CONTENT, "--set=restore.archive=a.tar.gz", *values)
-            workloads = found["StatefulSet/squall"], found["Job/squall-restore"], found["CronJob/squall-backup"]["spec"]["jobTemplate"]
+            workloads = (
+                found["StatefulSet/squall"],
+                found["Job/squall-restore"],
+                found["CronJob/squall-backup"]["spec"]["jobTemplate"],
+            )
             return [pod_of(workload)["securityContext"] for workload in workloads]
 
         def level(*values):
