@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use http::Method;
 
 use crate::api::{
-    actions, aliases, apikeys, apply, audit, chat, cluster, configs, executions, file_schemas, inquiries, keys,
-    pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types,
+    actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, inquiries,
+    keys, pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types,
     secret_references, sensor_types, service_registry, traces, trigger_instances, triggers, upgrade_review, users,
     webhooks, workflow_tests, workflows,
 };
@@ -57,6 +57,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         webhooks::routes,
         executions::routes,
         traces::routes,
+        callbacks::routes,
         chat::routes,
         workflows::routes,
         workflow_tests::routes,
@@ -85,7 +86,7 @@ mod tests {
                             rule_enforcement runner_type sensor_type timer trace trigger webhook stream";
 
     /// Routes that need no login.
-    const OPEN: [&str; 10] = [
+    const OPEN: [&str; 11] = [
         "GET /session",
         "POST /session",
         "POST /tokens",
@@ -96,6 +97,7 @@ mod tests {
         "GET /schemas",
         "GET /schemas/{kind}",
         "POST /chat",
+        "POST /callbacks/{id}/{token}",
     ];
 
     /// Routes that need a login, but no permission, or only concern the caller's own data.

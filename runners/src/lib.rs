@@ -28,6 +28,7 @@ pub mod sdk;
 pub mod shell;
 pub mod stop;
 mod tls;
+mod waits;
 #[cfg_attr(not(feature = "winrm"), path = "winrm/left_out.rs")]
 pub mod winrm;
 pub mod worker;

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::runner::Runner;
 use crate::{
     announcement, approval, chat_result, http_request, inquirer, local_shell, mistral_api, noop, pack_management,
-    python_script, remote, winrm,
+    python_script, remote, waits, winrm,
 };
 
 /// Runners by the name of their runner type.
@@ -21,7 +21,7 @@ pub struct Registry {
 /// Declaration of a runner type (JSON, see runners/README.md), and its runner.
 type Entry = (&'static str, Arc<dyn Runner>);
 
-fn entries() -> [Entry; 14] {
+fn entries() -> [Entry; 16] {
     [
         (include_str!("noop/runner_type.json"), Arc::new(noop::Noop)),
         (include_str!("announcement/runner_type.json"), Arc::new(announcement::Announcement)),
@@ -31,6 +31,8 @@ fn entries() -> [Entry; 14] {
         (include_str!("http_request/runner_type.json"), Arc::new(http_request::HttpRequest)),
         (include_str!("inquirer/runner_type.json"), Arc::new(inquirer::Inquirer)),
         (include_str!("approval/runner_type.json"), Arc::new(approval::ApprovalRunner)),
+        (include_str!("waits/wait.json"), Arc::new(waits::WaitRunner)),
+        (include_str!("waits/signal.json"), Arc::new(waits::SignalRunner)),
         (include_str!("mistral_api/runner_type.json"), Arc::new(mistral_api::MistralApi)),
         (include_str!("remote/remote_shell_cmd.json"), Arc::new(remote::RemoteShell::Cmd)),
         (include_str!("remote/remote_shell_script.json"), Arc::new(remote::RemoteShell::Script)),

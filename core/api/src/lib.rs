@@ -15,6 +15,7 @@ pub mod aliases;
 pub mod apikeys;
 pub mod apply;
 pub mod audit;
+pub mod callbacks;
 pub mod chat;
 pub mod cluster;
 pub mod configs;

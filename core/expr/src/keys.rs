@@ -50,6 +50,10 @@ pub trait KeySource: Debug + Send + Sync {
     fn get(&self, request: &KeyRequest) -> KeyLookup;
     /// Decrypts a secret for the `decrypt_kv` filter.
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError>;
+    /// Returns the value of `callback_url(signal)`, which is fetched like a key.
+    fn callback_url(&self, _signal: &str) -> KeyLookup {
+        KeyLookup::Refused("callback_url() only has a value while a workflow runs.".to_owned())
+    }
     /// Returns the time of a simulated datastore, which expressions then read instead of the system's clock.
     fn simulated_time(&self) -> Option<Timestamp> {
         None

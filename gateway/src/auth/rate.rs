@@ -50,6 +50,8 @@ pub struct Admission {
     unverified_bodies: QuotaPool,
     /// Requests without a login that are processed.
     anonymous: QuotaPool,
+    /// Requests that wait for their executions.
+    waiting: QuotaPool,
 }
 
 impl Admission {
@@ -61,6 +63,7 @@ impl Admission {
             anonymous_bodies: QuotaPool::default(),
             unverified_bodies: QuotaPool::default(),
             anonymous: QuotaPool::default(),
+            waiting: QuotaPool::default(),
             limits,
         }
     }
@@ -99,6 +102,13 @@ impl Admission {
             )
         })?;
         Ok((in_flight, anonymous))
+    }
+
+    /// Takes a slot for a request that waits for its execution. These get a quarter of `max_in_flight`, because their
+    /// actions may need the API too. One user gets half of that.
+    pub fn wait(&self, user: &str) -> Option<QuotaGuard> {
+        let all = self.limits.max_in_flight / 4;
+        self.waiting.try_acquire(user, all.div_ceil(2), all)
     }
 
     /// Returns 429 if this caller exceeds the rate.

@@ -67,7 +67,12 @@ fn headers(route: &Route) -> Vec<Value> {
             let mut key =
                 header("Idempotency-Key", "Identifies the request, so that repeating it takes effect only once.");
             key["schema"] = json!({"type": "string", "minLength": 1, "maxLength": 255});
-            vec![key]
+            let prefer = header("Prefer", "`wait=N`: respond once the execution has completed, or after N seconds.");
+            if matches!(route.pattern, "/executions" | "/executions/{id}/re_run") {
+                vec![key, prefer]
+            } else {
+                vec![key]
+            }
         }
         _ => Vec::new(),
     }

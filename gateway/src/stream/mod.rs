@@ -3,6 +3,7 @@
 mod backlog;
 mod batch;
 pub mod client;
+mod completion;
 mod events;
 pub mod filter;
 pub mod history;

@@ -7,10 +7,10 @@ use crate::common::Bench;
 use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use domain::Settings;
-use domain::executions::{Outcome, RunningClaims, claim, finish, invalidate_claim};
+use domain::executions::{Outcome, RunningClaims, claim, detach_from_runner, finish, invalidate_claim};
 use model::{Claim, Collection, Execution, Object, Resource, RunnerInfo, Status, Versioned};
 use serde_json::json;
-use store::{Document, Query, Store, StoreError};
+use store::{Batch, Document, Query, Store, StoreError, Write};
 
 /// Store that counts the executions that are read from it.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ async fn only_changed_executions_are_read_again() {
     let mut claims = RunningClaims::default();
     let mut refresh = async || {
         read.store(0, Ordering::SeqCst);
-        claims.refresh(&*bench.services.store).await.unwrap();
+        claims.refresh(&bench.services).await.unwrap();
         let of_session = |session| claims.select(|_, claim| claim.session == session).len();
         (read.load(Ordering::SeqCst), [0, 1, 2].map(of_session))
     };
@@ -64,4 +64,24 @@ async fn only_changed_executions_are_read_again() {
     finish(&bench.services, completed, outcome).await.unwrap();
     assert_eq!(refresh().await, (1, [1, 0, 1]));
     assert_eq!(claims.select(|id, _| id == other.id), [other.id]);
+}
+
+#[tokio::test]
+async fn waiting_workflows_are_not_read_and_claims_of_earlier_releases_stay_known() {
+    let read = Arc::new(AtomicUsize::new(0));
+    let wrap = |inner| Arc::new(Intercepted(Counting { inner, read: read.clone() })) as Arc<dyn Store>;
+    let bench = Bench::over(Settings::default(), wrap).await;
+    let (old, mut batch) = (running(&bench, 1).await, Batch::new());
+    batch.update(&old);
+    if let Write::Update { keys, .. } = &mut batch.writes[0] {
+        keys.retain(|(name, _)| *name != "claimed");
+    }
+    bench.services.store.commit(batch).await.unwrap();
+    let mut claims = RunningClaims::default();
+    claims.refresh(&bench.services).await.unwrap();
+
+    detach_from_runner(&bench.services, &*running(&bench, 1).await).await.unwrap();
+    read.store(0, Ordering::SeqCst);
+    claims.refresh(&bench.services).await.unwrap();
+    assert_eq!((read.load(Ordering::SeqCst), claims.select(|_, _| true)), (0, vec![old.id]));
 }

@@ -21,7 +21,7 @@ const MASK: &str = model::schema::MASK;
 
 /// The nodes of a cluster, which may be in the middle of an upgrade.
 #[derive(Debug)]
-struct Nodes(AtomicBool);
+pub struct Nodes(pub AtomicBool);
 
 impl ClusterNodes for Nodes {
     fn name(&self) -> &str {
@@ -33,7 +33,7 @@ impl ClusterNodes for Nodes {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        feature != Feature::PROTECTED_SECRETS || self.0.load(Ordering::SeqCst)
+        ![Feature::PROTECTED_SECRETS, Feature::WAITS].contains(&feature) || self.0.load(Ordering::SeqCst)
     }
 }
 

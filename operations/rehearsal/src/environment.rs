@@ -82,6 +82,10 @@ impl KeySource for TestKeys<'_> {
         }
     }
 
+    fn callback_url(&self, signal: &str) -> KeyLookup {
+        KeyLookup::Value { value: format!("https://squall.example/callbacks/{signal}"), secret: false }
+    }
+
     fn simulated_time(&self) -> Option<Timestamp> {
         *self.now.lock()
     }

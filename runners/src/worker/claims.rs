@@ -79,7 +79,7 @@ pub async fn release_stale_claims(shared: &Shared, claims: &mut RunningClaims) -
     let (node, store) = (shared.sessions.node(), &*shared.services.store);
     // Recovery takes a later session than the node's own for one that it doesn't know yet. Another group has made it.
     let is_own = |claim: &Claim| Some(&claim.node) == node.as_ref() && claim.session >= oldest;
-    claims.refresh(store).await?;
+    claims.refresh(&shared.services).await?;
     for id in claims.select(|id, claim| is_own(claim) && !shared.running.contains(id)) {
         if let Some(execution) = store.read::<Execution>(id).await? {
             release_if_stale(shared, is_own, &execution).await?;

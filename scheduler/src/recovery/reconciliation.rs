@@ -1,10 +1,12 @@
 //! Rounds over the workflows in progress, which find those that a restore or a failover has left out of step with their
 //! executions. No event announces that.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
+use domain::executions::waits;
 use domain::{DomainError, Services};
-use model::{Execution, Resource, Status, WorkflowLanguage};
+use model::{Execution, Id, Key, Resource, Status, WorkflowLanguage};
 use store::{Condition, Query};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -18,16 +20,19 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// A round is followed by a pause of at least this many times its duration, so that many workflows cost little.
 const PAUSE_FACTOR: u32 = 20;
 const MAX_PAUSE: Duration = Duration::from_secs(600);
-const PAGE_SIZE: u64 = 500;
+/// The same factor for the time spent on workflows that are in `core.wait`. There may be very many.
+const WAITING_PAUSE_FACTOR: u32 = 200;
+const MAX_SKIPPED: u64 = 200_000;
+const PAGE_SIZE: u64 = 20_000;
 
 /// Reconciles all workflows at once and then at intervals, until `stop`.
 pub(super) async fn run(services: &Services, stop: &CancellationToken) {
+    let mut next_full_round = Instant::now();
     loop {
-        let began = Instant::now();
-        let wait = match stop.run_until_cancelled(round(services)).await {
+        let wait = match stop.run_until_cancelled(timed_round(services, &mut next_full_round)).await {
             None => return,
-            Some(Ok(())) if !services.settings.databases_can_diverge => return,
-            Some(Ok(())) => (began.elapsed() * PAUSE_FACTOR).clamp(INTERVAL, MAX_PAUSE),
+            Some(Ok(_)) if !services.settings.databases_can_diverge => return,
+            Some(Ok(wait)) => wait,
             Some(Err(error)) => {
                 tracing::debug!(%error, "workflows can't be reconciled now");
                 INTERVAL
@@ -39,7 +44,26 @@ pub(super) async fn run(services: &Services, stop: &CancellationToken) {
     }
 }
 
-async fn round(services: &Services) -> Result<()> {
+/// Runs a round, which skips waiting workflows unless a full one is due. Returns the pause before the next.
+async fn timed_round(services: &Services, next_full_round: &mut Instant) -> Result<Duration> {
+    let began = Instant::now();
+    let is_full = began >= *next_full_round;
+    let skipped = if is_full { HashSet::new() } else { waiting_workflows(services).await? };
+    let listing = if skipped.is_empty() { Duration::ZERO } else { began.elapsed() };
+    round(services, &skipped).await?;
+    if is_full {
+        *next_full_round = Instant::now() + began.elapsed() * WAITING_PAUSE_FACTOR;
+    }
+    Ok((began.elapsed() * PAUSE_FACTOR + listing * WAITING_PAUSE_FACTOR).clamp(INTERVAL, MAX_PAUSE))
+}
+
+async fn waiting_workflows(services: &Services) -> Result<HashSet<Id>> {
+    let query = Query::eq("status", Status::Delayed).and(Condition::Eq("runner", waits::RUNNER.into()));
+    let parents = services.store.distinct(Execution::COLLECTION, "parent", &query, MAX_SKIPPED).await?;
+    Ok(parents.iter().filter_map(|parent| if let Key::Text(id) = parent { id.parse().ok() } else { None }).collect())
+}
+
+async fn round(services: &Services, skipped: &HashSet<Id>) -> Result<()> {
     let Some(workflows) = services.workflows() else { return Ok(()) };
     let is_workflow = Condition::In("runner", WorkflowLanguage::all_runner_types().map(Into::into).collect());
     for status in [Status::Canceling, Status::Running, Status::Pausing, Status::Resuming, Status::Paused] {
@@ -50,7 +74,7 @@ async fn round(services: &Services) -> Result<()> {
             let ids = services.store.ids(Execution::COLLECTION, &query).await?;
             let Some(last) = ids.last() else { break };
             after = Some(*last);
-            for id in ids {
+            for id in ids.into_iter().filter(|id| !skipped.contains(id)) {
                 match unless_changed(workflows.reconcile(id).await) {
                     Err(DomainError::Store(error)) if error.is_retryable() => return Err(error.into()),
                     // It must not keep the round from all others.

@@ -4,6 +4,7 @@
 //! Nodes of earlier releases read parameters only in clear. So they are stored in clear until every node is upgraded.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Execution, Id, Object};
@@ -28,6 +29,9 @@ pub struct ExecutionSecrets {
     /// Placeholders of external secrets that are valid in the execution.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub placeholders: Vec<Placeholder>,
+    /// For a workflow: the tokens of its callback URLs, by the name of their signal.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) callback_tokens: BTreeMap<String, String>,
 }
 
 impl ExecutionSecrets {
@@ -44,7 +48,7 @@ impl ExecutionSecrets {
     }
 
     /// Encrypts the secrets; `None` if there are none.
-    fn seal(&self, services: &Services) -> Result<Option<String>> {
+    pub(super) fn seal(&self, services: &Services) -> Result<Option<String>> {
         let Some(crypto) = services.crypto.as_ref().filter(|_| !self.parameters.is_empty() || !self.texts.is_empty())
         else {
             return Ok(None);

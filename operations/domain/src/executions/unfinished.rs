@@ -15,9 +15,9 @@ use std::collections::HashSet;
 use model::{Execution, Id, Key, Resource, RuleKey, Status, Timestamp, WorkflowLanguage};
 use store::{Condition, Order, Query, StoreError, StoreExt};
 
-use super::{inquiry, retry_policy};
-use crate::Services;
+use super::{inquiry, retry_policy, waits};
 use crate::rules::flow_control::keys::waiting_events;
+use crate::{Feature, Services};
 
 /// Number of ids in a condition, and of documents in a page.
 const PAGE_SIZE: usize = 500;
@@ -38,6 +38,12 @@ pub fn with_status(statuses: impl IntoIterator<Item = Status>) -> Query {
     Query::filter(Condition::In("status", statuses.into_iter().map(Key::from).collect()))
 }
 
+/// Returns the query for delayed executions other than waits, for statistics. It misses those that an earlier release
+/// delayed, until their next change.
+pub fn postponed(services: &Services) -> Query {
+    if services.supports(Feature::WAITS) { Query::eq("postponed", 1) } else { Query::eq("status", Status::Delayed) }
+}
+
 /// Returns queries for the executions from which nothing more follows. Each has one status, so an index can order it.
 pub fn finished() -> Vec<Query> {
     let completed = Status::ALL.into_iter().filter(|status| status.is_completed());
@@ -49,9 +55,9 @@ pub fn workflows() -> Query {
     with_status(statuses()).and(is_workflow())
 }
 
-/// Returns the query for executions that may read the files of their packs. Workflows and inquiries only wait for others.
+/// Returns the query for executions that may read the files of their packs. Workflows, inquiries and waits read none.
 pub fn needing_pack_files() -> Query {
-    let waiting = WorkflowLanguage::all_runner_types().chain(inquiry::RUNNERS);
+    let waiting = WorkflowLanguage::all_runner_types().chain(inquiry::RUNNERS).chain([waits::RUNNER]);
     waiting.fold(with_status(statuses()), |query, runner| query.and(Condition::Ne("runner", runner.into())))
 }
 

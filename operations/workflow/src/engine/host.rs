@@ -1,6 +1,6 @@
 //! Interface to the system around the engine, and the datastore keys that the expressions of a step read from it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt::Debug;
 
 use async_trait::async_trait;
@@ -8,6 +8,7 @@ use expr::{DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource};
 use futures::future::BoxFuture;
 use model::resource::Object;
 use model::{GuardOutcome, Id, Timestamp};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::error::MAX_KEYS;
@@ -44,6 +45,11 @@ pub trait WorkflowHost: Send + Sync + Debug {
 
     /// Fetches datastore keys for the user that is named in `context`, the workflow's initial context.
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError>;
+
+    /// Returns the URL that sends a signal to the workflow with this initial context.
+    async fn callback_url(&self, _context: &Object, _signal: &str) -> Result<KeyLookup, HostError> {
+        Ok(KeyLookup::Absent)
+    }
 
     /// Decrypts a secret value of the datastore.
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError>;
@@ -82,27 +88,43 @@ pub enum LaunchOutcome {
 pub struct StepKeys<'a> {
     host: &'a dyn WorkflowHost,
     keys: FetchedKeys,
+    /// By the name of their signal.
+    callback_urls: HashMap<String, KeyLookup>,
+    missing_callbacks: Mutex<BTreeSet<String>>,
     /// Number of keys that were fetched.
     count: usize,
 }
 
 impl<'a> StepKeys<'a> {
     pub fn new(host: &'a dyn WorkflowHost) -> Self {
-        Self { host, keys: FetchedKeys::default(), count: 0 }
+        Self {
+            host,
+            keys: FetchedKeys::default(),
+            callback_urls: HashMap::new(),
+            missing_callbacks: Mutex::default(),
+            count: 0,
+        }
     }
 
     /// Fetches the keys that the last evaluation has missed, for the user that is named in the context. Returns `false`
     /// if there were none.
     pub async fn fetch_missing(&mut self, context: impl FnOnce() -> Object) -> Result<bool> {
         let missing = self.keys.take_missing();
-        if missing.is_empty() {
+        let signals = std::mem::take(self.missing_callbacks.get_mut());
+        if missing.is_empty() && signals.is_empty() {
             return Ok(false);
         }
-        if self.count + missing.len() > MAX_KEYS {
+        if self.count + missing.len() + signals.len() > MAX_KEYS {
             return Err(EngineError::TooManyKeys);
         }
-        let fetched = self.host.fetch_keys(&context(), &missing).await?;
-        if fetched.is_empty() {
+        let context = context();
+        for signal in signals {
+            let url = self.host.callback_url(&context, &signal).await?;
+            self.callback_urls.insert(signal, url);
+            self.count += 1;
+        }
+        let fetched = self.host.fetch_keys(&context, &missing).await?;
+        if fetched.is_empty() && !missing.is_empty() {
             return Err(HostError("can't fetch the datastore keys that an expression reads".to_owned()).into());
         }
         self.count += fetched.len();
@@ -114,6 +136,13 @@ impl<'a> StepKeys<'a> {
 impl KeySource for StepKeys<'_> {
     fn get(&self, request: &KeyRequest) -> KeyLookup {
         self.keys.get(request)
+    }
+
+    fn callback_url(&self, signal: &str) -> KeyLookup {
+        self.callback_urls.get(signal).cloned().unwrap_or_else(|| {
+            self.missing_callbacks.lock().insert(signal.to_owned());
+            KeyLookup::Unknown
+        })
     }
 
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {

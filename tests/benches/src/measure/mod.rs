@@ -16,6 +16,7 @@ mod rules;
 mod storms;
 mod timers;
 mod validation;
+mod waits;
 mod workflow_context;
 mod workflow_cost;
 mod workflow_tests;
@@ -34,7 +35,7 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests validation python sensors pack-edits oversized api history purge";
+const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history purge";
 
 /// Runs the named measurements, or all of them.
 pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
@@ -68,6 +69,7 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
             "workflow-cost" => workflow_cost::run(&bench).await?,
             "workflow-context" => workflow_context::run(&bench).await?,
             "workflow-tests" => workflow_tests::run(&bench)?,
+            "waits" => waits::run(&bench).await?,
             "oversized" => oversized::run(&bench).await?,
             "pack-edits" => pack_edits::run(&bench).await?,
             "python" => packs::python(&bench).await?,

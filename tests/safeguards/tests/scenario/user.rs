@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{APPROVE, ASK, WIPE, WORKFLOWS};
+use super::{APPROVE, ASK, SIGNAL, WAIT, WIPE, WORKFLOWS};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -35,7 +35,7 @@ impl User {
             Self::Admin | Self::System => true,
             Self::Author => action != WIPE,
             Self::Operator => WORKFLOWS.contains(&action),
-            Self::Outsider => [WIPE, APPROVE, ASK].contains(&action),
+            Self::Outsider => [WIPE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
             Self::Approver | Self::Observer => false,
         }
     }
@@ -50,7 +50,16 @@ impl User {
         let run =
             |action: &str| on(&format!("action:{}", action.replace('.', ":")), &["action_execute", "action_view"]);
         let global = |permission: &str| json!({"permission_types": [permission]});
-        let team = |pack| vec![on(pack, &["action_all", "rule_all"]), run(APPROVE), run(ASK), global("policy_create")];
+        let team = |pack| {
+            vec![
+                on(pack, &["action_all", "rule_all"]),
+                run(APPROVE),
+                run(ASK),
+                run(WAIT),
+                run(SIGNAL),
+                global("policy_create"),
+            ]
+        };
         let roles = [
             (Self::Author, team("pack:ops")),
             (Self::Outsider, team("pack:db")),

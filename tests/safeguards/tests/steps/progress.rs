@@ -7,8 +7,8 @@ use model::Status;
 use serde_json::json;
 
 use super::{control, events};
-use crate::checks::{approvals, require};
-use crate::scenario::{APPROVE, Control, User};
+use crate::checks::{approvals, require, rights};
+use crate::scenario::{APPROVE, Control, Job, SIGNAL, SIGNAL_NAME, User};
 use crate::simulation::Simulation;
 use crate::world::Work;
 
@@ -36,6 +36,16 @@ fn respond(sim: &mut Simulation, user: User, index: usize, reject: bool) -> Resu
     };
     approvals::on_decision(&sim.world, &sim.world.executions[index], user, &answer)?;
     Ok(answer.is_accepted())
+}
+
+pub fn signal(sim: &mut Simulation, user: User) -> Result<bool> {
+    let mut tasks = sim.world.scenario.workflows.values().flat_map(|workflow| workflow.tasks.values());
+    if !tasks.any(|task| task.does == Job::AwaitSignal) {
+        return Ok(false);
+    }
+    let body = json!({"action": SIGNAL, "parameters": {"name": SIGNAL_NAME, "data": sim.world.new_target()}});
+    rights::answered(&sim.send(user, "POST", "/executions", &body)?, user.may_run(SIGNAL))?;
+    Ok(true)
 }
 
 pub fn finish(sim: &mut Simulation, pick: usize, fail: bool) -> Result<bool> {

@@ -97,7 +97,7 @@ pub async fn state(services: &Services, pool: &PoolName) -> Result<PoolState, St
     };
     let (queued, due, running) = futures::try_join!(
         count(unfinished::with_status(unfinished::QUEUED)),
-        count(Query::eq("status", Status::Delayed).and(Condition::Le("check_at", services.now().into()))),
+        count(unfinished::postponed(services).and(Condition::Le("check_at", services.now().into()))),
         count(Query::eq("status", Status::Running)),
     )?;
     let nodes = services.nodes.as_ref().map(|nodes| nodes.pool_nodes(pool)).unwrap_or_default();
