@@ -20,6 +20,8 @@ pub struct Arguments {
 pub enum Command {
     /// Run the workloads while faults happen. Each round writes its history and report to a directory of its own.
     Run(RunArguments),
+    /// Cause the exact faults of a round again, in a new cluster.
+    Replay(ReplayArguments),
     /// Show that the lab can fail: switch off one safeguard after the other, and look for the violation that follows.
     Prove {
         /// Directory of a `squall` with the cargo feature `weakened`.
@@ -40,6 +42,21 @@ pub enum Command {
         #[arg(long)]
         add: bool,
     },
+}
+
+#[derive(Debug, Args)]
+pub struct ReplayArguments {
+    /// The file `faults.json` of a round. The new reports are written beside it.
+    pub plan: PathBuf,
+    /// Then leave out faults for as long as one of the same guarantees is violated.
+    #[arg(long)]
+    pub shorten: bool,
+    /// Directory of `squall`; by default that of this program.
+    #[arg(long)]
+    pub bin_dir: Option<PathBuf>,
+    /// Directory of the former release's `squall`, if the round was an upgrade.
+    #[arg(long)]
+    pub former_bin_dir: Option<PathBuf>,
 }
 
 /// Where the cluster is.

@@ -13,6 +13,7 @@ pub mod ledger;
 pub mod link;
 pub mod monitoring;
 pub mod nemesis;
+pub mod plan;
 pub mod report;
 pub mod results;
 pub mod run;

@@ -2,6 +2,7 @@
 
 mod arguments;
 mod prove;
+mod replay;
 mod rounds;
 
 use std::process::ExitCode;
@@ -31,6 +32,7 @@ async fn main() -> Result<ExitCode> {
 async fn execute(command: Command) -> Result<usize> {
     Ok(match command {
         Command::Run(options) => rounds::run(&options).await?,
+        Command::Replay(options) => replay::run(options).await?,
         Command::Prove { bin_dir } => prove::run(&bin_dir).await?,
         Command::Check { history } => {
             let text = std::fs::read(&history).with_context(|| format!("can't read {}", history.display()))?;

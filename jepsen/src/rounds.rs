@@ -2,17 +2,19 @@
 
 use std::fs;
 use std::panic::AssertUnwindSafe;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::ValueEnum;
 use futures::FutureExt;
+use jepsen::checker::Violation;
 use jepsen::installation::Installation;
 use jepsen::installation::hosts::Hosts;
 use jepsen::installation::namespaces::Namespaces;
 use jepsen::monitoring::Monitoring;
 use jepsen::nemesis::Nemesis;
+use jepsen::plan::{self, Plan};
 use jepsen::report;
 use jepsen::results::Run;
 use jepsen::run::{RunOptions, Schedule, run as run_round};
@@ -46,6 +48,19 @@ fn schedule(arguments: &RunArguments, duration: Duration) -> Schedule {
     Schedule::ByChance { nemeses: chosen(&arguments.nemeses, &all), duration }
 }
 
+pub fn options(arguments: &RunArguments, seed: u64, schedule: Schedule) -> RunOptions {
+    RunOptions {
+        seed,
+        workloads: chosen(&arguments.workloads, &default_workloads(arguments)),
+        schedule,
+        calm_time: Duration::from_secs(5),
+        fault_time: Duration::from_secs(2)..Duration::from_secs(15),
+        pause_time: Duration::from_secs(1)..Duration::from_secs(6),
+        // The rules need the metrics of the current release.
+        monitoring: if arguments.former_bin_dir.is_some() { Monitoring::Off } else { Monitoring::UntilQuiet },
+    }
+}
+
 /// Returns the number of violations in all rounds, and of rounds that failed. A failed round doesn't end a long run.
 pub async fn run(arguments: &RunArguments) -> Result<usize> {
     let first_seed = arguments.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
@@ -61,22 +76,15 @@ pub async fn run(arguments: &RunArguments) -> Result<usize> {
         }
         minutes -= length;
         let coordinator = arguments.coordinators[round % arguments.coordinators.len()];
-        let options = RunOptions {
-            seed: first_seed.wrapping_add(round as u64),
-            workloads: chosen(&arguments.workloads, &default_workloads(arguments)),
-            schedule: schedule(arguments, Duration::from_secs(60 * length)),
-            calm_time: Duration::from_secs(5),
-            fault_time: Duration::from_secs(2)..Duration::from_secs(15),
-            pause_time: Duration::from_secs(1)..Duration::from_secs(6),
-            // The rules need the metrics of the current release.
-            monitoring: if arguments.former_bin_dir.is_some() { Monitoring::Off } else { Monitoring::UntilQuiet },
-        };
+        let seed = first_seed.wrapping_add(round as u64);
+        let options = options(arguments, seed, schedule(arguments, Duration::from_secs(60 * length)));
+        let dir = arguments.out.join(format!("seed-{seed}"));
         let command = command(arguments, options.seed, length, &[coordinator]);
         let kind = if arguments.healthy { "without" } else { "of" };
         println!("Round {} of {rounds}: {length} min {kind} faults, seed {}", round + 1, options.seed);
-        let round = Box::pin(run_one(arguments, &options, coordinator, &command, &mut run.summary));
+        let round = Box::pin(run_one(arguments, &options, coordinator, &command, &dir, &mut run.summary));
         match AssertUnwindSafe(round).catch_unwind().await {
-            Ok(Ok(violations)) => problems += violations,
+            Ok(Ok(violations)) => problems += violations.len(),
             Ok(Err(error)) => {
                 println!("  FAILED      {error:#}\n  repeat      {command}\n");
                 problems += 1;
@@ -96,34 +104,38 @@ pub async fn run(arguments: &RunArguments) -> Result<usize> {
     Ok(problems)
 }
 
-/// Runs a round, writes its report, and returns the number of its violations.
-async fn run_one(
+/// Runs a round, writes its report to `dir`, and returns its violations.
+pub async fn run_one(
     arguments: &RunArguments,
     options: &RunOptions,
     coordinator: Backend,
     command: &str,
+    dir: &Path,
     summary: &mut Summary,
-) -> Result<usize> {
-    let dir = arguments.out.join(format!("seed-{}", options.seed));
+) -> Result<Vec<Violation>> {
     println!("        get the cluster ready");
     let mut installation = installation(arguments, coordinator).await?;
     let record = match run_round(&mut *installation, options).await {
         Ok(record) => record,
         Err(error) => {
-            report::write_logs(&installation.logs().await?, &dir)?;
+            report::write_logs(&installation.logs().await?, dir)?;
             return Err(error);
         }
     };
     let found = block_in_place(|| record.check(arguments.ignore_times));
-    let page = report::write(&record, &found, command, &dir)?;
+    let page = report::write(&record, &found, command, dir)?;
+    let violated = found.iter().map(|violation| violation.guarantee.clone()).collect();
+    let plan = Plan { command: command.to_owned(), violated, strikes: record.strikes.clone() };
+    fs::write(dir.join(plan::FILE), serde_json::to_vec_pretty(&plan)?)?;
     show(&found);
     println!("  faults      {}\n  violations  {}", record.faults.len(), found.len());
-    println!("  report      {}\n  repeat      {command}\n", page.display());
+    println!("  report      {}\n  repeat      {command}", page.display());
+    println!("  replay      squall-jepsen replay {}\n", dir.join(plan::FILE).display());
     summary.add(&record, &found);
     if !arguments.ignore_times {
         summary.add_times(&record);
     }
-    Ok(found.len())
+    Ok(found)
 }
 
 /// Returns the given values, or all if none are given.
@@ -176,6 +188,8 @@ async fn installation(arguments: &RunArguments, coordinator: Backend) -> Result<
         mongo_members: 3,
         mongo_shards: arguments.shards.into(),
         brokers: arguments.brokers.into(),
+        // Releases before 0.3.0 can't read a URL with several hosts.
+        postgres_standbys: if arguments.former_bin_dir.is_some() { 0 } else { 2 },
         backend: coordinator,
         // Longer than the load balancer needs to notice that a node is about to stop.
         config: vec![("node", "stop_delay = \"2s\"".to_owned())],

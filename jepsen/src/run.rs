@@ -20,6 +20,7 @@ use crate::history::{Micros, RunClock};
 use crate::installation::{Installation, NodePlace, becomes_ready};
 use crate::monitoring::{Monitoring, Prometheus, abandoned_since, record_alerts};
 use crate::nemesis::{FaultRecord, Nemesis, Target};
+use crate::plan::{PlannedFault, Strike};
 use crate::stalls::{Stall, StallObserver};
 use crate::workload::{Results, RunContext, RunningWorkloads, WorkloadKind};
 
@@ -38,6 +39,8 @@ pub enum Schedule {
     ByChance { nemeses: Vec<Nemesis>, duration: Duration },
     /// Each entry once, in this order. The nemeses of an entry strike at the same time.
     InOrder(Vec<Vec<Nemesis>>),
+    /// Exactly these.
+    Replay(Vec<Strike>),
     /// None, for this time.
     Healthy(Duration),
 }
@@ -63,6 +66,9 @@ pub struct RunRecord {
     pub began: Micros,
     pub ended: Micros,
     pub faults: Vec<FaultRecord>,
+    /// The faults as they were planned, including one that couldn't be caused.
+    #[serde(default)]
+    pub strikes: Vec<Strike>,
     pub records: Vec<Record>,
     #[serde(default)]
     pub abandoned: Vec<AbandonedExecution>,
@@ -77,6 +83,9 @@ pub struct RunRecord {
     /// Log of each node, by its name. A report with violations has them as files.
     #[serde(skip)]
     pub logs: Vec<(String, String)>,
+    /// Prometheus's database as a tar file, likewise.
+    #[serde(skip)]
+    pub metrics: Option<Vec<u8>>,
 }
 
 impl RunRecord {
@@ -109,12 +118,12 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
     let workloads = RunningWorkloads::start(context, &options.workloads).await?;
     print_step(clock, "clients use the cluster");
     tokio::time::sleep(options.calm_time).await;
-    let mut faults = Vec::new();
+    let (mut strikes, mut faults) = (Vec::new(), Vec::new());
     let caused = async {
         if let Some(prometheus) = &prometheus {
             prometheus.until_scraping().await?;
         }
-        cause_faults(installation, workloads.context(), options, &mut faults).await
+        cause_faults(installation, workloads.context(), options, &mut strikes, &mut faults).await
     };
     let caused = caused.await;
     tokio::time::sleep(options.calm_time).await;
@@ -134,6 +143,10 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
             Err(error) => problems.push(format!("the alerts can't be read: {error:#}")),
         }
     }
+    let metrics = block_in_place(|| prometheus.map(Prometheus::into_archive)).transpose().unwrap_or_else(|error| {
+        problems.push(format!("the metrics can't be read: {error:#}"));
+        None
+    });
     let stalls = block_in_place(|| stalls.stop());
     let logs = installation.logs().await.unwrap_or_else(|error| {
         problems.push(format!("the nodes' logs can't be read: {error:#}"));
@@ -146,6 +159,7 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
         began,
         ended,
         faults,
+        strikes,
         records,
         abandoned,
         alerts,
@@ -153,6 +167,7 @@ pub async fn run(installation: &mut dyn Installation, options: &RunOptions) -> R
         stalls,
         panics,
         logs,
+        metrics,
     })
 }
 
@@ -185,31 +200,53 @@ async fn cause_faults(
     installation: &mut dyn Installation,
     context: &RunContext,
     options: &RunOptions,
+    strikes: &mut Vec<Strike>,
     faults: &mut Vec<FaultRecord>,
 ) -> Result<()> {
     let mut rng = StdRng::seed_from_u64(options.seed);
-    match &options.schedule {
-        Schedule::ByChance { nemeses, duration } => {
-            let possible = nemeses.iter().filter(|nemesis| nemesis.is_possible(installation));
-            let possible: Vec<Nemesis> = possible.copied().collect();
-            ensure!(!possible.is_empty(), "this installation has nothing that {nemeses:?} could break");
-            let end = Instant::now() + *duration;
-            while Instant::now() < end && is_whole(faults) {
-                let chosen = choose_nemeses(&possible, &mut rng);
-                faults.extend(strike(installation, context, options, &chosen, &mut rng).await?);
+    let (began, nodes) = (Instant::now(), installation.nodes());
+    while is_whole(faults) {
+        let next = match &options.schedule {
+            Schedule::ByChance { duration, .. } if began.elapsed() >= *duration => break,
+            Schedule::ByChance { nemeses, .. } => {
+                let possible = Vec::from_iter(nemeses.iter().copied().filter(|kind| kind.is_possible(installation)));
+                ensure!(!possible.is_empty(), "this installation has nothing that {nemeses:?} could break");
+                plan_strike(&nodes, context, options, &choose_nemeses(&possible, &mut rng), &mut rng).await
             }
-        }
-        Schedule::Healthy(duration) => tokio::time::sleep(*duration).await,
-        Schedule::InOrder(entries) => {
-            for nemeses in entries {
-                if !is_whole(faults) {
-                    break;
-                }
-                faults.extend(strike(installation, context, options, nemeses, &mut rng).await?);
+            Schedule::InOrder(entries) => {
+                let Some(nemeses) = entries.get(strikes.len()) else { break };
+                plan_strike(&nodes, context, options, nemeses, &mut rng).await
             }
-        }
+            Schedule::Replay(planned) => {
+                let Some(next) = planned.get(strikes.len()) else { break };
+                next.clone()
+            }
+            Schedule::Healthy(duration) => {
+                tokio::time::sleep(*duration).await;
+                break;
+            }
+        };
+        strikes.push(next.clone());
+        faults.extend(strike(installation, context, next).await?);
     }
     Ok(())
+}
+
+/// Chooses one fault of each nemesis, and the times.
+async fn plan_strike(
+    nodes: &[NodePlace],
+    context: &RunContext,
+    options: &RunOptions,
+    nemeses: &[Nemesis],
+    rng: &mut StdRng,
+) -> Strike {
+    let mut faults = Vec::new();
+    for nemesis in nemeses {
+        let victim = choose_victim(nodes, context, rng).await;
+        let fault = nemesis.plan(nodes.len(), victim.node, rng);
+        faults.push(PlannedFault { nemesis: nemesis.name(), fault, had_timers: victim.has_timers });
+    }
+    Strike { faults, duration: random_time(&options.fault_time, rng), pause: random_time(&options.pause_time, rng) }
 }
 
 /// Returns `true` if all nodes have recovered from the last fault. Without one of them, a cluster can't show what it
@@ -218,30 +255,26 @@ fn is_whole(faults: &[FaultRecord]) -> bool {
     faults.last().is_none_or(|fault| fault.recovered.is_some())
 }
 
-/// Causes one fault of each nemesis at a time, heals them, and waits until the nodes have recovered. Heals what has begun
+/// Causes the faults of a strike, heals them, and waits until the nodes have recovered. Heals what has begun
 /// also if one of them can't be caused.
 async fn strike(
     installation: &mut dyn Installation,
     context: &RunContext,
-    options: &RunOptions,
-    nemeses: &[Nemesis],
-    rng: &mut StdRng,
+    planned: Strike,
 ) -> Result<Vec<FaultRecord>> {
     let (mut active, mut outcome) = (Vec::new(), Ok(()));
     let primary_host = installation.primary_host().await?;
-    for nemesis in nemeses {
-        let nodes = installation.nodes();
-        let victim = choose_victim(&nodes, context, rng).await;
-        let fault = nemesis.plan(nodes.len(), victim.node, rng);
-        print_step(context.clock, format_args!("{}: {fault}", nemesis.name()));
+    let is_alone = planned.faults.len() == 1;
+    for PlannedFault { nemesis, fault, had_timers } in planned.faults {
+        print_step(context.clock, format_args!("{nemesis}: {fault}"));
         let began = context.clock.now();
         let begun = fault.begin(installation).await.with_context(|| format!("{fault} can't be caused"));
         let effective = if fault.is_planned() { began } else { context.clock.now() };
         let record = FaultRecord {
-            nemesis: nemesis.name(),
-            is_alone: nemeses.len() == 1,
+            nemesis,
+            is_alone,
             hit_primary: fault.hits_primary(primary_host),
-            had_timers: victim.has_timers,
+            had_timers,
             fault,
             began,
             effective,
@@ -257,7 +290,7 @@ async fn strike(
         }
     }
     if outcome.is_ok() {
-        tokio::time::sleep(random_time(&options.fault_time, rng)).await;
+        tokio::time::sleep(planned.duration).await;
     }
     for (record, tools) in active.iter_mut().rev() {
         let ended = record.fault.end(installation, std::mem::take(tools)).await;
@@ -274,7 +307,7 @@ async fn strike(
         None => print_step(context.clock, "healed; but some node isn't ready again, which ends the faults"),
     }
     outcome?;
-    tokio::time::sleep(random_time(&options.pause_time, rng)).await;
+    tokio::time::sleep(planned.pause).await;
     Ok(active.into_iter().map(|(record, _)| FaultRecord { healed, recovered, ..record }).collect())
 }
 

@@ -12,5 +12,6 @@ mod cluster_sensors;
 mod cluster_servers;
 mod faults;
 mod operators;
+mod plans;
 mod storms_checker;
 mod stream_reader;

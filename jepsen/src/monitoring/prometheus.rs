@@ -23,7 +23,7 @@ const FIRING: &str = r#"ALERTS{alertstate="firing"}"#;
 
 /// A running Prometheus. It ends when this value is dropped.
 pub struct Prometheus {
-    _process: Process,
+    process: Process,
     base: String,
     client: reqwest::Client,
     targets: usize,
@@ -79,7 +79,7 @@ impl Prometheus {
         let mut process = Process::new("prometheus", &dir);
         process.start(command.current_dir(&dir), START_TIMEOUT, || Ok(true))?;
         Ok(Self {
-            _process: process,
+            process,
             base: format!("http://{address}"),
             client: reqwest::Client::builder().no_proxy().timeout(QUERY_TIMEOUT).build()?,
             targets: targets.len(),
@@ -111,6 +111,15 @@ impl Prometheus {
         let mut alerts: Vec<Alert> = self.query(&format!("{FIRING}[{range}s]")).await?.iter().flat_map(spans).collect();
         alerts.sort_by_key(|alert| alert.from);
         Ok(alerts)
+    }
+
+    /// Stops it, and returns its directory `data` as a tar file. Blocks.
+    pub fn into_archive(mut self) -> Result<Vec<u8>> {
+        // Its log of samples is complete without an orderly stop.
+        self.process.kill()?;
+        let tar = Command::new("tar").args(["-cf", "-", "data"]).current_dir(self.process.dir()).output()?;
+        ensure!(tar.status.success(), "tar: {}", String::from_utf8_lossy(&tar.stderr));
+        Ok(tar.stdout)
     }
 
     async fn query(&self, query: &str) -> Result<Vec<Series>> {

@@ -20,12 +20,13 @@ const STYLE: &str = "body { font: 15px/1.5 sans-serif; max-width: 1040px; margin
     svg { width: 100%; background: #fafafa } text { font-size: 11px }";
 
 /// Writes the history and the page of a run to a directory, and returns the page's path. `command` repeats the run. If
-/// there are violations, the nodes' logs are beside the page.
+/// there are violations, the nodes' logs and metrics are beside the page.
 pub fn write(run: &RunRecord, violations: &[Violation], command: &str, dir: &Path) -> Result<PathBuf> {
     fs::create_dir_all(dir)?;
     fs::write(dir.join("history.json"), serde_json::to_vec(run)?)?;
     if !violations.is_empty() {
         write_logs(&run.logs, dir)?;
+        run.metrics.iter().try_for_each(|metrics| fs::write(dir.join("metrics.tar"), metrics))?;
     }
     let page = dir.join("report.html");
     fs::write(&page, html(run, violations, command))?;
