@@ -12,6 +12,7 @@ export interface Schema {
   secret?: boolean;
   immutable?: boolean;
   items?: unknown;
+  anyOf?: Schema[];
 }
 
 export type Schemas = Record<string, Schema>;

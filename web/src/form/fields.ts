@@ -113,7 +113,7 @@ export function parseField(field: Field, text: string): Parsed {
 /** Undoes `textOf` for a mapping or list in a field that also takes text, such as the body of `core.http`. */
 function structureOf(field: Field, text: string): Parsed | null {
   const type = { "{": "object", "[": "array" }[text.charAt(0)];
-  if (!Array.isArray(field.schema.type) || !field.schema.type.some(one => one === type)) return null;
+  if (!type || !field.schema.anyOf?.some(one => one.type === type)) return null;
   const parsed = parseJson(text);
   return "value" in parsed && textOf(field, parsed.value) === text ? parsed : null;
 }
