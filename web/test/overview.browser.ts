@@ -115,7 +115,9 @@ it("writes the demo's alert rule in the form, and shows its webhook's deliveries
     await region("demo/alerts").getByText(text).waitFor();
   for (const text of ["GitHub", "No rule uses this URL"]) await region("pushes").getByText(text).waitFor();
   await call(api, "POST", "/webhooks/demo/alerts", { status: "firing", alerts });
-  await region("demo/alerts").getByText("Suppressed").waitFor();
+  await expect(call(api, "POST", "/webhooks/demo/alerts", 5)).rejects.toThrow();
+  for (const text of ["Suppressed", "400: The JSON body must be"])
+    await region("demo/alerts").getByText(text).waitFor();
   await checkLayouts("webhooks");
   await page.getByRole("link", { name: "View all deliveries" }).click();
   await page.getByRole("link", { name: "Webhook: demo/alerts" }).first().click();

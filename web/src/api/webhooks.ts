@@ -41,3 +41,8 @@ export async function listWebhooks(signal?: AbortSignal): Promise<Webhook[]> {
   }
   return [...webhooks.values()].sort((a, b) => a.url.localeCompare(b.url));
 }
+
+/** Returns the latest rejected deliveries, newest first. Older nodes record none. */
+export async function listRejections(url: string, signal?: AbortSignal): Promise<api.RejectedDelivery[]> {
+  return (await orMissing(request("GET /api/v1/webhookrejections/{url}", { path: { url }, signal }))) ?? [];
+}

@@ -11,8 +11,9 @@ import { useRules } from "../rules/queries.ts";
 import { Time } from "../time/Time.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { Failure, NotAllowed, Skeleton } from "../ui/Notice.tsx";
+import { Rejections } from "./Rejections.tsx";
 
-const SENDERS: Record<WebhookSender, string> = {
+const SENDERS: Record<Exclude<WebhookSender, "any">, string> = {
   github: "GitHub",
   gitlab: "GitLab",
   slack: "Slack",
@@ -23,7 +24,7 @@ const SENDERS: Record<WebhookSender, string> = {
 };
 
 function senderOf({ settings }: Webhook): string {
-  if (!settings) return "Any client with an API key or token";
+  if (!settings || settings.sender === "any") return "Any client with an API key or token";
   const state = settings.enabled ? "verified by its secret" : "disabled: requests need an API key or token";
   return `${SENDERS[settings.sender]} (${state})`;
 }
@@ -57,6 +58,7 @@ export function WebhookCard({ webhook }: { webhook: Webhook }): ReactNode {
       ) : (
         <p className="callout">No rule uses this URL, so deliveries are rejected.</p>
       )}
+      <Rejections url={url} />
     </section>
   );
 }
@@ -75,8 +77,7 @@ function Deliveries({ trigger }: { trigger: string }): ReactNode {
   if (canList === false) return <NotAllowed permission="trigger_list" />;
   if (error) return <Failure error={error} retry={refetch} />;
   if (!data) return <Skeleton />;
-  if (data.rows.length === 0)
-    return <p className="quiet-text">No recent deliveries. Rejected requests aren't listed.</p>;
+  if (data.rows.length === 0) return <p className="quiet-text">No recent deliveries were accepted.</p>;
   return (
     <>
       <table className="rows" aria-label="Recent deliveries">
