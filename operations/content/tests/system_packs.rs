@@ -539,7 +539,7 @@ async fn old_names_of_runner_types() {
     let bench = Bench::bootstrapped().await;
     let types = bench.services.store.find_all::<model::RunnerType>(&Query::all()).await.unwrap();
     let orchestra = types.iter().find(|one| one.name == "orchestra").unwrap();
-    assert_eq!((types.len(), orchestra.uid.as_str()), (18, "runner_type:orchestra"));
+    assert_eq!((types.len(), orchestra.uid.as_str()), (20, "runner_type:orchestra"));
     let names = [
         ("run-local", "local-shell-cmd"),
         ("run-local-script", "local-shell-script"),

@@ -1,4 +1,4 @@
-//! What waiting workflows add to an idle node. `SQUALL_BENCH_WAITS` sets their number.
+//! What waiting workflows add to an idle node. `SQUALL_TEST_WAITS` sets their number.
 
 use std::time::{Duration, Instant};
 
@@ -20,14 +20,15 @@ const SETTLING_TIME: Duration = Duration::from_secs(75);
 const IDLE_TIME: Duration = Duration::from_secs(60);
 
 pub async fn run(bench: &Bench) -> Result<()> {
-    let count = std::env::var("SQUALL_BENCH_WAITS").map_or(Ok(WORKFLOWS), |count| count.parse())?;
+    let count = std::env::var("SQUALL_TEST_WAITS").map_or(Ok(WORKFLOWS), |count| count.parse())?;
     crate::packs::write_flows(&bench.packs())?;
     let (server, mut client) = bench.start().await?;
     super::register(&mut client, "flows").await?;
     let (idle_mb, idle_percent) = idle_cost(&server).await;
     println!("idle node: {idle_mb:.1} MB resident, {idle_percent:.2} % of a core");
     let report = async |server: &Server, when: &str| {
-        sleep(SETTLING_TIME).await;
+        // A node that starts checks each workflow once.
+        sleep(SETTLING_TIME + Duration::from_millis(count)).await;
         let (mb, percent) = idle_cost(server).await;
         let (mb, percent) = (mb - idle_mb, percent - idle_percent);
         println!("{count} waiting workflows, {when}: {mb:+.1} MB (target: 50), {percent:+.2} % of a core (target: 1)");
