@@ -332,3 +332,72 @@ it("saves a run as a test, which passes until the workflow changes", async () =>
   expect(faults).toEqual([]);
   await context.close();
 });
+
+it("sets up a rollout with cleanup, and shows its wait, its cleanup and the warning of a re-run", async () => {
+  const text = `version: 1.0
+tasks:
+  hold:
+    action: core.wait signal="rollout"
+    next: [{do: patch}]
+  patch:
+    with: <% [1, 2, 3] %>
+    action: core.local cmd="echo disk full >&2; exit 1"
+  undo:
+    action: core.local cmd="echo no snapshot >&2; exit 2"
+  report:
+    action: core.noop
+  spare:
+    action: core.noop
+finally: [report, spare]
+`;
+  await createWorkflow(api, "acme.rollout", "orquesta", text);
+  const { context, page, faults } = await visit(browser, "/workflows/acme.rollout", signedIn);
+  const enter = async (name: string, value: string): Promise<void> => {
+    await page.getByLabel(name, { exact: true }).fill(value);
+    await page.keyboard.press("Enter");
+  };
+  await node(page, "patch").click();
+  await enter("Batch", "1, 50%");
+  await node(page, "patch").getByText("Batches").waitFor();
+  await enter("Max failures", "0");
+  await enter("Timeout", "10m");
+  await node(page, "spare").click();
+  await button(panel(page, "spare"), "Delete task").click();
+  await node(page, "report").click();
+  await panel(page, "report").getByText("retries and pool").click();
+  await enter("Retries", "1");
+  await enter("Retry until", "<% succeeded() %>");
+  await enter("Name", "tell");
+  await panel(page, "tell").waitFor();
+  await button(page, "Settings").click();
+  await page.getByRole("region", { name: "On failure" }).getByLabel("undo").click();
+  await enter("Timeout", "2h");
+  await page.locator('[data-node="undo"]').getByText("On failure").waitFor();
+  await page.keyboard.press("Control+s");
+  await untilSaved(page);
+  await checkAccessibility(page);
+  await picture(page, "designer-settings");
+  expect(parse(await definitionOf(api, "acme.rollout"))).toMatchObject({
+    timeout: "2h",
+    on_failure: ["undo"],
+    finally: ["tell"],
+    tasks: {
+      patch: { with: { batch: [1, "50%"], max_failures: 0 }, timeout: "10m" },
+      tell: { retry: { until: "<% succeeded() %>" } },
+    },
+  });
+
+  await page.goto(`${api.base}/executions/${(await start(api, "acme.rollout", {})).id}`);
+  await page.getByText("Task hold is waiting for the signal “rollout”.").waitFor();
+  await picture(page, "execution-wait");
+  await run(api, "core.signal", { name: "rollout" });
+  await page.getByRole("region", { name: "Cause" }).getByText("disk full").waitFor();
+  await page.getByRole("region", { name: "Cleanup" }).getByText("undo: no snapshot").waitFor();
+  await checkAccessibility(page);
+  await picture(page, "execution-cleanup");
+  await button(page, "Re-run failed items").click();
+  await page.getByRole("alert").getByText("has already run").waitFor();
+  await picture(page, "execution-rerun-warning");
+  expect(faults).toEqual([]);
+  await context.close();
+});

@@ -129,7 +129,7 @@ it("sets the pool of a task, and names the task that holds up its workflow", asy
     "version: 1.0\ntasks:\n  fit:\n    action: core.echo\n    input: {message: a}\n",
   );
   await page.goto("/workflows/acme.train?task=fit");
-  await page.getByText("Join, items, delay, retries and pool").click();
+  await page.getByText("Join, items, timing, retries and pool").click();
   await button("Choose Pool").click();
   await page.getByRole("option", { name: "gpu" }).click();
   await page.getByTitle("Pool: gpu").waitFor();

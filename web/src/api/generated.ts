@@ -457,6 +457,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/callbacks/{id}/{token}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Signal a workflow through its callback URL.
+         * @description Needs: No authentication required.
+         */
+        post: operations["post_callbacks_id_token"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/chat": {
         parameters: {
             query?: never;
@@ -955,6 +975,26 @@ export interface paths {
         get: operations["get_executions_id_output_lines"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/override_window": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Start a waiting execution outside its window.
+         * @description Needs: The permission `execution_view`.
+         */
+        post: operations["post_executions_id_override_window"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3049,6 +3089,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/webhookrejections/{url}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the latest rejected deliveries of a webhook.
+         * @description Needs: The permission `webhook_view`.
+         */
+        get: operations["get_webhookrejections_url"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/webhooks": {
         parameters: {
             query?: never;
@@ -3696,6 +3756,8 @@ export interface components {
             resource: string | null;
             /** @description Version of the pack that the entry is about. */
             version?: string | null;
+            /** @description The reason that the caller gave for overriding a window. */
+            override_reason?: string | null;
             /**
              * Format: uint16
              * @description HTTP status of the response.
@@ -5184,6 +5246,24 @@ export interface components {
             changes?: components["schemas"]["ResourceChanges"] | null;
             warnings?: string[] | null;
         };
+        /** @description Deliveries that a webhook rejected for the same reason. */
+        RejectedDelivery: {
+            /**
+             * Format: uint16
+             * @description HTTP status of the responses.
+             */
+            status: number;
+            reason: string;
+            /** Format: uint64 */
+            count: number;
+            first_at: string;
+            last_at: string;
+            /**
+             * Format: ip
+             * @description Address of the last sender.
+             */
+            client: string | null;
+        };
         /** @description A node's own report. That of another node than the one that answers may be a minute old. */
         ReportedNodeState: {
             /** @description Release that the node runs. */
@@ -5346,7 +5426,7 @@ export interface components {
             status: components["schemas"]["EnforcementStatus"];
             /** @description The rule's key; absent if it has none, or if the record is about several keys. */
             key?: string | null;
-            /** @description Explanation of what flow control decided, with one line for each key. */
+            /** @description Explanation of what flow control decided, with one line for each key, and warnings about the parameters. */
             reason?: string | null;
             /**
              * Format: uint64
@@ -5365,7 +5445,7 @@ export interface components {
             status: components["schemas"]["EnforcementStatus"];
             /** @description The rule's key; absent if it has none, or if the record is about several keys. */
             key?: string | null;
-            /** @description Explanation of what flow control decided, with one line for each key. */
+            /** @description Explanation of what flow control decided, with one line for each key, and warnings about the parameters. */
             reason?: string | null;
             /**
              * Format: uint64
@@ -5699,7 +5779,7 @@ export interface components {
          */
         SignatureAlgorithm: "sha1" | "sha256" | "sha512";
         /**
-         * @description Encoding of a signature in its header.
+         * @description Encoding of a signature or key.
          * @enum {string}
          */
         SignatureEncoding: "hex" | "base64";
@@ -5711,9 +5791,11 @@ export interface components {
             algorithm?: components["schemas"]["SignatureAlgorithm"] | null;
             /** @description `hex` by default. */
             encoding?: components["schemas"]["SignatureEncoding"] | null;
+            /** @description Encoding of the key in the secret. By default, the text itself is the key. */
+            key_encoding?: components["schemas"]["SignatureEncoding"] | null;
             /** @description Text in front of the signature, such as `sha256=`. */
             prefix?: string | null;
-            /** @description Header with the time of signing, in seconds since 1970. */
+            /** @description Header with the time of signing: ISO 8601, or seconds or milliseconds since 1970. */
             timestamp_header?: string | null;
             /** @description Text that is signed. It ends with `{body}`, and has `{timestamp}` if there is a `timestamp_header`. */
             signed_text?: string | null;
@@ -6072,7 +6154,7 @@ export interface components {
         Wait: {
             /** @description Null if the execution is running or completed. */
             reason: components["schemas"]["WaitReason"] | null;
-            /** @description Explanation of an outage. */
+            /** @description Explanation of an outage or a closed window. */
             message: string | null;
             /**
              * Format: uint64
@@ -6083,9 +6165,11 @@ export interface components {
             inquiry: string | null;
             /** @description The execution's pool; null for the default pool. */
             pool: string | null;
-            /** @description The earliest start of a delayed execution, or the time at which one fails whose pool has no runner. */
+            /** @description The earliest start of a delayed execution, the end of a wait, or the time at which one fails whose pool has no runner. */
             until: string | null;
             paused_by: string | null;
+            /** @description Ref of the policy whose window opens at `until`. The reason is then `start_time`. */
+            window?: string | null;
             /** @description The concurrency policies whose permits the execution waits for. */
             policies: components["schemas"]["PolicyWait"][];
         };
@@ -6093,13 +6177,18 @@ export interface components {
          * @description The thing that an execution waits for, or from `no_majority` on the outage that holds it up.
          * @enum {string}
          */
-        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret";
+        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "time" | "signal" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret";
         /**
-         * @description The system that signs a webhook's requests.
+         * @description Body of the response to an accepted delivery: that of the event, or none.
          * @enum {string}
          */
-        WebhookSender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
-        /** @description Settings of a webhook's URL, with which a sender's signature replaces the login. */
+        WebhookResponse: "echo" | "empty";
+        /**
+         * @description The system that signs a webhook's requests. With `any`, requests need a login instead.
+         * @enum {string}
+         */
+        WebhookSender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac" | "any";
+        /** @description Settings of a webhook's URL: the signature that replaces the login, and the response. */
         WebhookSettings: {
             id: string;
             ref: string;
@@ -6107,16 +6196,21 @@ export interface components {
             name: string;
             description?: string | null;
             /**
-             * @description Disabled settings accept no signatures.
+             * @description Disabled settings have no effect.
              * @default true
              */
             enabled: boolean;
             /** @description The `url` of the rules' triggers, without slashes at its ends. */
             url: string;
             sender: components["schemas"]["WebhookSender"];
-            /** @description Names of system-scoped datastore keys, or references to external secrets: one, or two during a rotation. */
+            /**
+             * @description Names of system-scoped datastore keys, or references to external secrets: one, or two during a rotation.
+             * @default []
+             */
             secret_keys: string[];
             signature?: components["schemas"]["SignatureOptions"] | null;
+            /** @description `echo` by default. */
+            response?: components["schemas"]["WebhookResponse"] | null;
             /** @default  */
             metadata_file: string;
         };
@@ -6177,6 +6271,10 @@ export interface components {
         WorkflowGraph: {
             /** @description Names of the tasks with which the workflow starts. */
             starts: string[];
+            /** @description Names of the tasks that start after the workflow has failed. */
+            on_failure?: string[];
+            /** @description Names of the tasks that start last, whatever the outcome. */
+            finally?: string[];
             nodes: components["schemas"]["WorkflowNode"][];
             edges: components["schemas"]["WorkflowEdge"][];
         };
@@ -6266,6 +6364,8 @@ export interface components {
             truncated: boolean;
             /** @description The re-run that has continued the workflow since. */
             continued_by?: string | null;
+            /** @description Set if cleanup tasks or a failure branch have run, and may have undone work that a re-run from a task relies on. */
+            rerun_warning?: string | null;
             /** @description With `view=row`, the value of `changed_since` for the next request. */
             as_of?: string | null;
         };
@@ -6425,6 +6525,7 @@ export type RbacPreview = components['schemas']['RbacPreview'];
 export type ReEmittedTriggerInstance = components['schemas']['ReEmittedTriggerInstance'];
 export type RegisteredCounts = components['schemas']['RegisteredCounts'];
 export type RegisteredPacks = components['schemas']['RegisteredPacks'];
+export type RejectedDelivery = components['schemas']['RejectedDelivery'];
 export type ReportedNodeState = components['schemas']['ReportedNodeState'];
 export type ResourceChanges = components['schemas']['ResourceChanges'];
 export type RevisionCause = components['schemas']['RevisionCause'];
@@ -6510,6 +6611,7 @@ export type UserFile = components['schemas']['UserFile'];
 export type UserSession = components['schemas']['UserSession'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
+export type WebhookResponse = components['schemas']['WebhookResponse'];
 export type WebhookSender = components['schemas']['WebhookSender'];
 export type WebhookSettings = components['schemas']['WebhookSettings'];
 export type WhileRunning = components['schemas']['WhileRunning'];
@@ -7575,6 +7677,8 @@ export interface operations {
                      * @default false
                      */
                     prune?: boolean;
+                    /** @description Fail without changes if validation finds an error in a listed pack. */
+                    strict?: boolean | null;
                     /** @description Digest of an approved plan. The run fails without changes if its own plan differs. */
                     expected_plan?: string | null;
                 };
@@ -7725,6 +7829,8 @@ export interface operations {
                      * @default false
                      */
                     prune?: boolean;
+                    /** @description Fail without changes if validation finds an error in a listed pack. */
+                    strict?: boolean | null;
                     /** @description Digest of an approved plan. The run fails without changes if its own plan differs. */
                     expected_plan?: string | null;
                 };
@@ -7831,6 +7937,31 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["AuditEntry"];
                 };
+            };
+        };
+    };
+    post_callbacks_id_token: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+                token: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": unknown;
+            };
+        };
+        responses: {
+            /** @description Signal a workflow through its callback URL. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -8261,6 +8392,8 @@ export interface operations {
             header?: {
                 /** @description Identifies the request, so that repeating it takes effect only once. */
                 "Idempotency-Key"?: string;
+                /** @description `wait=N`: respond once the execution has completed, or after N seconds. */
+                Prefer?: string;
             };
             path?: never;
             cookie?: never;
@@ -8284,6 +8417,8 @@ export interface operations {
                     callback?: {
                         [key: string]: unknown;
                     } | null;
+                    /** @description Reason to start even if the action's window is closed. Requires `action_override_window`. */
+                    override_window?: string | null;
                     /** @description Name of the pool that runs the action, or a template. By default that of the action or its pack. */
                     pool?: string | null;
                     /**
@@ -8688,6 +8823,8 @@ export interface operations {
                     result?: {
                         [key: string]: unknown;
                     } | null;
+                    /** @description With the status `canceled`, also stops a workflow's running actions, and skips its cleanup tasks. */
+                    force?: boolean | null;
                 };
             };
         };
@@ -8870,6 +9007,38 @@ export interface operations {
             };
         };
     };
+    post_executions_id_override_window: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    /** @description Why the execution can't wait. The execution and the audit log keep it. */
+                    reason: string;
+                };
+            };
+        };
+        responses: {
+            /** @description Start a waiting execution outside its window. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Execution"];
+                };
+            };
+        };
+    };
     post_executions_id_re_run: {
         parameters: {
             query?: {
@@ -8879,6 +9048,8 @@ export interface operations {
             header?: {
                 /** @description Identifies the request, so that repeating it takes effect only once. */
                 "Idempotency-Key"?: string;
+                /** @description `wait=N`: respond once the execution has completed, or after N seconds. */
+                Prefer?: string;
             };
             path: {
                 id: string;
@@ -8900,6 +9071,8 @@ export interface operations {
                     input?: {
                         [key: string]: unknown;
                     } | null;
+                    /** @description Reason to start even if the action's window is closed. Requires `action_override_window`. */
+                    override_window?: string | null;
                     /** @description Name of a pool that replaces the original's. */
                     pool?: string | null;
                     /** @description The caller by default. Only administrators may name another user. */
@@ -12725,6 +12898,28 @@ export interface operations {
             };
         };
     };
+    get_webhookrejections_url: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                url: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the latest rejected deliveries of a webhook. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RejectedDelivery"][];
+                };
+            };
+        };
+    };
     get_webhooks: {
         parameters: {
             query?: never;
@@ -12851,14 +13046,18 @@ export interface operations {
                     enabled?: boolean | null;
                     url: string;
                     /** @enum {string} */
-                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
-                    secret_keys: string[];
+                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac" | "any";
+                    /** @enum {string|null} */
+                    response?: "echo" | "empty" | null;
+                    secret_keys?: string[] | null;
                     signature?: {
                         header?: string | null;
                         /** @enum {string|null} */
                         algorithm?: "sha1" | "sha256" | "sha512" | null;
                         /** @enum {string|null} */
                         encoding?: "hex" | "base64" | null;
+                        /** @enum {string|null} */
+                        key_encoding?: "hex" | "base64" | null;
                         prefix?: string | null;
                         timestamp_header?: string | null;
                         signed_text?: string | null;
@@ -12930,14 +13129,18 @@ export interface operations {
                     enabled?: boolean | null;
                     url: string;
                     /** @enum {string} */
-                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac";
-                    secret_keys: string[];
+                    sender: "github" | "gitlab" | "slack" | "stripe" | "grafana" | "standard" | "hmac" | "any";
+                    /** @enum {string|null} */
+                    response?: "echo" | "empty" | null;
+                    secret_keys?: string[] | null;
                     signature?: {
                         header?: string | null;
                         /** @enum {string|null} */
                         algorithm?: "sha1" | "sha256" | "sha512" | null;
                         /** @enum {string|null} */
                         encoding?: "hex" | "base64" | null;
+                        /** @enum {string|null} */
+                        key_encoding?: "hex" | "base64" | null;
                         prefix?: string | null;
                         timestamp_header?: string | null;
                         signed_text?: string | null;

@@ -42,6 +42,8 @@ export interface Workflow {
   truncated: boolean;
   /** For the request that reads what has changed since. */
   asOf: string | null;
+  /** Set if cleanup or a failure branch has run. */
+  rerunWarning?: string;
 }
 
 export const NO_GRAPH: Graph = { starts: [], nodes: [], edges: [] };
@@ -74,7 +76,13 @@ export async function getWorkflow(
 
 function workflowOf(body: api.WorkflowView): Workflow {
   const tasks = body.tasks.map(task => taskOf(task, (task.executions ?? []).map(rowOf)));
-  return { graph: body.graph ?? NO_GRAPH, tasks, truncated: body.truncated, asOf: body.as_of ?? null };
+  return {
+    graph: body.graph ?? NO_GRAPH,
+    tasks,
+    truncated: body.truncated,
+    asOf: body.as_of ?? null,
+    rerunWarning: body.rerun_warning ?? undefined,
+  };
 }
 
 export function taskOf(body: api.WorkflowTask, executions: Row[]): WorkflowTask {

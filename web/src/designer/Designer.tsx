@@ -22,6 +22,7 @@ import { IconButton } from "./icons.tsx";
 import { Problems } from "./Problems.tsx";
 import { ActionList } from "./panel/ActionList.tsx";
 import { SelectionPanel } from "./panel/SelectionPanel.tsx";
+import { SettingsPanel } from "./panel/SettingsPanel.tsx";
 import { RunDialog } from "./RunDialog.tsx";
 import type { DesignerSearch } from "./search.ts";
 import { Toolbar } from "./Toolbar.tsx";
@@ -131,7 +132,8 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
   });
   const editing = useGraphEditing(edit, select, setSpot);
   const closeList = useStable(() => setSpot(null));
-  const toggleTests = (): void => show({ panel: search.panel ? undefined : "tests" });
+  const togglePanel = (panel: typeof search.panel): void =>
+    show({ panel: search.panel === panel ? undefined : panel });
   const canRun = useActionPermissions(ref)?.canRun ?? false;
   useCommands({
     "ctrl s": () => saving.isChanged && saving.save(),
@@ -157,6 +159,8 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
     if (!isOrquesta) return null;
     const list = canEdit && <ActionList spot={spot} pack={pack} editing={editing} onClose={closeList} />;
     if (list && spot && layout !== "yaml") return list;
+    if (search.panel === "settings")
+      return <SettingsPanel analysis={analysis} canEdit={canEdit} editing={editing} />;
     if (search.panel === "tests") {
       return (
         <TestsPanel
@@ -165,7 +169,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
           draft={draft}
           run={search.run}
           isReadOnly={isReadOnly}
-          onClose={toggleTests}
+          onClose={() => togglePanel("tests")}
         />
       );
     }
@@ -197,7 +201,7 @@ export function Designer({ workflow, isReadOnly, known, analyse }: Props): React
         search={{ ...search, view: layout }}
         isOrquesta={isOrquesta}
         onRun={canRun ? () => setRunning("form") : null}
-        onToggleTests={toggleTests}
+        onTogglePanel={togglePanel}
         hasKept={kept !== null}
       />
       {saving.error && <Failure error={saving.error} />}

@@ -26,7 +26,7 @@ interface Props {
   hasKept: boolean;
   /** `null` if the user may not run it. */
   onRun: (() => void) | null;
-  onToggleTests: () => void;
+  onTogglePanel: (panel: DesignerSearch["panel"]) => void;
 }
 
 /** Undo, save and run, and what is shown. */
@@ -95,16 +95,18 @@ export function Toolbar(props: Props): ReactNode {
             Inputs
           </button>
         )}
-        {isOrquesta && (
-          <button
-            type="button"
-            className="button quiet"
-            aria-pressed={search.panel === "tests"}
-            onClick={props.onToggleTests}
-          >
-            Tests
-          </button>
-        )}
+        {isOrquesta &&
+          (["settings", "tests"] as const).map(panel => (
+            <button
+              key={panel}
+              type="button"
+              className="button quiet"
+              aria-pressed={search.panel === panel}
+              onClick={() => props.onTogglePanel(panel)}
+            >
+              {panel === "tests" ? "Tests" : "Settings"}
+            </button>
+          ))}
         {!isReadOnly && (
           <button
             type="button"

@@ -51,12 +51,21 @@ export function parseOption(text: string): string | number {
   return /^\d+$/.test(text) ? Number(text) : text;
 }
 
+/** Reads the sizes of batches: one size, an expression, or a list such as `1, 25%`. */
+export function parseBatch(text: string): unknown {
+  if (EXPRESSION.test(text)) return parseValue(text);
+  const sizes = (text.match(/[^\s,"'[\]]+/g) ?? []).map(parseOption);
+  return sizes.length === 1 ? sizes[0] : sizes;
+}
+
 /** Something that can be set for a task besides its action, its input and what follows. */
 export interface Option {
   name: string;
   about: string;
   path: Path;
   choices?: string[];
+  /** `parseOption` by default. */
+  parse?: (text: string) => unknown;
 }
 
 export const OPTIONS: Option[] = [
@@ -72,11 +81,34 @@ export const OPTIONS: Option[] = [
     about: "Maximum number of items that run in parallel",
     path: ["with", "concurrency"],
   },
-  { name: "Delay", about: "Seconds to wait before the task starts", path: ["delay"] },
+  {
+    name: "Batch",
+    about: "Items per batch: 2, 25%, or a list such as 1, 25% whose last entry repeats",
+    path: ["with", "batch"],
+    parse: parseBatch,
+  },
+  {
+    name: "Max failures",
+    about: "No further batch starts once more items have failed: a number or a percentage",
+    path: ["with", "max_failures"],
+  },
+  { name: "Delay", about: "Time before the task starts: seconds, or a duration such as 5m", path: ["delay"] },
+  { name: "Timeout", about: "Cancels the task after this time, such as 10m", path: ["timeout"] },
   { name: "Retries", about: "Maximum number of retries", path: ["retry", "count"], choices: ["1", "3", "5"] },
   { name: "Retry when", about: "Default: when the task fails", path: ["retry", "when"] },
-  { name: "Retry delay", about: "Seconds to wait before each retry", path: ["retry", "delay"] },
-  { name: "Pool", about: "Runner pool for the action: a name or an expression", path: ["pool"] },
+  {
+    name: "Retry until",
+    about: "Polls until this is true, and fails if the retries run out",
+    path: ["retry", "until"],
+  },
+  { name: "Retry delay", about: "Time before each retry", path: ["retry", "delay"] },
+  // The name of a pool may consist of digits.
+  {
+    name: "Pool",
+    about: "Runner pool for the action: a name or an expression",
+    path: ["pool"],
+    parse: String,
+  },
 ];
 
 /** Returns the value at a path in a task's data. `with` may be written as a text, which are its items. */

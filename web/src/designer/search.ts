@@ -7,7 +7,7 @@ export interface DesignerSearch {
   /** The execution whose values are shown. */
   run?: string;
   view?: "graph" | "split" | "yaml";
-  panel?: "tests";
+  panel?: "tests" | "settings";
 }
 
 export function parseDesignerSearch(search: Record<string, unknown>): DesignerSearch {
@@ -19,6 +19,6 @@ export function parseDesignerSearch(search: Record<string, unknown>): DesignerSe
     edge: typeof edge === "string" && edge ? edge : undefined,
     run: /^[0-9a-f]{24}$/.test(String(run)) ? String(run) : undefined,
     view: view === "graph" || view === "split" || view === "yaml" ? view : undefined,
-    panel: panel === "tests" ? panel : undefined,
+    panel: panel === "tests" || panel === "settings" ? panel : undefined,
   };
 }

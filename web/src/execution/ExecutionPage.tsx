@@ -7,6 +7,7 @@ import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { Cause } from "./Cause.tsx";
+import { Cleanup } from "./Cleanup.tsx";
 import { Detail } from "./Detail.tsx";
 import { Head } from "./Head.tsx";
 import { executionQuery, findPath } from "./queries.ts";
@@ -55,6 +56,7 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
     <div className="run" data-is-workflow={row.isWorkflow} data-is-over={isCompleted(row.status)}>
       <Head raw={raw} row={row} awaitsResponse={explained.at(-1)?.status === "pending"} />
       {isReady && !decisive.isFormer && <Cause raw={raw} row={row} path={explained} />}
+      {row.isWorkflow && <Cleanup row={row} />}
       <div className="run-body">
         {row.isWorkflow && (
           <Tasks

@@ -5,19 +5,21 @@ import { createPortal } from "react-dom";
 import { type Rerun, rerunExecution } from "../api/executions.ts";
 import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
+import { RerunWarning } from "./RerunWarning.tsx";
 
 interface Props {
   /** ID of the execution. */
   id: string;
   rerun: Rerun;
   title: string;
+  warning?: string;
   /** What will run. */
   children: ReactNode;
   onClose: () => void;
 }
 
 /** Asks for confirmation, re-runs an execution and opens the new one. */
-export function RerunDialog({ id, rerun, title, children, onClose }: Props): ReactNode {
+export function RerunDialog({ id, rerun, title, warning, children, onClose }: Props): ReactNode {
   const navigate = useNavigate();
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
@@ -38,6 +40,7 @@ export function RerunDialog({ id, rerun, title, children, onClose }: Props): Rea
       onClose={onClose}
     >
       <p>{children}</p>
+      <RerunWarning text={warning} />
     </Confirm>,
     document.body,
   );

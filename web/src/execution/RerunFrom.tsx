@@ -7,6 +7,7 @@ import { useSession } from "../session.ts";
 import { isCompleted } from "../status/status.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { RerunDialog } from "./RerunDialog.tsx";
+import { useRerunWarning } from "./RerunWarning.tsx";
 
 interface Props {
   /** The workflow. */
@@ -29,10 +30,15 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   // An action chain can only run again as a whole.
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
+  const warning = useRerunWarning(isPossible ? path.flatMap(row => row.parent ?? []) : []);
   if (!last || task === "" || !isPossible || !permissions?.canRun) return null;
   return (
     <>
-      <button type="button" className={isMain ? "button primary" : "button"} onClick={() => setOpen(true)}>
+      <button
+        type="button"
+        className={isMain && !warning ? "button primary" : "button"}
+        onClick={() => setOpen(true)}
+      >
         <Icon name="rerun" /> {hasItems ? "Re-run failed items" : "Re-run from here"}
       </button>
       {/* Older nodes would ignore the changes. */}
@@ -49,6 +55,7 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
       {isOpen && (
         <RerunDialog
           id={root.id}
+          warning={warning}
           rerun={{ tasks: [task], onlyFailedItems: hasItems }}
           title={`Re-run ${root.action} from ${task.replaceAll(".", " › ")}?`}
           onClose={() => setOpen(false)}

@@ -3,6 +3,7 @@ import { getExecution, getResult, listExecutions, type Row } from "../api/execut
 import { rowOfExecution } from "../api/raw.ts";
 import { getWorkflow, mergeWorkflow, type Workflow, type WorkflowTask } from "../api/workflow.ts";
 import { groupOf, isCompleted, isFailed } from "../status/status.ts";
+import { cleanupTasks } from "./cleanupTasks.ts";
 import { findFailedTask } from "./failedTask.ts";
 import { decisiveOf } from "./timeline/tasks.ts";
 
@@ -56,8 +57,13 @@ const MAX_DEPTH = 20;
 export async function findDecisive(client: QueryClient, root: Row, isOlder: boolean): Promise<Row[]> {
   const path: Row[] = [];
   for (let parent = root; parent.isWorkflow && path.length < MAX_DEPTH; ) {
-    const { tasks } = await client.fetchQuery({ ...workflowQuery(parent.id, isOlder), staleTime: 2000 });
-    const next = decisiveOf((isFailed(root.status) ? findFailedTask(tasks) : lastActive(tasks)) ?? null);
+    const { tasks, graph } = await client.fetchQuery({
+      ...workflowQuery(parent.id, isOlder),
+      staleTime: 2000,
+    });
+    const cleanup = cleanupTasks(graph);
+    const main = tasks.filter(task => !cleanup.has(task.name));
+    const next = decisiveOf((isFailed(root.status) ? findFailedTask(main) : lastActive(tasks)) ?? null);
     if (!next) break;
     path.push(next);
     parent = next;

@@ -34,6 +34,16 @@ function Reason({ row }: { row: Row }): ReactNode {
       return data.policies[0] && <Place policy={data.policies[0]} />;
     case "start_time":
       return data.until && <Starts at={Date.parse(data.until)} />;
+    case "time":
+      return (
+        data.until && (
+          <>
+            Ends <Time at={Date.parse(data.until)} />
+          </>
+        )
+      );
+    case "signal":
+      return "Waiting for a signal";
     case "runner":
       return runnerWaitText(data.pool);
     case "response":

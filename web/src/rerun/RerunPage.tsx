@@ -6,6 +6,7 @@ import type { Action } from "../api/actions.ts";
 import { type Rerun, rerunExecution, rerunRequest } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { executionQuery, workflowQuery } from "../execution/queries.ts";
+import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";
 import { fieldsOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
@@ -28,6 +29,7 @@ export function RerunPage(): ReactNode {
   const source = useQuery(executionQuery(from ?? id));
   const ref = source.data && rowOfExecution(source.data).action;
   const action = useQuery({ ...actionQuery(ref ?? ""), enabled: ref !== undefined });
+  const warning = useRerunWarning(task ? [id, source.data?.parent ?? id] : []);
   const error = blockingError(root) ?? blockingError(source) ?? blockingError(action);
   if (error) return <Failure error={error} retry={() => void action.refetch()} />;
   if (!root.data || !source.data || !action.data) return <Skeleton />;
@@ -43,6 +45,7 @@ export function RerunPage(): ReactNode {
         </nav>
         <h1>{task ? `Re-run from ${task.replaceAll(".", " › ")}` : `Re-run ${name}`}</h1>
         {task && <Following id={id} task={task} />}
+        <RerunWarning text={warning} />
       </header>
       <Form id={id} task={task} source={source.data} action={action.data} />
     </div>

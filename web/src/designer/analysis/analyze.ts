@@ -1,13 +1,16 @@
 import { isFields } from "../../ui/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
 import { type Dialect, dialectOf, responseFieldsOf } from "../text/conditions.ts";
 import { chainTasksOf, type Language, languageOf, mistralTasksOf } from "../text/otherLanguages.ts";
 import { Source } from "../text/source.ts";
-import { namesIn, type Place, placeOf, type Task, tasksOf } from "../text/workflow.ts";
+import { cleanupTargets, namesIn, type Place, placeOf, type Task, tasksOf } from "../text/workflow.ts";
 import { type Drawing, draw } from "./drawing.ts";
 
 /** A task with all of its data. */
 export interface TaskDetail extends Task {
   data: Record<string, unknown>;
+  /** The list of cleanup tasks that names it. */
+  cleanup?: CleanupSection;
 }
 
 /** What is known of a text that is YAML. */
@@ -20,6 +23,7 @@ export interface Analysis {
   /** Names in the workflow's `input` and `vars`. */
   inputs: string[];
   vars: string[];
+  timeouts: Record<"timeout" | "cleanup_timeout", unknown>;
   warnings: Problem[];
 }
 
@@ -49,11 +53,17 @@ function describe(source: Source, before: Drawing | undefined): Analysis {
   const language = languageOf(source);
   const found = { orquesta: tasksOf, chain: chainTasksOf, mistral: mistralTasksOf }[language](source);
   const entries = new Map(language === "orquesta" ? source.entries(source.get(["tasks"])) : []);
+  const cleanup = new Map(
+    CLEANUP_SECTIONS.flatMap(section =>
+      cleanupTargets(source, section).map(({ name }) => [name, section] as const),
+    ),
+  );
   const tasks = found.map(task => {
     const data = source.data(entries.get(task.name)?.value);
-    return { ...task, data: isFields(data) ? data : {} };
+    return { ...task, data: isFields(data) ? data : {}, cleanup: cleanup.get(task.name) };
   });
-  const declared = (section: string): string[] => namesIn(source.data(source.get([section])));
+  const written = (key: string): unknown => source.data(source.get([key])) ?? undefined;
+  const declared = (section: string): string[] => namesIn(written(section));
   return {
     tasks,
     drawing: draw(tasks, language, before),
@@ -61,6 +71,7 @@ function describe(source: Source, before: Drawing | undefined): Analysis {
     dialect: dialectOf(source.text),
     inputs: declared("input"),
     vars: declared("vars"),
+    timeouts: { timeout: written("timeout"), cleanup_timeout: written("cleanup_timeout") },
     warnings: tasks.flatMap(task => unknownResponseFields(source, task)),
   };
 }

@@ -7,7 +7,7 @@ import { type Layout, layOut } from "./layout.ts";
 
 /** A setting of a task that its node shows. */
 export interface Badge {
-  kind: "items" | "retry" | "join" | "delay" | "pool";
+  kind: "items" | "retry" | "join" | "delay" | "pool" | "timeout";
   label: string;
   detail: string;
 }
@@ -24,6 +24,7 @@ export interface GraphNode {
   ports?: Record<Outcome, string>;
   /** The workflow starts with it. */
   isStart: boolean;
+  cleanup?: TaskDetail["cleanup"];
   /** Names of what it leads to. */
   next: string[];
 }
@@ -70,7 +71,7 @@ export function draw(tasks: TaskDetail[], language: Language, before?: Drawing):
 function nodeOf(task: TaskDetail, language: Language): GraphNode {
   const { name, action, data } = task;
   const shown = /^(<%|\{\{)/.test(action ?? "") ? String(data.action ?? action) : action;
-  const isStart = language === "orquesta";
+  const isStart = language === "orquesta" && !task.cleanup;
   return {
     id: name,
     name,
@@ -79,6 +80,7 @@ function nodeOf(task: TaskDetail, language: Language): GraphNode {
     badges: badgesOf(task),
     ports: portsOf(data),
     isStart,
+    cleanup: task.cleanup,
     next: [],
   };
 }
@@ -87,20 +89,29 @@ function nodeOf(task: TaskDetail, language: Language): GraphNode {
 const COMMAND_RETRIES = 3;
 
 function badgesOf({ data, transitions }: TaskDetail): Badge[] {
-  const { join, delay, pool } = data;
+  const { join, pool } = data;
+  const batch = isFields(data.with) && data.with.batch;
+  const until = isFields(data.retry) && data.retry.until;
   const items = isFields(data.with) ? data.with.items : data.with;
   const hasCommand = transitions.some(({ targets }) => targets.some(target => target.name === "retry"));
   const retries = hasCommand ? COMMAND_RETRIES : isFields(data.retry) && data.retry.count;
   const badges: Badge[] = [];
   if (join) badges.push({ kind: "join", label: `Join ${join}`, detail: `Waits for ${join} of its branches` });
-  if (items) badges.push({ kind: "items", label: "Items", detail: `Items: ${items}` });
-  if (retries) {
+  if (batch)
+    badges.push({ kind: "items", label: "Batches", detail: `Items: ${items}, in batches of ${batch}` });
+  else if (items) badges.push({ kind: "items", label: "Items", detail: `Items: ${items}` });
+  if (until) badges.push({ kind: "retry", label: "Poll", detail: `Repeats until ${until}` });
+  else if (retries) {
     const label = typeof retries === "number" ? `Retry ${retries}×` : "Retry";
     badges.push({ kind: "retry", label, detail: `Retries: ${retries}` });
   }
-  if (delay) {
-    const label = typeof delay === "number" ? `${delay} s` : "Delay";
-    badges.push({ kind: "delay", label, detail: `Delay: ${delay} s` });
+  for (const [kind, name] of [
+    ["delay", "Delay"],
+    ["timeout", "Timeout"],
+  ] as const) {
+    if (!data[kind]) continue;
+    const time = typeof data[kind] === "number" ? `${data[kind]} s` : String(data[kind]);
+    badges.push({ kind, label: /^\d.{0,7}$/.test(time) ? time : name, detail: `${name}: ${time}` });
   }
   if (typeof pool === "string") {
     badges.push({ kind: "pool", label: /^[\w-]{1,12}$/.test(pool) ? pool : "Pool", detail: `Pool: ${pool}` });

@@ -1,4 +1,5 @@
 import { memo, type ReactNode, use } from "react";
+import { CLEANUP_LABELS } from "../../workflows/cleanup.ts";
 import type { Problem } from "../analysis/analyze.ts";
 import { type PlacedNode, PORTS } from "../analysis/layout.ts";
 import { DesignerIcon } from "../icons.tsx";
@@ -33,6 +34,7 @@ export const NodeView = memo(function NodeView(props: Props): ReactNode {
       data-severity={severity}
     >
       {node.isStart && <span className="canvas-start">Start</span>}
+      {node.cleanup && <span className="canvas-start">{CLEANUP_LABELS[node.cleanup]}</span>}
       <button
         type="button"
         className="canvas-card"

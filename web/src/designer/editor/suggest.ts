@@ -34,7 +34,8 @@ function siteAt(text: Text, at: number): Site {
   const own = /^[ -]*(\w+):/.exec(text.lineAt(at).text)?.[1];
   const [root, task, field, inner] = [own, ...keysAround(text, at)].reverse();
   if (root !== "tasks") return { stage: root === "output" ? "output" : "before" };
-  if (field === "next" || (field === "retry" && inner === "when")) return { task, stage: "after" };
+  if (field === "next" || (field === "retry" && (inner === "when" || inner === "until")))
+    return { task, stage: "after" };
   return { task, stage: field === "action" || field === "input" || field === "pool" ? "action" : "before" };
 }
 

@@ -37,8 +37,12 @@ const EXECUTION = shapeOf(["action", "action_execution_id", "api_url", "pack", "
 
 export function scopeOf(analysis: Analysis, site: Site, samples: Samples): Reference[] {
   const task = analysis.tasks.find(task => task.name === site.task);
-  const earlier =
-    site.stage === "output" ? new Set(analysis.drawing.names) : ancestorsOf(analysis, site.task);
+  const ancestors = ancestorsOf(analysis, site.task);
+  const isCleanup = analysis.tasks.some(
+    ({ name, cleanup }) => cleanup && (name === site.task || ancestors.has(name)),
+  );
+  const seesAll = site.stage === "output" || isCleanup;
+  const earlier = seesAll ? new Set(analysis.drawing.names) : ancestors;
   const origins = new Map<string, string>();
   for (const name of analysis.inputs) origins.set(name, "Workflow input");
   for (const name of analysis.vars) origins.set(name, "Workflow variable");
@@ -46,7 +50,7 @@ export function scopeOf(analysis: Analysis, site: Site, samples: Samples): Refer
     transitions.forEach(({ targets }, index) => {
       const leadsHere = targets.some(target => target.name === site.task || earlier.has(target.name));
       const written: unknown = Array.isArray(data.next) && data.next[index];
-      if (!isFields(written) || !(leadsHere || site.stage === "output")) return;
+      if (!isFields(written) || !(leadsHere || seesAll)) return;
       for (const variable of namesIn(written.publish)) origins.set(variable, `Published by ${name}`);
     });
   }
@@ -64,9 +68,17 @@ export function scopeOf(analysis: Analysis, site: Site, samples: Samples): Refer
     ...[...origins].map(([argument, about]) => ({ name: "ctx", argument, about, value: context[argument] })),
     ...(site.stage === "after" ? STATUS_TESTS : []),
     ...[...earlier].map(argument => ({ name: "task_status", argument, about: "Status of an earlier task" })),
+    ...(isCleanup ? [OUTCOME] : []),
     { name: "st2kv", argument: "system.key", about: "Value of a datastore key" },
+    { name: "callback_url", argument: "done", about: "URL that sends this signal to core.wait" },
   ];
 }
+
+const OUTCOME: Reference = {
+  name: "outcome",
+  about: "How the workflow ended",
+  value: shapeOf(["status", "errors", "tasks"]),
+};
 
 const STATUS_TESTS: Reference[] = [
   { name: "succeeded", about: "True if this task succeeded" },

@@ -7,13 +7,13 @@ import type { Path, Source } from "../text/source.ts";
 import type { FormProps } from "./form.ts";
 import { ValueField } from "./ValueField.tsx";
 
-/** A task's join, items, delay, retries and pool. */
+/** A task's join, items, timing, retries and pool. */
 export function OptionFields({ task, editing, scopeAt }: FormProps): ReactNode {
   const pools = usePoolChoices().map(pool => pool.name);
   const scopeOf = ({ path }: Option) => {
     if (path[0] === "join") return undefined;
     if (path[0] === "pool") return scopeAt("action");
-    return scopeAt(path[1] === "when" ? "after" : "before");
+    return scopeAt(path[1] === "when" || path[1] === "until" ? "after" : "before");
   };
   return OPTIONS.map(option => (
     <ValueField
@@ -30,15 +30,14 @@ export function OptionFields({ task, editing, scopeAt }: FormProps): ReactNode {
 
 function setOption(source: Source, task: TaskDetail, option: Option, text: string): Change {
   const path: Path = ["tasks", task.name, ...option.path];
+  const value = (option.parse ?? parseOption)(text);
   // Items alone may be written without a mapping around them.
   const short = option.path.length > 1 ? task.data[String(option.path[0])] : undefined;
   if (typeof short === "string") {
     const isItems = option.path[1] === "items";
     const above = path.slice(0, -1);
     if (isItems) return text ? source.set(above, text) : source.remove(above, 2);
-    return source.set(above, { items: short, [String(option.path[1])]: parseOption(text) });
+    return source.set(above, { items: short, [String(option.path[1])]: value });
   }
-  // The name of a pool may consist of digits.
-  const value = option.path[0] === "pool" ? text : parseOption(text);
   return text ? source.set(path, value) : source.remove(path, 2);
 }

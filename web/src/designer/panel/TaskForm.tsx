@@ -73,7 +73,7 @@ export function TaskForm({
       </div>
       <div className="panel-section">
         <details open={hasOptions}>
-          <summary>Join, items, delay, retries and pool</summary>
+          <summary>Join, items, timing, retries and pool</summary>
           <OptionFields {...props} />
         </details>
       </div>

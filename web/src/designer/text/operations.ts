@@ -1,5 +1,6 @@
 import { isScalar, visit } from "yaml";
 import { isFields } from "../../ui/values.ts";
+import { CLEANUP_SECTIONS, type CleanupSection } from "../../workflows/cleanup.ts";
 import { applyChanges, type Change, EditRefused, inOrder } from "./changes.ts";
 import {
   ANSWERED_NO,
@@ -12,7 +13,15 @@ import {
   summarize,
 } from "./conditions.ts";
 import { type Path, rangeOf, Source } from "./source.ts";
-import { COMMANDS, type Edge, type Target, type Task, type Transition, tasksOf } from "./workflow.ts";
+import {
+  COMMANDS,
+  cleanupTargets,
+  type Edge,
+  type Target,
+  type Task,
+  type Transition,
+  tasksOf,
+} from "./workflow.ts";
 
 /** Changes of a workflow's text, each computed from its syntax tree. */
 
@@ -137,7 +146,8 @@ export function insertTask(source: Source, edge: Edge, name: string, action: str
 export function renameTask(source: Source, name: string, to: string): Change[] {
   if (name === to) return [];
   check(source, to);
-  const targets = allTargets(tasksOf(source)).filter(target => target.name === name);
+  const cleanup = CLEANUP_SECTIONS.flatMap(section => cleanupTargets(source, section));
+  const targets = [...allTargets(tasksOf(source)), ...cleanup].filter(target => target.name === name);
   return inOrder([
     source.rename(["tasks", name], to),
     ...targets.map(({ from, to: end }) => ({ from, to: end, insert: to })),
@@ -152,7 +162,10 @@ function allTargets(tasks: Task[]): Target[] {
 /** Returns where expressions call a function of the tasks with this name. */
 function mentions(source: Source, name: string): number[] {
   const found: number[] = [];
-  const call = new RegExp(`\\b(?:task|task_status)\\(\\s*(?:\\\\?["']+)?(?=${name}\\b)`, "g");
+  const call = new RegExp(
+    `\\b(?:(?:task|task_status)\\(\\s*|outcome\\(\\)\\.tasks(?:\\.get\\(|[.[]))(?:\\\\?["']+)?(?=${name}\\b)`,
+    "g",
+  );
   visit(source.document, {
     Scalar(_, node) {
       const [from, to] = rangeOf(node);
@@ -172,8 +185,25 @@ export function removeTask(source: Source, name: string): Change[] {
   const others = tasksOf(source).filter(task => task.name !== name);
   return inOrder([
     source.remove(["tasks", name], 1),
+    ...CLEANUP_SECTIONS.flatMap(section => setCleanup(source, section, name, false)),
     ...others.flatMap(task => disconnectAll(source, task, target => target.name === name)),
   ]);
+}
+
+/** Adds a task to `on_failure` or `finally`, or removes it from there. */
+export function setCleanup(
+  source: Source,
+  section: CleanupSection,
+  name: string,
+  isListed: boolean,
+): Change[] {
+  const targets = cleanupTargets(source, section);
+  const isTask = (target: Target): boolean => target.name === name;
+  if (targets.some(isTask) === isListed) return [];
+  if (isListed) return [source.push([section], name)];
+  return targets.every(isTask)
+    ? [source.remove([section])]
+    : removeTargets(source, [section], targets, isTask);
 }
 
 /** Removes an edge. Other transitions between the same tasks stay. */

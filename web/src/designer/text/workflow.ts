@@ -1,5 +1,6 @@
 import { isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
 import { isFields } from "../../ui/values.ts";
+import type { CleanupSection } from "../../workflows/cleanup.ts";
 import { nameOf, rangeOf, type Source } from "./source.ts";
 
 /** A place in the text. */
@@ -28,6 +29,11 @@ export interface Task extends Place {
 
 /** What a transition can lead to besides tasks. */
 export const COMMANDS = ["continue", "noop", "fail", "retry"];
+
+/** Returns the tasks that `on_failure` or `finally` names. */
+export function cleanupTargets(source: Source, section: CleanupSection): Target[] {
+  return targetsOf(source, source.get([section]));
+}
 
 /** Returns the tasks in the order of the text. Parts that aren't as they should be are left out. */
 export function tasksOf(source: Source): Task[] {

@@ -1,6 +1,8 @@
 import type { Row } from "../../api/executions.ts";
 import type { ItemCounts, Workflow, WorkflowTask } from "../../api/workflow.ts";
 import { isFailed, type Status, wordFor } from "../../status/status.ts";
+import { CLEANUP_LABELS, CLEANUP_SECTIONS } from "../../workflows/cleanup.ts";
+import { cleanupTasks } from "../cleanupTasks.ts";
 
 /** A row of the timeline. */
 export interface TaskRow {
@@ -12,7 +14,7 @@ export interface TaskRow {
   task: WorkflowTask | null;
 }
 
-/** Returns the task instances in the order in which they began, and then the tasks that are still to come. */
+/** Returns the task instances in the order in which they began, then the tasks still to come. Cleanup is last. */
 export function rowsOf(workflow: Workflow, isOver: boolean): TaskRow[] {
   const begun = workflow.tasks.map(task => ({ key: task.id, name: task.name, note: noteOf(task), task }));
   const names = new Set(begun.map(row => row.name));
@@ -21,7 +23,13 @@ export function rowsOf(workflow: Workflow, isOver: boolean): TaskRow[] {
     : workflow.graph.nodes
         .filter(node => node.kind === "task" && !names.has(node.name))
         .map(node => ({ key: node.name, name: node.name, note: "", task: null }));
-  return [...begun, ...planned];
+  const cleanup = cleanupTasks(workflow.graph);
+  const phase = ({ name }: TaskRow): number => [undefined, ...CLEANUP_SECTIONS].indexOf(cleanup.get(name));
+  const rows = [...begun, ...planned].sort((a, b) => phase(a) - phase(b));
+  return rows.map(row => {
+    const section = cleanup.get(row.name);
+    return section ? { ...row, note: [CLEANUP_LABELS[section], row.note].filter(Boolean).join(": ") } : row;
+  });
 }
 
 /** Returns the execution to show when the task is selected. */
