@@ -53,7 +53,8 @@ async fn cleanup_survives_a_kill_but_not_a_forced_cancellation() -> Result<()> {
     let response = json!({"id": undo, "response": {"continue": true}});
     bed.api.call(Method::PUT, &format!("/v1/inquiries/{undo}"), Some(&response)).await?;
     bed.becomes(&id, "timeout").await;
-    let children = bed.children(&id).await?;
+    let mut children = bed.children(&id).await?;
+    children.retain(|child| child["parent"] == id);
     let statuses: Vec<String> = children.iter().map(|child| text(&child["status"])).collect();
     assert_eq!(statuses, ["canceled", "succeeded", "succeeded"]);
     assert_eq!(bed.get(&text(&children[2]["id"])).await["result"]["stdout"], "timeout");
