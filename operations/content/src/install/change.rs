@@ -35,7 +35,7 @@ pub struct NewRevision {
     pub base: Base,
 }
 
-/// What a revision was planned against.
+/// The state against which a revision was planned.
 #[derive(Debug)]
 pub enum Base {
     /// An edit replaces exactly this deployment.

@@ -1,4 +1,4 @@
-//! What to install, and how.
+//! Requests to install packs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

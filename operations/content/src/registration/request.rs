@@ -1,4 +1,4 @@
-//! What to register, and how.
+//! Requests to register packs, and their options.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

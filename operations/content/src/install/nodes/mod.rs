@@ -1,4 +1,4 @@
-//! What every node does to follow the desired revisions, and its reports.
+//! Deployment of the desired revisions on every node, and the nodes' reports.
 
 pub mod node_status;
 pub mod sync;
