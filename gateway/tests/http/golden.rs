@@ -58,6 +58,7 @@ const DIFFERENCES: &[(&str, &str)] = &[
     ("timers/007-get-by-ref", "the same"),
     ("rules-delete/003-webhook-after-rule-delete", "the deletion of the rule is not among the recordings"),
     ("webhooks/022-execution-from-webhook", "the same"),
+    ("webhooks/008-post-rule-hook-text", "text reaches the rule, instead of 400"),
 ];
 
 /// Recordings of the built-in types, whose descriptions are Squall's own. All other descriptions come from requests or

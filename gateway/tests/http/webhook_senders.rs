@@ -130,7 +130,7 @@ async fn query_reaches_the_event_without_credentials() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn event_grids_handshakes_need_a_login_and_create_no_event() {
-    let server = prepare(Server::start().await).await;
+    let server = prepare(Server::start_options(|options| options.allow_origin = Vec::new()).await).await;
     let event =
         json!([{"eventType": "Microsoft.EventGrid.SubscriptionValidationEvent", "data": {"validationCode": "c"}}])
             .to_string();
