@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::test_files::{MockExecution, TestContext, WorkflowTest};
+use api::test_files::{MockExecution, TestContext, TestDuration, WorkflowTest};
 use budget::json::object_footprint;
 use domain::executions::mask::ExecutionMask;
 use domain::executions::secrets::{self, ExecutionSecrets};
@@ -10,6 +10,7 @@ use domain::executions::view;
 use domain::secrets::masking::Masker;
 use domain::services::catalog::{Plan, mentions_config};
 use domain::{DomainError, Result, Services};
+use model::execution::CancelMode;
 use model::resource::to_object;
 use model::schema::MASK;
 use model::{Execution, Object, Status};
@@ -18,6 +19,9 @@ use store::{Query, StoreExt};
 
 use crate::InstalledWorkflow;
 use crate::pack::MAX_FILE_BYTES;
+
+/// Duration of an action that a timeout has stopped. No timeout is longer.
+const ENDLESS: &str = "3650d";
 
 /// Maximum number of child executions.
 const MAX_CHILDREN: usize = 5_000;
@@ -187,6 +191,7 @@ impl Recorder<'_> {
                 route: task.task_route.get().and_then(|route| u32::try_from(*route).ok()),
                 item_id: task.item_id.get().and_then(|item| u32::try_from(*item).ok()),
                 order: u32::try_from(ends.partition_point(|end| *end <= child.end_timestamp)).ok(),
+                duration: (child.cancel_mode == CancelMode::Timeout).then(|| TestDuration::Text(ENDLESS.to_owned())),
                 status: Some(child.status).filter(|status| *status != Status::Succeeded),
                 result: Some(result).filter(|result| !result.is_null()),
                 ..MockExecution::default()
