@@ -9,11 +9,22 @@ use crate::simulation::Simulation;
 use crate::world::{FiringAlert, Work, World};
 
 pub fn on_completion(world: &World, work: &Work) -> Result<()> {
-    if work.parent.is_none() && work.status == Status::Canceled {
+    if work.parent.is_none() && work.status == Status::Canceled && !repeats_cleanup_of_canceled(world, work) {
         let mut tree = world.all().filter(|other| world.is_within(other, work));
         require!(tree.any(|other| may_be_canceled(world, other)), "canceled-for-a-reason", "nobody canceled {work}");
     }
     Ok(())
+}
+
+/// A re-run from a cleanup task keeps the status of the main tasks, which an earlier run has decided.
+fn repeats_cleanup_of_canceled(world: &World, work: &Work) -> bool {
+    let mut tree = world.all().filter(|other| world.is_within(other, work) && other.continues().is_some());
+    tree.any(|rerun| {
+        let mut tasks = world.all().filter(|task| task.parent == Some(rerun.id) && world.task_of(task).is_some());
+        let mut earlier =
+            world.all().filter(|run| run.index < rerun.index && world.first_run(run) == world.first_run(rerun));
+        tasks.all(|task| world.cleanup_of(task).is_some()) && earlier.any(|run| run.status == Status::Canceled)
+    })
 }
 
 fn may_be_canceled(world: &World, work: &Work) -> bool {

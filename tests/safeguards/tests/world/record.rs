@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::{Work, World};
 use crate::node::Entry;
+use crate::scenario::User;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Change {
@@ -44,7 +45,19 @@ impl World<'_> {
             changes.push(Change::Started);
         }
         changes.extend(work.status.is_completed().then_some(Change::Completed));
+        if changes.contains(&Change::Started) {
+            // A workflow's definition is read when it starts, which may be long after the request.
+            self.executions[index].author = self.author_of(&self.executions[index]);
+        }
         Ok((index, changes))
+    }
+
+    fn author_of(&self, work: &Work) -> Option<User> {
+        let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
+        match work.continues().and_then(|id| self.find(id)) {
+            Some(original) => original.author,
+            None => drafter.or(self.authors.get(&work.action)).copied(),
+        }
     }
 
     fn add(&mut self, execution: &Execution) -> Result<usize> {
@@ -73,11 +86,7 @@ impl World<'_> {
             let (task, item) = work.task().unwrap_or((work.parameter("route"), None));
             work.label = format!("{}/{task}{}", parent.label, item.map(|item| format!("[{item}]")).unwrap_or_default());
         }
-        let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
-        work.author = match work.continues().and_then(|id| self.find(id)) {
-            Some(original) => original.author,
-            None => drafter.or(self.authors.get(&work.action)).copied(),
-        };
+        work.author = self.author_of(&work);
         self.executions.push(work);
         Ok(index)
     }
