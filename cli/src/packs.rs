@@ -24,7 +24,7 @@ use crate::error::{Error, Result};
 use crate::output::layout;
 use crate::pack_progress::follow;
 use crate::resources::PACK;
-use crate::terminal::{print_line, print_line_to_stderr};
+use crate::terminal::{print_line, print_line_to_stderr, print_warning, shows_advice};
 use crate::{pack_test, prompt};
 
 pub fn commands() -> Vec<Command> {
@@ -118,10 +118,10 @@ async fn register(context: &Context) -> Result<()> {
         return Ok(());
     }
     let query = PackRegistrationQuery { changes: Some(true) };
-    let answer = match context.client.document(RegisterPacks.query(&query).body(&input)).await {
+    let answer = match context.client.send(RegisterPacks.query(&query).body(&input)).await {
         Err(error @ Error::Http { status: 400, .. }) if context.matches.has("keep-going") => {
             input.fail_on_failure = Some(false);
-            let answer = context.client.document(RegisterPacks.query(&query).body(&input)).await;
+            let answer = context.client.send(RegisterPacks.query(&query).body(&input)).await;
             if answer.is_ok() {
                 name_skipped(context, input, error.fault()).await?;
             }
@@ -129,7 +129,11 @@ async fn register(context: &Context) -> Result<()> {
         }
         answer => answer,
     };
-    show_registration(context, answer.map_err(Error::into_operation)?);
+    let answer = answer.map_err(Error::into_operation)?;
+    show_registration(context, answer.document());
+    if shows_advice() {
+        answer.warnings().iter().for_each(|warning| print_warning(warning));
+    }
     Ok(())
 }
 

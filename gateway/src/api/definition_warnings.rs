@@ -19,7 +19,11 @@ pub(super) async fn with_warnings<T>(
     pack: &str,
 ) -> Response<T> {
     let Ok(Value::Object(definition)) = ctx.parsed_body() else { return response };
-    let mut lines = content::lint::definition_warnings(ctx.services(), pack, kind, definition).await;
+    with_findings(response, content::lint::definition_warnings(ctx.services(), pack, kind, definition).await)
+}
+
+/// Adds as many findings to the response as fit.
+pub(super) fn with_findings<T>(response: Response<T>, mut lines: Vec<String>) -> Response<T> {
     if lines.is_empty() {
         return response;
     }

@@ -20,7 +20,7 @@ pack: shop
 enabled: true
 trigger: {type: core.st2.webhook, parameters: {url: alert}, throttle: {once_within: 15m}}
 criteria: {trigger.body.kind: {type: regex, pattern: disk}}
-action: {ref: core.echo, parameters: {message: "host {{ trigger.body.host | shell_quote }}", timeout: 1m30s}}
+action: {ref: core.echo, parameters: {message: "host {{ trigger.body.host | trim }}", timeout: 1m30s}}
 "#;
 
 #[track_caller]
@@ -45,11 +45,19 @@ async fn mistake_is_reported_however_it_arrives() -> Result<()> {
     assert!(validate(root, &["shop"]).1.contains(ignored));
     let parts = [ignored, &api.base, "squall.yaml:2: keys.at: YAML reads 22:30 as 1350", "0755 as 493"];
     assert_eq!(st2(&api, root, "apply --strict --yes", true, &parts).matches("YAML reads").count(), 2);
-    for command in
-        ["pack install ./shop", "pack register shop", "rule create copy.yaml", "rule update shop.copy copy.yaml"]
-    {
+    for command in [
+        "pack install ./shop",
+        "pack register shop --dry-run",
+        "rule create copy.yaml",
+        "rule update shop.copy copy.yaml",
+    ] {
         st2(&api, root, command, true, &[ignored]);
     }
+    let registered =
+        api.call(Method::POST, "/v1/packs/register?changes=true", Some(&json!({"packs": ["shop"]}))).await?;
+    assert!(
+        serde_json::from_slice::<Vec<String>>(registered.headers["x-squall-warnings"].as_bytes())?[0].contains(ignored)
+    );
     let edit = json!({"files": {"rules/alert.yaml": format!("{RULE}description: edited")}});
     let edited = api.call(Method::PUT, "/v1/packs/shop/files", Some(&edit)).await?;
     assert!(edited.json["warnings"][0].as_str().is_some_and(|line| line.contains(ignored)), "{}", edited.text);
@@ -105,7 +113,7 @@ async fn yaml_test_fails_with_the_error_of_the_node() -> Result<()> {
     let (node, dir) = (Node::start().await?, tempfile::tempdir()?);
     let (api, root) = (node.admin().await?, dir.path());
     write(root, "shop/pack.yaml", &manifest("shop", "1.0.0", ""))?;
-    write(root, "shop/actions/retired.yaml", "{name: retired, runner_type: noop, enabled: false}")?;
+    write(root, "shop/actions/retired.yaml", "{name: retired, runner_type: local-shell-cmd, enabled: false}")?;
     let split =
         "{name: split, runner_type: noop, parameters: {host: {type: string}, zone: {default: '{{ host.zone.name }}'}}}";
     write(root, "shop/actions/split.yaml", split)?;
@@ -120,7 +128,7 @@ async fn yaml_test_fails_with_the_error_of_the_node() -> Result<()> {
             json!({"title": "Go", "users": ["<% ctx(st2).user %>"], "allow_requester": false}),
             "only the requester",
         ),
-        ("shop.retired", json!({}), "is disabled"),
+        ("shop.retired", json!({"cmd": "true"}), "is disabled"),
         ("shop.split", json!({"host": "db"}), "Failed to render parameter"),
         ("core.echo", json!({"message": "a", "cmd": "b"}), "immutable"),
     ];

@@ -14,6 +14,7 @@ use model::AuditEvent;
 use model::resource::to_object;
 use model::{ExecutionContext, Object};
 
+use crate::api::definition_warnings::with_findings;
 use crate::api::executions::change::settle_user;
 use crate::http::{Handler, RequestContext, Response, Result, Spec};
 
@@ -117,10 +118,14 @@ impl Handler for RegisterPacks {
         {
             ctx.audit.set_version(&pack.version);
         }
-        let (changes, mut warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
-        if let Some(warnings) = &mut warnings {
-            warnings.extend(content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?);
+        let (changes, warnings) = has_changes.then_some((counts.changes, counts.warnings)).unzip();
+        let response = Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings })?;
+        if !has_changes {
+            return Ok(response);
         }
-        Response::json(&RegisteredPacks { counts: counts.processed, changes, warnings })
+        Ok(with_findings(
+            response,
+            content::lint::registration_warnings(ctx.services(), request.packs.as_deref()).await?,
+        ))
     }
 }
