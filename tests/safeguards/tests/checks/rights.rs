@@ -35,7 +35,8 @@ pub fn on_start(world: &World, work: &Work) -> Result<()> {
 
 pub fn after_step(sim: &Simulation) -> Result<()> {
     for task in sim.world.all().filter(|work| work.is_unread && work.parent.is_some()) {
-        for (user, expected) in [(User::Operator, 200), (User::Outsider, 403)] {
+        for user in [User::Operator, User::Outsider] {
+            let expected = if may_control(&sim.world, user, task) { 200 } else { 403 };
             let status = sim.get(user, &format!("/executions/{}", task.id))?.status;
             require!(status == expected, "task-follows-workflow", "{user} gets {status} for {task}");
         }
