@@ -39,6 +39,7 @@ export function ClosedWindow({ row, policy, until }: { row: Row; policy: string;
           }}
         >
           <input
+            className="input"
             aria-label="Reason for the override"
             placeholder="Reason, for the audit log"
             required
