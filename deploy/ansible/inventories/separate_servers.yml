@@ -4,6 +4,8 @@ all:
   vars:
     # One connection for each task instead of three.
     ansible_pipelining: true
+    # The packages of `make dist`. Remove this if the hosts get them from your own repository.
+    squall_packages_dir: target/dist
 squall:
   hosts:
     squall1.example.org:
@@ -21,7 +23,9 @@ rabbitmq:
     rabbit3.example.org:
 postgresql:
   hosts:
-    postgres.example.org:
+    postgres1.example.org:
+    postgres2.example.org:
+    postgres3.example.org:
 loadbalancer:
   hosts:
     www.example.org:

@@ -4,6 +4,8 @@ all:
   vars:
     # One connection for each task instead of three.
     ansible_pipelining: true
+    # The packages of `make dist`. Remove this if the hosts get them from your own repository.
+    squall_packages_dir: target/dist
 squall:
   hosts:
     squall.example.org:

@@ -1,10 +1,13 @@
 ---
-# Three machines that survive the loss of one. Each runs a node, MongoDB, RabbitMQ and a load balancer; the first also runs
-# PostgreSQL.
+# Three machines that survive the loss of one. Each runs a node, MongoDB, RabbitMQ, PostgreSQL and a load balancer.
 all:
   vars:
     # One connection for each task instead of three.
     ansible_pipelining: true
+    # The packages of `make dist`. Remove this if the hosts get them from your own repository.
+    squall_packages_dir: target/dist
+    # A free address in the machines' network, which moves to a machine that works.
+    # loadbalancer_virtual_address: 10.0.0.10
   hosts:
     n1:
       ansible_host: 10.0.0.11
@@ -22,7 +25,6 @@ mongodb:
 rabbitmq:
   hosts: *nodes
 postgresql:
-  hosts:
-    n1:
+  hosts: *nodes
 loadbalancer:
   hosts: *nodes

@@ -2,42 +2,35 @@
 # Copies everything that a new installation needs to the controller, into a new directory below `squall_backup_dir`. The
 # nodes go on working. Large files belong to the user that Ansible connects as until they are fetched: with `become`,
 # Ansible would hold them in memory.
-- name: Create the directory of the backup
-  hosts: squall[0]
-  gather_facts: false
-  roles:
-    - squall.squall.settings
-  tasks:
-    - name: Name the backup after the time
-      ansible.builtin.set_fact:
-        squall_new_backup: "{{ squall_backup_dir }}/{{ now(utc=true, fmt='%Y-%m-%dT%H%M%SZ') }}"
-
-    - name: Create its directory
-      ansible.builtin.file:
-        path: "{{ squall_new_backup }}.incomplete"
-        state: directory
-        mode: "0700"
-      delegate_to: localhost
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+  vars:
+    squall_operation: backup
 
 - name: Back up the data
-  hosts: squall[0]
+  hosts: squall:&squall_up
   become: true
   gather_facts: false
+  any_errors_fatal: true
   roles:
     - squall.squall.settings
   tasks:
-    - name: Choose the form of the backup
+    - name: Name the backup after the time, and choose a node
       ansible.builtin.set_fact:
-        squall_needs_dumps: "{{ groups['mongodb'] | default([]) | length > 0 and not squall_backup_archive | bool }}"
+        squall_new_backup: "{{ squall_backup_dir }}/{{ now(utc=true, fmt='%Y-%m-%dT%H%M%SZ') }}"
+        squall_backup_host: "{{ (squall_state.ready + squall_state.installed) | first }}"
+      run_once: true
 
     - name: Copy an archive and its key
-      when: not squall_needs_dumps
+      when: inventory_hostname == squall_backup_host
       block:
-        - name: Write the archive
+        # Only the single node of a release before 0.2.0 can't check an archive.
+        - name: Write the archive and check it
           ansible.builtin.shell: |
             set -eu
             umask 077
-            squall backup /var/tmp/squall-backup.tar.gz
+            squall backup {{ '--without-workflows' if without_workflows | default(false) | bool else '' }} /var/tmp/squall-backup.tar.gz
+            {{ 'squall restore --dry-run /var/tmp/squall-backup.tar.gz' if host_survey.found.version is version('0.2.0', '>=') else '' }}
             chown "${SUDO_USER:-root}" /var/tmp/squall-backup.tar.gz
           register: squall_backup_result
           changed_when: true
@@ -45,7 +38,15 @@
         - name: Show what the archive lacks
           ansible.builtin.debug:
             var: squall_backup_result.stderr_lines
-          when: "'warning:' in squall_backup_result.stderr"
+          when: "'warning:' in squall_backup_result.stderr | default('')"
+
+        - name: Create the directory of the backup
+          ansible.builtin.file:
+            path: "{{ squall_new_backup }}.incomplete"
+            state: directory
+            mode: "0700"
+          delegate_to: localhost
+          become: false
 
         - name: Fetch the archive
           ansible.builtin.fetch:
@@ -65,12 +66,8 @@
             path: /var/tmp/squall-backup.tar.gz
             state: absent
 
-- name: Back up a cluster with the servers' own tools
-  ansible.builtin.import_playbook: backup_dumps.yml
-  when: hostvars[groups['squall'][0]].squall_needs_dumps
-
 - name: Back up what each node has for itself
-  hosts: squall
+  hosts: squall:&squall_up
   become: true
   gather_facts: false
   # A node that is lost keeps no one from backing up the others.
@@ -89,7 +86,7 @@
     - name: Fetch the archive
       ansible.builtin.fetch:
         src: /var/tmp/squall-node.tar.gz
-        dest: "{{ hostvars[groups['squall'][0]].squall_new_backup }}.incomplete/nodes/{{ inventory_hostname }}.tar.gz"
+        dest: "{{ squall_new_backup }}.incomplete/nodes/{{ inventory_hostname }}.tar.gz"
         flat: true
 
     - name: Delete the archive on the node
@@ -98,7 +95,7 @@
         state: absent
 
 - name: Complete the backup
-  hosts: squall[0]
+  hosts: squall:&squall_up
   gather_facts: false
   tasks:
     - name: Give the directory its name
@@ -107,3 +104,4 @@
         creates: "{{ squall_new_backup }}"
       delegate_to: localhost
       become: false
+      run_once: true

@@ -17,6 +17,27 @@
 
     - name: Check that it has data for this installation
       ansible.builtin.assert:
-        that: squall_restores_dumps or (squall_restored_backup ~ '/squall-backup.tar.gz') is exists
-        fail_msg: "{{ squall_restored_backup }} has no file squall-backup.tar.gz{{ ' or resources.dump' if groups['mongodb'] | default([]) else '' }}"
+        that: squall_missing_files | length == 0
+        fail_msg: "Nothing was changed. The backup lacks {{ squall_missing_files | join(', ') }}"
         quiet: true
+      vars:
+        squall_needed_files: "{{ ['workflows.dump', 'datastore-key.json'] if squall_restores_dumps else ['squall-backup.tar.gz'] }}"
+        squall_missing_files: "{{ [squall_restored_backup] | product(squall_needed_files) | map('join', '/') | reject('exists') | list }}"
+      run_once: true
+
+    - name: Check that the workflows can be restored alone
+      ansible.builtin.assert:
+        that: not squall_restores_dumps
+        fail_msg: Nothing was changed. workflows_only needs an archive, and this backup has dumps.
+        quiet: true
+      when: workflows_only | default(false) | bool
+      run_once: true
+
+    - name: Check that its compressed files are whole
+      ansible.builtin.command:
+        argv: [find, "{{ squall_restored_backup }}", (, -name, "*.gz", -o, -name, resources.dump, ), -exec, gzip, --test, "{}", +]
+      delegate_to: localhost
+      become: false
+      changed_when: false
+      check_mode: false
+      run_once: true

@@ -1,5 +1,11 @@
 ---
 # Installs everything that the inventory names, or brings it up to date with the variables.
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+  vars:
+    squall_operation: install
+    squall_more_groups: [loadbalancer, chatops]
+
 - name: Install the packages of all hosts at once
   hosts: squall:mongodb:rabbitmq:postgresql:redis:zookeeper:loadbalancer:chatops
   become: true
@@ -50,6 +56,9 @@
 
 - name: Install the nodes
   ansible.builtin.import_playbook: nodes.yml
+
+- name: Complete a switch to TLS
+  ansible.builtin.import_playbook: require_tls.yml
 
 - name: Install the load balancer
   hosts: loadbalancer

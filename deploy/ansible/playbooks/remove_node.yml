@@ -9,37 +9,58 @@
       ansible.builtin.assert:
         that:
           - node is defined
-          - node in groups['squall']
-          - node not in groups['postgresql'] | default([])
+          - node in groups['all']
+          - groups['postgresql'] | default([]) != [node]
           - groups['mongodb'] | default([]) != [node]
           - groups['rabbitmq'] | default([]) != [node]
         fail_msg: >-
-          Name a node of the inventory with -e node=NAME. The host of PostgreSQL and the only host of another server can't
-          be removed: back up, write another host into the inventory, install, and restore.
+          Name a host of the inventory with -e node=NAME. The only host of a server can't be removed: add two more to its
+          group and run install first. If it is lost, see "With Ansible" in the manual's page on backups.
 
-- name: Stop the machine's services
-  hosts: "{{ node | default([]) }}"
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+  vars:
+    squall_operation: remove_node
+    squall_more_groups: [loadbalancer, chatops]
+
+- name: Stop the machine's services, unless it is lost
+  hosts: "{{ [node | default('')] | select('in', groups['squall_up'] | default([])) | list }}"
   become: true
   gather_facts: false
-  # A lost machine can't be reached and needn't be.
-  ignore_unreachable: true
   roles:
     - squall.squall.settings
   tasks:
+    - name: Let the node finish its actions
+      ansible.builtin.command: squall cluster drain {{ squall_node_name | quote }}
+      changed_when: true
+      when: host_survey.found.serving and host_survey.found.version is version('0.2.0', '>=')
+
     - name: Stop the services
       ansible.builtin.systemd_service:
         name: "{{ item.service }}"
         state: stopped
         enabled: false
       loop:
+        - { group: loadbalancer, service: keepalived, installed: "{{ loadbalancer_virtual_address | length > 0 }}" }
         - { group: squall, service: squall }
+        - { group: postgresql, service: patroni, installed: "{{ host_survey.found.has_patroni }}" }
+        - { group: postgresql, service: etcd, installed: "{{ host_survey.found.has_patroni }}" }
         - { group: rabbitmq, service: rabbitmq-server }
         - { group: mongodb, service: mongod }
         - { group: loadbalancer, service: "{{ loadbalancer_program }}" }
         - { group: chatops, service: st2chatops }
       loop_control:
         label: "{{ item.service }}"
-      when: item.group in group_names
+      when: item.group in group_names and item.installed | default(true)
+
+    - name: Set PostgreSQL's data aside
+      ansible.builtin.shell: |
+        set -eu
+        data={{ host_survey.found.postgresql_data_dir | quote }}
+        [ ! -e "$data" ] || mv "$data" "$data.unused-$(date +%s)"
+        rm -rf /var/lib/etcd/squall /etc/patroni/config.yml
+      changed_when: true
+      when: host_survey.found.has_patroni
 
     - name: Delete what keeps the machine from joining again
       ansible.builtin.file:
@@ -48,7 +69,7 @@
       loop: [/var/lib/squall/raft, /var/lib/rabbitmq/mnesia, /etc/squall/cert.pem]
 
 - name: Remove the node from the cluster
-  hosts: "squall:!{{ node | default('all') }}"
+  hosts: "squall:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
   roles:
@@ -68,7 +89,7 @@
       run_once: true
 
 - name: Remove the member from RabbitMQ's cluster
-  hosts: "rabbitmq:!{{ node | default('all') }}"
+  hosts: "rabbitmq:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
   roles:
@@ -79,11 +100,14 @@
       register: rabbitmq_forgotten
       changed_when: rabbitmq_forgotten.rc == 0
       failed_when: rabbitmq_forgotten.rc != 0 and rabbitmq_forgotten.stderr is not search('not_a_cluster_node|not in the cluster')
+      # The others take a while to notice a lost member.
+      until: rabbitmq_forgotten is not failed
+      retries: 12
       when: node in groups['rabbitmq']
       run_once: true
 
 - name: Remove the member from MongoDB's replica set
-  hosts: "mongodb:!{{ node | default('all') }}"
+  hosts: "mongodb:&squall_up:!{{ node | default('all') }}"
   become: true
   gather_facts: false
   roles:
@@ -101,3 +125,14 @@
         database: "{{ mongodb_database }}"
       when: node in groups['mongodb']
       run_once: true
+
+- name: Remove the member from PostgreSQL's cluster
+  hosts: "postgresql:&squall_up:!{{ node | default('all') }}"
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Remove the member
+      ansible.builtin.include_role:
+        name: squall.squall.postgresql
+        tasks_from: forget
+      when: node in groups['postgresql'] and squall_state.with_patroni | length > 0

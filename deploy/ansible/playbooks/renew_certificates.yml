@@ -1,6 +1,12 @@
 ---
 # Gives every node a new certificate of the same authority, and the load balancer the one of the variables. Both notice
 # it without a restart.
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+  vars:
+    squall_operation: renew_certificates
+    squall_more_groups: [loadbalancer]
+
 - name: Renew the nodes' certificates
   hosts: squall
   become: true

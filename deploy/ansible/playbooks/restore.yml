@@ -4,36 +4,43 @@
 - name: Find the backup
   ansible.builtin.import_playbook: find_backup.yml
 
-- name: Restore a cluster from an archive
-  hosts: "{{ 'squall' if groups['mongodb'] | default([]) | length > 0 else [] }}"
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+  vars:
+    squall_operation: restore
+
+- name: Restore an archive
+  hosts: squall
   become: true
   gather_facts: false
   any_errors_fatal: true
   vars:
+    squall_restore_dir: /var/lib/squall-restore
+    # The earliest backups have the key in the archive.
+    squall_has_key: "{{ (squall_restored_backup ~ '/datastore-key.json') is exists }}"
     squall_restore_command: >-
-      squall restore {{ squall_restore_dir.path }}/squall-backup.tar.gz
-      --key {{ squall_restore_dir.path }}/datastore-key.json
+      squall restore {{ squall_restore_dir }}/squall-backup.tar.gz
+      {{ '--key ' ~ squall_restore_dir ~ '/datastore-key.json' if squall_has_key else '' }}
+      {{ '--workflows-only' if workflows_only | default(false) | bool else '' }}
   tasks:
     - name: Restore the archive
       when: not squall_restores_dumps
       block:
-        - name: Create a private directory
-          ansible.builtin.tempfile:
-            path: /var/tmp
-            prefix: squall-restore-
-            state: directory
-          register: squall_restore_dir
-
-        - name: Copy the archive and its key
-          ansible.builtin.copy:
-            src: "{{ squall_restored_backup }}/{{ item }}"
-            dest: "{{ squall_restore_dir.path }}/"
-            mode: "0600"
-          loop: [squall-backup.tar.gz, datastore-key.json]
-
         - name: Check the archive while the nodes still run
-          ansible.builtin.command: "{{ squall_restore_command }} --dry-run"
-          changed_when: false
+          check_mode: false
+          block:
+            - name: Copy the archive and its key
+              ansible.builtin.copy:
+                src: "{{ squall_restored_backup }}/{{ item }}"
+                dest: "{{ squall_restore_dir }}/"
+                mode: "0600"
+                directory_mode: "0700"
+              loop: "{{ ['squall-backup.tar.gz'] + (['datastore-key.json'] if squall_has_key else []) }}"
+              changed_when: false
+
+            - name: Check the archive
+              ansible.builtin.command: "{{ squall_restore_command }} --dry-run"
+              changed_when: false
 
         - name: Stop the node
           ansible.builtin.systemd_service:
@@ -42,69 +49,36 @@
 
         - name: Replace the databases, and the files of the first node
           ansible.builtin.command: "{{ squall_restore_command }}"
-          when: inventory_hostname == ansible_play_hosts_all[0]
           register: squall_restore_result
           changed_when: true
+          run_once: true
 
-        - name: Show what the archive lacks
+        - name: Show where the replaced data is, and what the archive lacks
           ansible.builtin.debug:
-            var: squall_restore_result.stderr_lines
-          when: "'warning:' in squall_restore_result.stderr | default('')"
+            msg: "{{ squall_restore_result.stdout_lines | default([]) + squall_restore_result.stderr_lines | default([]) }}"
+          run_once: true
 
         - name: Replace the files of the other nodes
           ansible.builtin.command: "{{ squall_restore_command }} --files-only"
-          when: inventory_hostname != ansible_play_hosts_all[0]
+          when: inventory_hostname != ansible_play_hosts_all[0] and not workflows_only | default(false) | bool
           changed_when: true
       always:
         - name: Delete the archive and the key on the node
           ansible.builtin.file:
-            path: "{{ squall_restore_dir.path }}"
+            path: "{{ squall_restore_dir }}"
             state: absent
-          when: squall_restore_dir.path is defined
+          changed_when: false
+          check_mode: false
 
-- name: Stop the nodes for any other restore
-  hosts: squall
-  become: true
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Stop the node
-      ansible.builtin.systemd_service:
-        name: squall
-        state: stopped
-
-- name: Restore a single node
-  hosts: "{{ 'squall[0]' if groups['mongodb'] | default([]) | length == 0 else [] }}"
-  become: true
-  gather_facts: false
-  tasks:
-    - name: Copy the archive
-      ansible.builtin.copy:
-        src: "{{ squall_restored_backup }}/squall-backup.tar.gz"
-        dest: /var/tmp/squall-backup.tar.gz
-        mode: "0600"
-
-    - name: Put back the key for the archive's secrets, and keep a copy of the present one
-      ansible.builtin.copy:
-        src: "{{ item }}"
-        dest: /var/lib/squall/datastore-key.json
-        mode: "0600"
-        backup: true
-      with_fileglob:
-        - "{{ squall_restored_backup }}/datastore-key.json"
-
-    - name: Replace the data
-      ansible.builtin.command: squall restore /var/tmp/squall-backup.tar.gz
-      changed_when: true
-
-    - name: Delete the archive on the node
-      ansible.builtin.file:
-        path: /var/tmp/squall-backup.tar.gz
-        state: absent
+        # If the restore has already changed something, the node refuses to start.
+        - name: Start the node again after a failure
+          ansible.builtin.systemd_service:
+            name: squall
+            state: started
+          when: squall_restore_result | default({}) is failed and 'squall' in host_services
 
 - name: Restore a cluster from dumps
   ansible.builtin.import_playbook: restore_dumps.yml
-  when: hostvars[groups['squall'][0]].squall_restores_dumps
 
 - name: Start the nodes
   hosts: squall
@@ -116,14 +90,28 @@
   tasks:
     - name: Put back the key of remote actions and the overrides of packs
       ansible.builtin.unarchive:
-        src: "{{ squall_restored_files }}"
+        src: "{{ squall_restored_files | first }}"
         dest: /
-      # Earlier backups don't have them, and neither does a new node.
-      when: squall_restored_files is exists
+      # Earlier backups don't have them.
+      when: squall_restored_files | length > 0 and not workflows_only | default(false) | bool
       vars:
-        squall_restored_files: "{{ squall_restored_backup }}/nodes/{{ inventory_hostname }}.tar.gz"
+        # A node that is new, or was down during the backup, gets those of another.
+        squall_restored_files: >-
+          {{ [squall_restored_backup ~ '/nodes/'] | product([inventory_hostname] + groups['squall'], ['.tar.gz'])
+             | map('join') | select('exists') | list }}
+
+    - name: Let the node start after a restore of dumps
+      ansible.builtin.shell:
+        cmd: rm {{ squall_restore_guard }} && systemctl daemon-reload
+        removes: "{{ squall_restore_guard }}"
 
     - name: Start the node
       squall.squall.node_restart:
+        address: "{{ squall_local_address }}"
         port: "{{ squall_port }}"
         timeout: "{{ squall_start_timeout }}"
+
+    - name: Put back the cordon, which a new group doesn't know
+      ansible.builtin.command: squall cluster cordon {{ squall_node_name | quote }}
+      changed_when: true
+      when: squall_restores_dumps and host_survey.found.cordoned

@@ -6,13 +6,14 @@ import shlex
 import tempfile
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.squall.squall.plugins.module_utils.host import read, started_at
 
 DOCUMENTATION = """
 module: files
 short_description: Writes several small files in one call
 description:
   - Does the same as M(ansible.builtin.copy) with O(files[].content), which needs several calls for each file.
-  - The directories must exist, except in check mode.
+  - A missing directory is created, readable by all.
 options:
   files:
     description: The files.
@@ -43,6 +44,11 @@ options:
       validate:
         description: A command that checks the new file, C(%s), before it replaces the old one.
         type: str
+  read_by:
+    description:
+      - A service that reads the files when it starts.
+      - While it runs with older ones, the task reports a change, so an interrupted run doesn't lose the restart.
+    type: str
 author: the authors of Squall
 """
 
@@ -62,16 +68,11 @@ paths:
   description: The files whose text changed.
   type: list
   returned: always
+outdated:
+  description: Whether the service runs with older files.
+  type: bool
+  returned: always
 """
-
-
-def read(path):
-    """Returns a file's text, or nothing if there is no file."""
-    try:
-        with open(path, encoding="utf-8", errors="surrogateescape") as file:
-            return file.read()
-    except FileNotFoundError:
-        return None
 
 
 def replace(module, file):
@@ -86,6 +87,10 @@ def replace(module, file):
         if code != 0:
             module.fail_json(msg=f"The new {file['path']} is wrong: {(errors or output).strip()}")
     if not module.check_mode:
+        directory = os.path.dirname(file["path"])
+        if not os.path.isdir(directory):
+            os.mkdir(directory)
+            os.chmod(directory, 0o755)
         module.atomic_move(draft, file["path"])
 
 
@@ -99,7 +104,10 @@ def main():
         "validate": {"type": "str"},
     }
     module = AnsibleModule(
-        argument_spec={"files": {"type": "list", "elements": "dict", "required": True, "options": options}},
+        argument_spec={
+            "files": {"type": "list", "elements": "dict", "required": True, "options": options},
+            "read_by": {"type": "str"},
+        },
         supports_check_mode=True,
     )
     changed, paths, diff = False, [], []
@@ -112,7 +120,10 @@ def main():
         if os.path.exists(path):
             attributes = module.load_file_common_arguments(file, path=path)
             changed = module.set_fs_attributes_if_different(attributes, changed)
-    module.exit_json(changed=changed or bool(paths), paths=paths, diff=diff)
+    started = module.params["read_by"] and started_at(module, module.params["read_by"])
+    written = (os.stat(file["path"]).st_mtime for file in module.params["files"])
+    outdated = bool(started and (paths or max(written) > started))
+    module.exit_json(changed=changed or outdated or bool(paths), outdated=outdated, paths=paths, diff=diff)
 
 
 if __name__ == "__main__":

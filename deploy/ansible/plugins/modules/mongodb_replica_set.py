@@ -4,6 +4,7 @@
 import time
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.squall.squall.plugins.module_utils.host import mongodb_tls
 
 try:
     import pymongo
@@ -54,6 +55,9 @@ options:
     description: The user's database.
     type: str
     required: true
+  election_timeout:
+    description: Seconds without a primary until the members elect another. By default, it stays as it is.
+    type: float
   timeout:
     description: Longest time in seconds until there is a primary.
     type: int
@@ -98,7 +102,7 @@ class ReplicaSet:
         """Connects to one server."""
         host, _, port = address.rpartition(":")
         return pymongo.MongoClient(
-            host, int(port), directConnection=True, serverSelectionTimeoutMS=10000, **credentials
+            host, int(port), directConnection=True, serverSelectionTimeoutMS=10000, **mongodb_tls(), **credentials
         )
 
     def primary(self, user, password):
@@ -157,9 +161,7 @@ class ReplicaSet:
 
     def create_admin(self):
         """Creates the user admin. A server without users allows this on its own host without a login."""
-        self.client(self.own).admin.command(
-            "createUser", "admin", pwd=self.parameters["admin_password"], roles=["root"]
-        )
+        self.client(self.own).admin.command("createUser", "admin", pwd=self.parameters["admin_password"], roles=["root"])
 
     def create_user(self):
         """Creates the user of the database, or changes the password."""
@@ -183,20 +185,31 @@ class ReplicaSet:
 
         return self.wait("the primary doesn't answer", attempt) == "yes"
 
-    def reconfigure(self, what, change):
-        """Changes the members through the primary, unless nothing changes."""
+    def reconfigure(self, what, change, part="members"):
+        """Changes a part of the configuration through the primary, unless nothing changes."""
 
         def attempt():
             primary = self.admin()
             config = primary.command("replSetGetConfig")["config"]
-            members = change(config["members"])
-            if members != config["members"]:
-                config["members"] = members
+            changed = change(config[part])
+            if changed != config[part]:
+                config[part] = changed
                 config["version"] += 1
                 primary.command("replSetReconfig", config)
             return True
 
         self.wait(what, attempt)
+
+    def time_elections(self, seconds, check_mode):
+        """Sets how soon a lost primary is replaced. Returns true if that is a change."""
+        # A new primary would wait for the lost one's answer before it accepts writes. It already has all that a
+        # majority has acknowledged.
+        wanted = {"electionTimeoutMillis": int(seconds * 1000), "heartbeatIntervalMillis": 500, "catchUpTimeoutMillis": 300}
+        present = self.wait("no primary", lambda: self.admin().command("replSetGetConfig"))["config"]["settings"]
+        changed = {**present, **wanted} != present
+        if changed and not check_mode:
+            self.reconfigure("can't set the election timeout", lambda settings: {**settings, **wanted}, "settings")
+        return changed
 
     def add(self, address):
         """Adds a member."""
@@ -227,6 +240,7 @@ def main():
             "user": {"type": "str", "required": True},
             "password": {"type": "str", "required": True, "no_log": True},
             "database": {"type": "str", "required": True},
+            "election_timeout": {"type": "float"},
             "timeout": {"type": "int", "default": 120},
         },
         supports_check_mode=True,
@@ -262,6 +276,8 @@ def main():
                 changed = True
                 if not module.check_mode:
                     replica_set.remove(address)
+        if module.params["election_timeout"]:
+            changed |= replica_set.time_elections(module.params["election_timeout"], module.check_mode)
         members = (set(known) | set(module.params["members"])) - set(module.params["removed"])
         module.exit_json(changed=changed, members=sorted(members))
     except (TimeoutError, OperationFailure, AutoReconnect) as error:

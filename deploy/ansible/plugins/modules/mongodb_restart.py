@@ -4,6 +4,7 @@
 import time
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.squall.squall.plugins.module_utils.host import mongodb_tls
 
 try:
     import pymongo
@@ -46,7 +47,7 @@ seconds:
 
 def is_member(port):
     """Returns true if the server is primary or secondary. A server that has no replica set yet needn't be."""
-    client = pymongo.MongoClient("127.0.0.1", port, directConnection=True, serverSelectionTimeoutMS=2000)
+    client = pymongo.MongoClient("127.0.0.1", port, directConnection=True, serverSelectionTimeoutMS=2000, **mongodb_tls())
     try:
         state = client.admin.command("isMaster")
     except AutoReconnect:

@@ -3,10 +3,10 @@
 
 import os
 import time
-import urllib.error
-import urllib.request
+from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.squall.squall.plugins.module_utils.host import health, run_patiently, started_at
 
 DOCUMENTATION = """
 module: node_restart
@@ -15,6 +15,10 @@ description:
   - In a play with C(serial=1), the nodes of a cluster restart one after the other, and the cluster stays available.
   - A node that isn't running is started.
 options:
+  address:
+    description: The address at which the host reaches its own node.
+    type: str
+    default: 127.0.0.1
   port:
     description: A port of the node that answers health checks.
     type: int
@@ -27,7 +31,7 @@ options:
     description:
       - V(always) restarts a running node.
       - V(changed) restarts it if one of O(files) changed since it started.
-      - V(unready) does the same, but only if the node isn't ready.
+      - V(unready) does so only if the node doesn't even serve, and doesn't wait for a node that it leaves alone.
     type: str
     choices: [always, changed, unready]
     default: always
@@ -38,7 +42,7 @@ options:
     default: []
   drain:
     description:
-      - The node's name in its cluster. If it is given, a node that is ready finishes its actions before it restarts.
+      - The node's name in its cluster. If it is given, a serving node finishes its actions before it restarts.
       - A node that was cordoned before stays cordoned.
     type: str
 author: the authors of Squall
@@ -58,31 +62,10 @@ seconds:
   returned: always
 """
 
-# Seconds.
-UNREADY_GRACE_PERIOD = 15
-
-
-def readiness(port):
-    """Returns the node's report and whether it is ready."""
-    request = urllib.request.Request(f"http://127.0.0.1:{port}/healthz/ready")
-    # The environment's proxy can't reach this machine's loopback address.
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(request, timeout=5) as response:
-            return response.read().decode(errors="replace"), True
-    except urllib.error.HTTPError as error:
-        return error.read().decode(errors="replace"), False
-    except OSError as error:
-        return str(error), False
-
-
-def started_at(module):
-    """Returns when the node started, in seconds of the wall clock, or nothing if it doesn't run."""
-    if module.run_command(["systemctl", "is-active", "--quiet", "squall"])[0] != 0:
-        return None
-    command = ["systemctl", "show", "--property=ExecMainStartTimestampMonotonic", "--value", "squall"]
-    microseconds = int(module.run_command(command, check_rc=True)[1])
-    return time.time() - time.monotonic() + microseconds / 1e6
+# Seconds. A node doesn't serve for a moment when a server restarts.
+GRACE_PERIOD = 15
+# Exists while the node is cordoned for a restart, so that the run after an interrupted one uncordons it.
+OWN_CORDON = Path("/etc/squall/cordoned-for-restart")
 
 
 def changed_since(files, instant):
@@ -90,14 +73,14 @@ def changed_since(files, instant):
     return any(os.path.exists(path) and os.stat(path).st_ctime > instant for path in files)
 
 
-def stays_unready(port):
-    """Returns true if a node isn't ready for a while. It isn't for a moment when a server restarts."""
-    deadline = time.monotonic() + UNREADY_GRACE_PERIOD
-    while not readiness(port)[1]:
+def serves(parameters):
+    """Returns true if the node serves now or shortly. Without RabbitMQ or PostgreSQL it does, but isn't ready."""
+    deadline = time.monotonic() + GRACE_PERIOD
+    while not (health(parameters, "serving")[1] or health(parameters, "ready")[1]):
         if time.monotonic() > deadline:
-            return True
+            return False
         time.sleep(0.5)
-    return False
+    return True
 
 
 def must_restart(parameters, started):
@@ -106,29 +89,39 @@ def must_restart(parameters, started):
         return True
     if not changed_since(parameters["files"], started):
         return False
-    return parameters["restart"] == "changed" or stays_unready(parameters["port"])
+    return parameters["restart"] == "changed" or not serves(parameters)
 
 
 def drain(module):
-    """Lets the node finish its actions. Returns true if it has to be uncordoned afterwards."""
+    """Lets a serving node finish its actions."""
     name = module.params["drain"]
-    report, ready = readiness(module.params["port"])
-    if not name or not ready:
-        return False
-    code, _, errors = module.run_command(["squall", "cluster", "cordon", name])
+    if not name or not serves(module.params):
+        return
+    if " cordon: " not in health(module.params, "ready")[0]:
+        OWN_CORDON.touch()
+    code, _, errors = run_patiently(module, ["squall", "cluster", "cordon", name], GRACE_PERIOD)
     if code != 0:
         # Nodes of earlier releases can't be cordoned.
+        OWN_CORDON.unlink(missing_ok=True)
         module.warn(f"{name} restarts without a drain, which ends actions after node.stop_timeout: {errors.strip()}")
-        return False
+        return
     code, _, errors = module.run_command(["squall", "cluster", "drain", name])
+    if code != 0 and serves(module.params):
+        module.fail_json(msg=f"{name} can't be drained, and stays cordoned until the next run: {errors.strip()}")
+
+
+def uncordon(module):
+    name = module.params["drain"]
+    code, _, errors = run_patiently(module, ["squall", "cluster", "uncordon", name], GRACE_PERIOD)
     if code != 0:
-        module.fail_json(msg=f"{name} can't be drained, and stays cordoned: {errors.strip()}")
-    return " cordon: " not in report
+        module.fail_json(msg=f"{name} stays cordoned until the next run: {errors.strip()}")
+    OWN_CORDON.unlink()
 
 
 def main():
     module = AnsibleModule(
         argument_spec={
+            "address": {"type": "str", "default": "127.0.0.1"},
             "port": {"type": "int", "default": 8080},
             "timeout": {"type": "int", "default": 120},
             "restart": {"type": "str", "choices": ["always", "changed", "unready"], "default": "always"},
@@ -137,11 +130,12 @@ def main():
         },
         supports_check_mode=True,
     )
-    started = started_at(module)
+    started = started_at(module, "squall")
     changed = started is None or must_restart(module.params, started)
-    if module.check_mode:
+    if module.check_mode or (module.params["restart"] == "unready" and not changed):
         module.exit_json(changed=changed, seconds=0.0)
-    must_uncordon = changed and started is not None and drain(module)
+    if changed and started is not None:
+        drain(module)
     began = time.monotonic()
     if changed:
         verb = "start" if started is None else "restart"
@@ -149,11 +143,12 @@ def main():
         if code != 0:
             module.fail_json(msg=f"systemctl {verb} squall failed: {errors.strip()}")
     while True:
-        report, ready = readiness(module.params["port"])
+        report, ready = health(module.params, "ready")
         elapsed = time.monotonic() - began
         if ready:
-            if must_uncordon:
-                module.run_command(["squall", "cluster", "uncordon", module.params["drain"]], check_rc=True)
+            if module.params["drain"] and OWN_CORDON.exists():
+                uncordon(module)
+                changed = True
             elif " cordon: " in report:
                 module.warn("The node is cordoned: it takes no work until `squall cluster uncordon`.")
             module.exit_json(changed=changed, seconds=round(elapsed, 1))

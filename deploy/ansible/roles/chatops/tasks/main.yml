@@ -14,9 +14,10 @@
   ansible.builtin.include_tasks: api_key.yml
   when: chatops_creates_api_key and chatops_api_key_file is not exists and not ansible_check_mode
 
-- name: Read the certificate that the load balancer has signed itself
+- name: Read the certificates that the load balancers have signed themselves
   ansible.builtin.command: openssl x509 -in /etc/ssl/squall.pem
-  delegate_to: "{{ groups['loadbalancer'] | first }}"
+  delegate_to: "{{ item }}"
+  loop: "{{ groups['loadbalancer'] | default([]) }}"
   register: chatops_certificate
   changed_when: false
   # With --check, the load balancer needn't have one yet.
@@ -34,7 +35,7 @@
         content: |
           ["hubot-help", "hubot-stackstorm"]
       - path: "{{ chatops_dir }}/squall.pem"
-        content: "{{ chatops_certificate.stdout | default('') }}\n"
+        content: "{{ chatops_certificate.results | default([]) | map(attribute='stdout', default='') | join('\n') }}\n"
   notify: Restart the bot
 
 # The file at the end says that it succeeded, and for which packages.

@@ -3,12 +3,9 @@
   ansible.builtin.setup:
     gather_subset: ["!all"]
 
-# The module service_facts asks for each service on its own, which takes seconds.
-- name: List the running services
-  ansible.builtin.command: systemctl list-units --type=service --state=active --plain --no-legend # noqa: command-instead-of-module
-  register: host_units
-  changed_when: false
-  check_mode: false
+- name: Survey the hosts, unless the playbook has
+  ansible.builtin.include_tasks: survey.yml
+  when: squall_state is not defined
 
 # Ansible installs it on fresh hosts, but not with --check.
 - name: Look for the Python package with which Ansible uses apt
@@ -54,9 +51,17 @@
   register: host_redhat_packages
   when: host_is_redhat and not host_skips_dnf
 
-- name: Remember the services that ran before
+- name: Trust the servers' authority, and record whether they use TLS
+  squall.squall.files:
+    files:
+      - path: "{{ squall_servers_dir }}/ca.pem"
+        content: "{{ lookup('squall.squall.credential', squall_secrets_dir, 'authority') }}"
+      - path: "{{ squall_servers_dir }}/tls"
+        content: "{{ squall_state.tls }}"
+  when: squall_state.tls != 'off' or squall_state.postgresql_replicated
+
+- name: Remember whether packages are missing
   ansible.builtin.set_fact:
-    host_services: "{{ host_units.stdout_lines | map('regex_replace', '[.]service .*$', '') | map('trim') | list }}"
     host_lacks_packages: >-
       {{ host_skips_apt or host_skips_dnf
          or ansible_check_mode and (host_debian_packages is changed or host_redhat_packages is changed) }}

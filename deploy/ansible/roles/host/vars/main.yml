@@ -13,12 +13,13 @@ host_packages_by_group:
            + (['openssh-clients'] if host_is_redhat else ['openssh-client', 'python3-venv']) }}"
   # PyMongo is for the module mongodb_replica_set. On Red Hat, the role mongodb installs it with pip.
   mongodb: "{{ (['python3-pip', 'python3-setuptools'] if host_is_redhat else ['python3-pymongo'])
-            + ([] if mongodb_archive else ['mongodb-org-server', 'mongodb-database-tools']) }}"
+            + (['logrotate'] if mongodb_archive else ['mongodb-org-server', 'mongodb-database-tools']) }}"
   rabbitmq: [rabbitmq-server]
-  postgresql: "{{ ['postgresql-server' if host_is_redhat else 'postgresql'] }}"
+  postgresql: "{{ ['postgresql-server' if host_is_redhat else 'postgresql']
+               + (['patroni', 'python3-etcd', 'etcd-server', 'etcd-client'] if squall_state.postgresql_replicated else []) }}"
   redis: "{{ ['redis' if host_is_redhat else 'redis-server'] }}"
   zookeeper: [zookeeperd]
-  loadbalancer: "{{ [loadbalancer_program, 'openssl'] }}"
+  loadbalancer: "{{ [loadbalancer_program, 'openssl'] + (['keepalived'] if loadbalancer_virtual_address else []) }}"
   # Hubot needs Node.js 18. Red Hat 9 has an older one unless a stream is chosen.
   chatops: "{{ ['git', 'ca-certificates']
             + (['@nodejs:20'] if host_is_redhat and ansible_facts['distribution_major_version'] == '9' else ['nodejs', 'npm']) }}"

@@ -9,6 +9,14 @@
   notify: Reload the load balancer
   when: st2web_ssl_certificate | length > 0
 
+- name: Check that the certificate names the virtual address
+  ansible.builtin.command: openssl x509 -in {{ loadbalancer_certificate }} -noout -checkip {{ loadbalancer_virtual_address }}
+  register: loadbalancer_named
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: st2web_ssl_certificate | length == 0 and loadbalancer_virtual_address | length > 0
+
 - name: Sign a certificate if none is given
   ansible.builtin.shell: |
     set -e
@@ -20,6 +28,6 @@
     cat cert.pem key.pem > {{ loadbalancer_certificate }}
     rm -r "$PWD"
   args:
-    creates: "{{ loadbalancer_certificate }}"
+    creates: "{{ omit if 'NOT match' in loadbalancer_named.stdout | default('') else loadbalancer_certificate }}"
   when: st2web_ssl_certificate | length == 0
   notify: Reload the load balancer

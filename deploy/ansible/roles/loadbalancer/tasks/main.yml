@@ -31,3 +31,7 @@
     name: "{{ loadbalancer_program }}"
     state: started
     enabled: true
+
+- name: Share a virtual address
+  ansible.builtin.include_tasks: virtual_address.yml
+  when: loadbalancer_virtual_address | length > 0

@@ -4,7 +4,7 @@ loadbalancer_config: "{{ '/etc/haproxy/haproxy.cfg' if loadbalancer_program == '
 # nginx can only check its whole configuration, which it does before it reloads.
 loadbalancer_validate: "{{ 'haproxy -c -f %s' if loadbalancer_program == 'haproxy' else '' }}"
 # The host's address and the one that users type, as a certificate names them.
-loadbalancer_hosts: "{{ [squall_address, loadbalancer_url | urlsplit('hostname')] | unique }}"
+loadbalancer_hosts: "{{ [squall_address, loadbalancer_url | urlsplit('hostname'), loadbalancer_virtual_address] | select | unique }}"
 loadbalancer_names: >-
   {{ (loadbalancer_hosts | select('match', '^[0-9.]+$') | map('regex_replace', '^', 'IP:') | list)
      + (loadbalancer_hosts | reject('match', '^[0-9.]+$') | map('regex_replace', '^', 'DNS:') | list) }}

@@ -22,14 +22,28 @@
         owner: "{{ mongodb_system_user }}"
         group: "{{ mongodb_system_user }}"
         mode: "0400"
+    read_by: mongod
   no_log: true
   notify: Restart MongoDB
+
+- name: Write the server's certificate
+  squall.squall.files:
+    files:
+      - path: "{{ squall_servers_dir }}/mongodb.pem"
+        content: "{{ squall_server_certificate }}"
+        owner: "{{ mongodb_system_user }}"
+        mode: "0600"
+    read_by: mongod
+  no_log: true
+  notify: Restart MongoDB
+  when: squall_tls_stage != 'off'
 
 - name: Configure the server
   squall.squall.files:
     files:
       - path: /etc/mongod.conf
         content: "{{ lookup('ansible.builtin.template', 'mongod.conf.j2') }}"
+    read_by: mongod
   notify: Restart MongoDB
 
 - name: Apply changes to running members, one after the other
@@ -51,4 +65,5 @@
     user: "{{ mongodb_user }}"
     password: "{{ mongodb_password }}"
     database: "{{ mongodb_database }}"
+    election_timeout: "{{ mongodb_election_timeout }}"
   run_once: true

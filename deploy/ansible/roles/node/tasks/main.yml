@@ -56,8 +56,9 @@
     name: squall
     enabled: true
 
-- name: Start the node, or restart it if it doesn't work with its former configuration
+- name: Start the node, or restart it if it can't serve with its former configuration
   squall.squall.node_restart:
+    address: "{{ squall_local_address }}"
     port: "{{ squall_port }}"
     timeout: "{{ squall_start_timeout }}"
     restart: unready

@@ -2,6 +2,7 @@
 # Run this on one node after the other.
 - name: Restart the node if its program or configuration changed
   squall.squall.node_restart:
+    address: "{{ squall_local_address }}"
     port: "{{ squall_port }}"
     timeout: "{{ squall_start_timeout }}"
     restart: changed

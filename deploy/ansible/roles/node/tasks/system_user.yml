@@ -1,12 +1,26 @@
 ---
-- name: Create the user that actions run as, with its SSH key
+- name: Create the user that actions run as
   ansible.builtin.user:
     name: "{{ st2_system_user }}"
     system: true
     shell: /bin/bash
-    generate_ssh_key: true
-    ssh_key_type: ed25519
-    ssh_key_file: "{{ st2_ssh_key_file }}"
+
+- name: Read the node's users and SSH key
+  squall.squall.node_logins:
+    key_file: "{{ st2_ssh_key_file }}"
+  register: node_logins
+  no_log: true
+
+- name: Give the node the users and the SSH key of the others
+  squall.squall.node_logins:
+    key_file: "{{ st2_ssh_key_file }}"
+    owner: "{{ st2_system_user }}"
+    nodes: "{{ node_all_logins }}"
+    first_key: "{{ omit if node_all_logins | selectattr('key') | list else lookup('squall.squall.credential', squall_secrets_dir, 'ssh') }}"
+    users: "{{ squall_users }}"
+  vars:
+    node_all_logins: "{{ ansible_play_hosts | map('extract', hostvars, ['node_logins', 'found']) | list }}"
+  no_log: true
 
 - name: Let the user run commands as root
   squall.squall.files:

@@ -16,36 +16,14 @@
   check_mode: false
   when: ansible_facts['os_family'] == 'Debian'
 
-- name: Configure the server and admit the nodes
-  ansible.builtin.blockinfile:
-    path: "{{ postgresql_config_dir }}/{{ item.file }}"
-    block: "{{ item.block }}"
-  loop:
-    - file: postgresql.conf
-      block: |
-        listen_addresses = '*'
-        port = {{ postgresql_port }}
-        password_encryption = 'scram-sha-256'
-    - file: pg_hba.conf
-      block: host {{ postgresql_database }} {{ postgresql_user }} all scram-sha-256
-  loop_control:
-    label: "{{ item.file }}"
-  notify: Restart PostgreSQL
+- name: Install etcd
+  ansible.builtin.include_tasks: etcd.yml
+  when: squall_state.postgresql_replicated
 
-- name: Apply changes to a running server
-  ansible.builtin.meta: flush_handlers
+- name: Run a server of its own, which Patroni can take over
+  ansible.builtin.include_tasks: standalone.yml
+  when: not squall_state.postgresql_replicated or (postgresql_has_data and not postgresql_is_member)
 
-- name: Start the server
-  ansible.builtin.systemd_service:
-    name: postgresql
-    state: started
-    enabled: true
-    daemon_reload: true
-
-- name: Create the user and the database
-  ansible.builtin.command:
-    cmd: runuser -u postgres -- psql --no-psqlrc --port {{ postgresql_port }} --set ON_ERROR_STOP=1
-    stdin: "{{ lookup('ansible.builtin.template', 'database.sql.j2') }}"
-  no_log: true
-  register: postgresql_created
-  changed_when: postgresql_created.stdout | default('') is search('CREATE')
+- name: Replicate the server
+  ansible.builtin.include_tasks: patroni.yml
+  when: squall_state.postgresql_replicated

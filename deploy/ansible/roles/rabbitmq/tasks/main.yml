@@ -16,8 +16,21 @@
         content: "{{ (rabbitmq_definitions | to_nice_json ~ '\n') | string }}"
         group: rabbitmq
         mode: "0640"
+    read_by: rabbitmq-server
   no_log: true
   notify: Restart RabbitMQ
+
+- name: Write the server's certificate
+  squall.squall.files:
+    files:
+      - path: "{{ squall_servers_dir }}/rabbitmq.pem"
+        content: "{{ squall_server_certificate }}"
+        owner: rabbitmq
+        mode: "0600"
+    read_by: rabbitmq-server
+  no_log: true
+  notify: Restart RabbitMQ
+  when: squall_tls_stage != 'off'
 
 - name: Configure the server
   squall.squall.files:
@@ -28,10 +41,8 @@
         content: "{{ lookup('ansible.builtin.template', 'rabbitmq-env.conf.j2') }}"
       - path: /etc/rabbitmq/enabled_plugins
         content: "{{ lookup('ansible.builtin.template', 'enabled_plugins.j2') }}"
+    read_by: rabbitmq-server
   notify: Restart RabbitMQ
-
-- name: Apply changes to running members, one after the other
-  ansible.builtin.meta: flush_handlers
 
 - name: Take the place of a lost member
   ansible.builtin.include_tasks: replace.yml
@@ -53,7 +64,11 @@
 
 # Queues keep to the members that they had.
 - name: Give a member that joined a running cluster copies of the queues
-  ansible.builtin.command: rabbitmq-queues grow rabbit@{{ squall_address }} all
-  changed_when: true
+  ansible.builtin.shell:
+    cmd: rabbitmq-queues grow rabbit@{{ squall_address }} all && rm /etc/rabbitmq/lacks-queues
+    removes: /etc/rabbitmq/lacks-queues
   throttle: 1
-  when: rabbitmq_data is defined and rabbitmq_data.stat is defined and not rabbitmq_data.stat.exists
+
+# Last, because a restart leaves no majority while a member is missing.
+- name: Apply changes to running members, one after the other
+  ansible.builtin.meta: flush_handlers

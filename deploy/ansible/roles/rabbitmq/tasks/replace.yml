@@ -13,3 +13,9 @@
   # A server that is added was no member before.
   failed_when: false
   when: not rabbitmq_data.stat.exists
+
+- name: Record that the member needs copies of the queues
+  squall.squall.files:
+    files:
+      - { path: /etc/rabbitmq/lacks-queues, content: "" }
+  when: not rabbitmq_data.stat.exists

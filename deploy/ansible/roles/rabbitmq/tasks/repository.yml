@@ -11,6 +11,8 @@
     gpgkey:
       - "{{ rabbitmq_keys_url }}/{{ rabbitmq_repository_keys[item.project] }}"
       - "{{ rabbitmq_keys_url }}/rabbitmq-release-signing-key.asc"
+    # A host that joins later must run the series of the others.
+    includepkgs: "{{ ['rabbitmq-server-' ~ rabbitmq_version ~ '.*'] if item.project == 'rabbitmq' else omit }}"
     gpgcheck: true
     repo_gpgcheck: true
   loop:

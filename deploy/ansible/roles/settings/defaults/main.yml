@@ -7,8 +7,6 @@
 squall_secrets_dir: "{{ inventory_dir }}/secrets"
 # Directory on the controller for backups.
 squall_backup_dir: "{{ inventory_dir }}/backups"
-# Back up a cluster with `squall backup` instead of pg_dump and mongodump. Requires Squall 0.2.0.
-squall_backup_archive: false
 
 # --- Packages -------------------------------------------------------------------------------------------------------
 # present (keep what is installed), latest (upgrade in every run), or a version such as 0.2.0.
@@ -28,6 +26,10 @@ squall_node_name: "{{ inventory_hostname }}"
 squall_address: "{{ ansible_host | default(inventory_hostname) }}"
 # The addresses of all hosts by name.
 squall_addresses: "{{ groups['all'] | squall.squall.addresses(hostvars) }}"
+# The IP address on which a host's node, MongoDB, RabbitMQ, PostgreSQL, Patroni and etcd accept connections.
+squall_listen_address: 0.0.0.0
+# TLS to MongoDB, RabbitMQ and PostgreSQL. With null, new installations use it, and existing ones stay as they are.
+squall_servers_tls: null
 # The port for the API, the event stream and logins, and the one for other nodes.
 squall_port: 8080
 squall_cluster_port: 7300
@@ -38,6 +40,8 @@ squall_start_timeout: 120
 # /var/lib/squall/admin-password.
 st2_auth_username: st2admin
 st2_auth_password: ""
+# More users, with the hashes of their passwords: { ana: $2y$... }. Null removes a user.
+squall_users: {}
 # Write the login to ~/.st2/config of the user that Ansible works as.
 st2_save_credentials: true
 # The user that actions run as, whether it may use sudo, and its key for remote actions, which is created.
@@ -63,6 +67,8 @@ mongodb_version: >-
 # A tar archive with bin/mongod, on the controller or as URL, for hosts that don't reach MongoDB's repository.
 mongodb_archive: ""
 mongodb_port: 27017
+# Seconds without a primary until the members elect another.
+mongodb_election_timeout: 3
 mongodb_replica_set: squall
 mongodb_database: squall
 mongodb_user: squall
@@ -73,7 +79,10 @@ mongodb_admin_password: "{{ lookup('ansible.builtin.password', squall_secrets_di
 mongodb_key: "{{ lookup('ansible.builtin.password', squall_secrets_dir ~ '/mongodb-key', length=512, chars=['ascii_letters', 'digits']) }}"
 
 # --- RabbitMQ (group rabbitmq) --------------------------------------------------------------------------------------
+# Release series on Red Hat, whose hosts install from RabbitMQ's repositories.
+rabbitmq_version: "4.2"
 rabbitmq_port: 5672
+rabbitmq_tls_port: 5671
 rabbitmq_plugins: []
 rabbitmq_user: squall
 rabbitmq_password: "{{ lookup('ansible.builtin.password', squall_secrets_dir ~ '/rabbitmq', length=32, chars=['ascii_letters', 'digits']) }}"
@@ -85,6 +94,14 @@ postgresql_port: 5432
 postgresql_database: squall
 postgresql_user: squall
 postgresql_password: "{{ lookup('ansible.builtin.password', squall_secrets_dir ~ '/postgresql', length=32, chars=['ascii_letters', 'digits']) }}"
+# The rest applies to three or more hosts, which Patroni manages.
+postgresql_replication_password: >-
+  {{ lookup('ansible.builtin.password', squall_secrets_dir ~ '/postgresql-replication', length=32, chars=['ascii_letters', 'digits']) }}
+patroni_port: 8008
+# Longest time in seconds until a new standby must have copied the database.
+patroni_start_timeout: 600
+etcd_port: 2379
+etcd_peer_port: 2380
 
 # --- Redis or ZooKeeper (groups redis, zookeeper) -------------------------------------------------------------------
 # Only needed if the nodes shall not decide about concurrency policies themselves.
@@ -98,9 +115,16 @@ loadbalancer_program: haproxy
 loadbalancer_https_port: 443
 # Requests here are redirected to the port above.
 loadbalancer_http_port: 80
+# A free IPv4 address in the load balancers' network, which keepalived gives to one that works.
+loadbalancer_virtual_address: ""
+# Its interface, by default that of its network, and a number that no other VRRP group there has.
+loadbalancer_interface: ""
+loadbalancer_router_id: 83
 # The address that users type, for links to the web UI.
 loadbalancer_url: >-
-  https://{{ squall_addresses[groups['loadbalancer'] | default(groups['squall'], true) | first]
+  https://{{ loadbalancer_virtual_address
+  or (squall_address if 'loadbalancer' in group_names
+  else squall_addresses[groups['loadbalancer'] | default(groups['squall'], true) | first])
   }}{{ '' if loadbalancer_https_port == 443 else ':' ~ loadbalancer_https_port }}
 # The certificate with its chain, and its key, as texts. Without them, the host gets a certificate that it signed.
 st2web_ssl_certificate: ""
@@ -120,3 +144,13 @@ chatops_packages: {}
 # The address at which the bot reaches Squall. Without a load balancer, the bot must be on the node's host.
 st2chatops_url: >-
   {{ loadbalancer_url if groups['loadbalancer'] | default([]) else 'http://127.0.0.1:' ~ squall_port }}
+
+# --- Shared by the roles; not settings ------------------------------------------------------------------------------
+squall_servers_dir: /etc/squall-servers
+squall_server_certificate: "{{ lookup('squall.squall.credential', squall_secrets_dir, 'server', squall_address) }}"
+# off, switching, preferred or required.
+squall_tls_stage: "{{ squall_state.tls }}"
+# The address at which a host reaches its own node.
+squall_local_address: "{{ squall_listen_address if squall_listen_address != '0.0.0.0' and groups['loadbalancer'] | default([]) else '127.0.0.1' }}"
+# Keeps a node from starting while dumps are half restored.
+squall_restore_guard: /etc/systemd/system/squall.service.d/restore-incomplete.conf

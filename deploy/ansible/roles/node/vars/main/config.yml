@@ -9,7 +9,12 @@ node_proxies: >-
 # The first nodes, through which the others find the cluster. Later ones don't change the configuration of these.
 node_peers: "{{ groups['squall'][:3] | map('extract', squall_addresses) | product([squall_cluster_port]) | map('join', ':') | list }}"
 node_mongodb: "{{ groups['mongodb'] | default([]) | map('extract', squall_addresses) | product([mongodb_port]) | map('join', ':') | list }}"
-node_rabbitmq: "{{ groups['rabbitmq'] | default([]) | map('extract', squall_addresses) | product([rabbitmq_port]) | map('join', ':') | list }}"
+node_rabbitmq: "{{ groups['rabbitmq'] | default([]) | map('extract', squall_addresses) | product([node_rabbitmq_port]) | map('join', ':') | list }}"
+node_rabbitmq_port: "{{ rabbitmq_tls_port if node_uses_tls else rabbitmq_port }}"
+node_postgresql: >-
+  {{ (groups['postgresql'] if squall_state.postgresql_replicated else (groups['postgresql'] | default(groups['squall']))[:1])
+     | map('extract', squall_addresses) | product([postgresql_port]) | map('join', ':') | list }}
+node_uses_tls: "{{ node_in_cluster and squall_tls_stage != 'off' }}"
 node_data_dir: /var/lib/squall
 node_config_dir: /etc/squall
 
@@ -19,6 +24,7 @@ node_config: >-
      | combine(node_config_ldap if st2_ldap_enable else {}, recursive=true)
      | combine(node_config_cluster if node_in_cluster else {}, recursive=true)
      | combine(node_config_bootstrap if node_in_cluster else {}, recursive=true)
+     | combine(node_config_tls if node_uses_tls else {}, recursive=true)
      | combine(node_config_coordinator, recursive=true)
      | combine({} if squall_pack_configs is none else {'content': {'configs_dir': node_config_dir ~ '/configs'}}, recursive=true)
      | combine({} if squall_pack_overrides is none else {'content': {'overrides_dir': node_config_dir ~ '/overrides'}}, recursive=true)
@@ -42,7 +48,7 @@ node_config_common:
 # One port for the load balancer, and StackStorm's three for clients on the host itself.
 node_config_proxied:
   listen:
-    combined: 0.0.0.0:{{ squall_port }}
+    combined: "{{ squall_listen_address }}:{{ squall_port }}"
     auth: 127.0.0.1:9100
     api: 127.0.0.1:9101
     stream: 127.0.0.1:9102
@@ -58,7 +64,7 @@ node_config_cluster:
   node:
     name: "{{ squall_node_name }}"
   cluster:
-    listen: 0.0.0.0:{{ squall_cluster_port }}
+    listen: "{{ squall_listen_address }}:{{ squall_cluster_port }}"
     advertise: "{{ squall_address }}:{{ squall_cluster_port }}"
     peers: "{{ node_peers }}"
     ca_file: "{{ node_config_dir }}/ca.pem"
@@ -70,13 +76,19 @@ node_config_cluster:
     username: "{{ mongodb_user }}"
     password_file: "{{ node_config_dir }}/mongodb-password"
   bus:
-    urls: "{{ ['amqp://'] | product(node_rabbitmq) | map('join') | list }}"
+    urls: "{{ ['amqps://' if node_uses_tls else 'amqp://'] | product(node_rabbitmq) | map('join') | list }}"
     username: "{{ rabbitmq_user }}"
     password_file: "{{ node_config_dir }}/rabbitmq-password"
   workflow:
-    url: postgres://{{ squall_addresses[groups['postgresql'] | default(groups['squall']) | first] }}:{{ postgresql_port }}/{{ postgresql_database }}
+    url: postgres://{{ node_postgresql | join(',') }}/{{ postgresql_database }}
     username: "{{ postgresql_user }}"
     password_file: "{{ node_config_dir }}/postgresql-password"
+
+# Only for the servers in the inventory: others have another authority.
+node_sections: { mongodb: store, rabbitmq: bus, postgresql: workflow }
+node_config_tls: >-
+  {{ dict(groups | dict2items | selectattr('value') | map(attribute='key') | select('in', node_sections) | sort
+     | map('extract', node_sections) | product([{'tls': {'ca_file': squall_servers_dir ~ '/ca.pem'}}])) }}
 
 # Ansible before 2.19 would make a text of the number if it were a template of its own.
 node_config_bootstrap: "{{ {'cluster': {'bootstrap_expect': node_peers | length}} }}"
