@@ -20,7 +20,7 @@ use crate::settings::RecoverySettings;
 /// Each pool's executions are swept separately, so that a long queue delays no other pool.
 type Lane = (Queue, PoolName);
 
-/// What a page has, and its cursor if more may follow.
+/// The contents of a page, and its cursor if more may follow.
 type Found<T> = (Vec<T>, Option<Cursor>);
 
 pub(super) struct LostJobs<'a> {
