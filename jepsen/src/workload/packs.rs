@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use e2e::repo::Repo;
+use e2e::repo::{Repo, echo_action, manifest};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -26,12 +26,12 @@ pub struct Packs {
 
 impl Packs {
     pub fn new(shared: &Path) -> Result<Self> {
-        Ok(Self { folder: shared.join("repositories"), installs: Recorder::default() })
+        Ok(Self { folder: shared.join("repositories").join(PACK), installs: Recorder::default() })
     }
 
     async fn install(&self, context: &RunContext, version: u64, stop: &CancellationToken) -> Outcome<String> {
-        let folder = self.folder.clone();
-        let committed = tokio::task::spawn_blocking(move || commit(&folder, version)).await;
+        let (folder, is_first) = (self.folder.clone(), version == 0);
+        let committed = tokio::task::spawn_blocking(move || commit(folder, version, is_first)).await;
         let Ok(Ok(source)) = committed else { return Outcome::Failed("no new version".to_owned()) };
         let parameters = json!({"packs": [source], "skip_dependencies": true});
         let body = json!({"action": "packs.install", "parameters": parameters});
@@ -46,12 +46,12 @@ impl Packs {
 }
 
 /// Commits a version whose action `say` prints its number, and returns the repository's address.
-///
-/// Each version has its own repository. Nodes keep replaced versions for a day, each with its git history, so a growing
-/// history would fill their small disks.
-fn commit(folder: &Path, version: u64) -> Result<String> {
-    let number = version.to_string();
-    Ok(Repo::pack(folder.join(&number).join(PACK), PACK, &format!("1.0.{number}"), &number)?.source())
+fn commit(folder: PathBuf, version: u64, is_first: bool) -> Result<String> {
+    let repo = if is_first { Repo::new(folder)? } else { Repo { path: folder } };
+    repo.write("pack.yaml", &manifest(PACK, &format!("1.0.{version}"), ""))?;
+    repo.write("actions/say.yaml", &echo_action(&version.to_string()))?;
+    repo.commit(&version.to_string())?;
+    Ok(repo.source())
 }
 
 #[async_trait]
