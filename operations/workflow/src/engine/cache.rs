@@ -15,6 +15,8 @@ pub type Commit = (u64, Timestamp);
 
 /// Size in bytes with which a workflow counts at least.
 const MIN_SIZE: usize = 16 << 10;
+/// Dormant workflows up to this size aren't cached. They load quickly, and many thousands may begin to wait in a minute.
+const MAX_DORMANT_SIZE: usize = 256 << 10;
 /// Time without a step after which a workflow is removed. It waits for something slow, or has moved to another node.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(60);
 
@@ -65,7 +67,7 @@ impl Cache {
     /// Caches a workflow in the state after a commit. Finished workflows are not cached.
     pub fn insert(&self, instance: Box<dyn WorkflowInstance>, size: usize, commit: Commit) {
         let (workflow, size) = (instance.identity().id, size.max(MIN_SIZE));
-        if instance.is_finished() || self.capacity == 0 {
+        if instance.is_finished() || (size <= MAX_DORMANT_SIZE && instance.is_dormant()) || self.capacity == 0 {
             return self.invalidate(workflow);
         }
         let mut entries = self.entries.lock();

@@ -24,6 +24,11 @@ pub trait WorkflowInstance: Debug + Send + Sync {
 
     fn status(&self) -> Status;
 
+    /// Returns `true` if the workflow's only execution is a `core.wait`, so that its next step is probably far off.
+    fn is_dormant(&self) -> bool {
+        false
+    }
+
     /// Returns `true` if the workflow and all its executions have completed.
     fn is_finished(&self) -> bool {
         self.status().is_completed()

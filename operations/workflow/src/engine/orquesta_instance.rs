@@ -445,12 +445,22 @@ impl OrquestaInstance {
     /// running actions delay it. Tasks that start together with the command `fail` are left alone.
     fn cancel_after_failure(&mut self) {
         let is_before_cleanup = self.conductor.is_cleanup_pending() && self.conductor.section().is_none();
-        let tasks = &self.conductor.program().definition.tasks;
-        let is_wait = |name: &str| tasks.get(name).is_some_and(|task| task.action.as_deref() == Some(WAIT_ACTION));
         let new: BTreeSet<Id> = self.effects.orders().iter().map(|order| order.id).collect();
-        let needless =
-            self.running.iter().filter(|(id, run)| is_wait(&run.task) || (is_before_cleanup && !new.contains(*id)));
-        self.effects.forward(ControlOperation::Cancel, needless.map(|(id, _)| *id));
+        let needless = self
+            .running
+            .iter()
+            .filter(|(id, run)| self.is_wait(&run.task) || (is_before_cleanup && !new.contains(*id)));
+        let needless: Vec<Id> = needless.map(|(id, _)| *id).collect();
+        self.effects.forward(ControlOperation::Cancel, needless);
+    }
+
+    fn is_wait(&self, task: &str) -> bool {
+        self.conductor
+            .program()
+            .definition
+            .tasks
+            .get(task)
+            .is_some_and(|task| task.action.as_deref() == Some(WAIT_ACTION))
     }
 
     /// Cancels pending inquiries, because their responses are no longer needed.
@@ -475,6 +485,10 @@ impl WorkflowInstance for OrquestaInstance {
 
     fn status(&self) -> Status {
         self.conductor.status()
+    }
+
+    fn is_dormant(&self) -> bool {
+        self.running.len() == 1 && self.running.values().all(|run| self.is_wait(&run.task))
     }
 
     fn is_finished(&self) -> bool {
