@@ -1,4 +1,4 @@
-//! What waiting workflows add to an idle node. `SQUALL_TEST_WAITS` sets their number.
+//! Memory and CPU time that waiting workflows add to an idle node. `SQUALL_TEST_WAITS` sets their number.
 
 use std::time::{Duration, Instant};
 

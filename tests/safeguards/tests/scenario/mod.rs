@@ -49,7 +49,7 @@ impl Scenario {
         let called = self.workflows.values().flat_map(|workflow| workflow.tasks.values()).map(Task::action);
         let limited = self.policies.iter().map(|policy| policy.action.as_str());
         let mut used = called.chain(limited).chain(self.rule.iter().map(|rule| rule.action.as_str()));
-        used.all(|action| [WORK, WIPE, APPROVE, ASK].contains(&action) || self.workflows.contains_key(action))
+        used.all(|action| [WORK, WIPE, APPROVE, ASK, WAIT].contains(&action) || self.workflows.contains_key(action))
             && self.workflows.values().all(|workflow| workflow.tasks.values().any(|task| task.cleanup.is_none()))
     }
 }
