@@ -15,7 +15,10 @@ use tokio::time::{Instant, timeout_at};
 use crate::StateError;
 use crate::sql::{Cause, SqlError};
 
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// Most callers have an earlier deadline.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
+/// Time that the others have after a standby's answer, besides as long as that took: a busy node is slow with all hosts.
+const STANDBY_GRACE_PERIOD: Duration = Duration::from_secs(4);
 /// Time that the other hosts have to answer once one accepts writes.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
@@ -49,7 +52,8 @@ impl Hosts {
         }
         let mut probes: FuturesUnordered<_> = (0..self.all.len()).map(|host| self.probe(host)).collect();
         let mut problems = vec!["no answer".to_owned(); self.all.len()];
-        let (mut writable, mut deadline) = (Vec::new(), Instant::now() + SEARCH_TIMEOUT);
+        let began = Instant::now();
+        let (mut writable, mut deadline) = (Vec::new(), began + SEARCH_TIMEOUT);
         while let Ok(Some((host, answer))) = timeout_at(deadline, probes.next()).await {
             match answer {
                 Ok(Some((found, _))) if self.is_superseded(&found) => {
@@ -59,7 +63,10 @@ impl Hosts {
                     writable.push(found);
                     deadline = deadline.min(Instant::now() + GRACE_PERIOD);
                 }
-                Ok(None) => problems[host] = "a standby, or read-only".to_owned(),
+                Ok(None) => {
+                    problems[host] = "a standby, or read-only".to_owned();
+                    deadline = deadline.min(Instant::now() + began.elapsed() + STANDBY_GRACE_PERIOD);
+                }
                 Err(error) => problems[host] = error.to_string(),
             }
         }
