@@ -66,7 +66,10 @@ async fn is_idle(consumer: &mut Consumer) -> bool {
 
 /// Each subscriber gets each event of its topics, in order, from its subscription on.
 pub async fn events_reach_every_subscriber(bus: impl Bus) {
+    // An event of another process takes a moment to arrive.
+    let mut earlier = bus.subscribe(&[Topic::Cancel]);
     bus.publish(cancel(0));
+    event(&mut earlier).await;
     let mut both = bus.subscribe(&[Topic::Cancel, Topic::Content, Topic::Cancel]);
     let mut one = bus.subscribe(&[Topic::Cancel]);
     let mut other = bus.subscribe(&[Topic::Announcement]);
@@ -277,6 +280,7 @@ pub async fn sources_take_turns(bus: impl Bus) {
 
 /// Generates the contract tests: `bus_contract!(async { MyBus::connect().await })`, evaluated for each test. After
 /// `optional`, the expression yields an `Option`, and `None` skips the test (its server isn't available).
+/// `@delivery` is the same without the test of fairness.
 #[macro_export]
 macro_rules! bus_contract {
     (optional $bus:expr) => {
@@ -286,10 +290,14 @@ macro_rules! bus_contract {
         $crate::bus_contract!(@all async { ::core::option::Option::Some($bus.await) });
     };
     (@all $bus:expr) => {
+        $crate::bus_contract!(@delivery $bus);
+        $crate::bus_contract!(@each $bus, [sources_take_turns]);
+    };
+    (@delivery $bus:expr) => {
         $crate::bus_contract!(@each $bus, [
             events_reach_every_subscriber, subscribers_are_woken, receiving_is_cancel_safe, jobs_arrive_in_order,
             prefetch_limits_open_deliveries, dropped_deliveries_are_requeued, job_goes_to_one_consumer,
-            every_job_wakes_a_consumer, sources_take_turns, check_succeeds,
+            every_job_wakes_a_consumer, check_succeeds,
         ]);
     };
     (@each $bus:expr, [$($name:ident),* $(,)?]) => {

@@ -1,6 +1,7 @@
 //! Buses on the shared broker, or on a test's own.
 
 pub mod proxy;
+pub mod two_nodes;
 pub mod work;
 
 use std::ops::Deref;
