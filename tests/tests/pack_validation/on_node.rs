@@ -95,9 +95,8 @@ async fn mistake_is_reported_however_it_arrives() -> Result<()> {
             None => assert!(enforcement[field].is_null() && enforcement["status"] == "succeeded", "{enforcement}"),
         }
     }
-    let with_units = "run core.approve title=Go ttl=90s --delay PT1H --async --json";
-    let requested: serde_json::Value = serde_json::from_str(&st2(&api, root, with_units, true, &[]))?;
-    let requested = api.get(&format!("/v1/executions/{}", requested["id"].as_str().unwrap())).await?;
+    st2(&api, root, "run core.approve title=Go ttl=90s --delay PT1H --async", true, &[]);
+    let requested = api.get("/v1/executions?action=core.approve").await?[0].take();
     assert_eq!((&requested["parameters"]["ttl"], &requested["delay"]), (&json!(1.5), &json!(3_600_000)));
 
     // The node's own API accepts only JSON.
