@@ -8,7 +8,7 @@ use serde_path_to_error::{Path, Segment};
 
 type PathError = serde_path_to_error::Error<serde_json::Error>;
 
-/// What `serde_json` expects for an enum. It lists the choices only if it finds a string.
+/// The form that `serde_json` expects for an enum. It lists the choices only if it finds a string.
 const ENUM: &str = "string or map";
 
 /// A value that doesn't fit its type.

@@ -8,7 +8,7 @@ use model::Object;
 use model::schema::MASK;
 use serde_json::{Value, json};
 
-/// What a workflow has in place of a secret, so that expressions can do no more with it than on a node.
+/// A workflow's stand-in for a secret, so that expressions can do no more with it than on a node.
 pub(crate) static PLACEHOLDER: LazyLock<TestPlaceholder> = LazyLock::new(TestPlaceholder::random);
 
 /// Turns the stand-ins for secret strings into the [`PLACEHOLDER`].

@@ -45,7 +45,7 @@ impl Metadata {
     }
 }
 
-/// What is checked of a pack whose other resources are registered.
+/// The checked part of a pack whose other resources are registered.
 #[derive(Debug)]
 pub enum Part {
     /// Paths in the pack.
