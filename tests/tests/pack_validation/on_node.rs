@@ -99,9 +99,8 @@ async fn mistake_is_reported_however_it_arrives() -> Result<()> {
     let requested = api.get("/v1/executions?action=core.approve").await?[0].take();
     assert_eq!((&requested["parameters"]["ttl"], &requested["delay"]), (&json!(1.5), &json!(3_600_000)));
 
-    // The node's own API accepts only JSON.
     let (url, headers) = (format!("{}/api/v1/keys/sent", api.base), json!({"X-Auth-Token": api.token}));
-    let call = json!({"url": url, "method": "PUT", "headers": headers, "body": {"value": "a \"b\"", "secret": false}});
+    let call = json!({"url": url, "method": "PUT", "headers": headers, "body": {"value": "a \"b\"", "name": "sent"}});
     let called = api.finished(&api.run("core.http", call).await?, DEADLINE).await;
     assert_eq!(called["result"]["body"]["value"], "a \"b\"", "{called}");
     Ok(())
