@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs missing programs for building (`build`), packages (`dist`, optionally with the processor `x86_64` or `aarch64`),
 # a trial cluster (`cluster`), the fault lab (`jepsen`), lints (`lint`), tests (`test`), those in a virtual machine
-# (`cgroups`) or those in Kubernetes (`kubernetes`). The packages of Debian and Ubuntu need root or sudo. Programs that
-# they lack come from conda-forge, and go to ~/.cache/squall.
+# (`cgroups`), on booted hosts (`hosts`) or in Kubernetes (`kubernetes`). The packages of Debian and Ubuntu need root or
+# sudo. Programs that they lack come from conda-forge, and go to ~/.cache/squall.
 #
 # Tests run against other versions of the servers if variables name them, with the versions of conda-forge:
 #   SQUALL_TEST_MONGODB_VERSION (5.0 to 8.3), SQUALL_TEST_RABBITMQ_VERSION (3.10 to 4.2),
@@ -64,6 +64,11 @@ if [ "$what" = test ]; then
     [ -x /usr/sbin/krb5kdc ] || packages+=(krb5-kdc)
     [ -x /usr/sbin/kadmin.local ] || packages+=(krb5-admin-server)
     [ -e /usr/lib/python3/dist-packages/gssapi ] || packages+=(python3-gssapi)
+fi
+if [ "$what" = hosts ]; then
+    for program in debootstrap systemd-nspawn:systemd-container ip:iproute2 apt-cacher-ng ssh:openssh-client openssl; do
+        command -v "${program%:*}" >/dev/null || packages+=("${program#*:}")
+    done
 fi
 if [ "$what" = dist ]; then
     command -v readelf >/dev/null || packages+=(binutils)

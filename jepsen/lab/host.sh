@@ -15,6 +15,10 @@ create_host() { # number, number of hosts
 
 start_host() { # number
     local dir=$LAB_DIR/hosts/$1 group binds=("--bind=$LAB_DIR/shared")
+    # The namespace outlives the host, and with it a virtual address.
+    ip -n "$(host_name "$1")" -4 address flush dev eth0
+    ip -n "$(host_name "$1")" address add "$(host_address "$1")/24" dev eth0
+    ip link set "lab$1" up
     mountpoint -q "$dir/root" ||
         mount -t overlay -o "lowerdir=$LAB_DIR/base,upperdir=$dir/disk,workdir=$dir/work" squall-lab "$dir/root"
     if [ -n "$LAB_DATA_SIZE" ] && ! mountpoint -q "$dir/data"; then
@@ -31,11 +35,11 @@ start_host() { # number
             echo "$BASHPID" >"$group/squall-lab/$1/cgroup.procs"
         done
         echo "$LAB_CPU_SHARES" >/sys/fs/cgroup/cpu/squall-lab/cpu.shares 2>/dev/null || true
-        # MongoDB keeps keys in memory that is never swapped out.
+        # MongoDB keeps keys in memory that is never swapped out, and keepalived adds an address.
         exec setsid systemd-nspawn --quiet --register=no --keep-unit --boot --machine="$(host_name "$1")" \
             --directory="$dir/root" --network-namespace-path="/run/netns/$(host_name "$1")" --resolv-conf=off \
             --timezone=off --link-journal=no --console=pipe --system-call-filter=@memlock \
-            "${binds[@]}" </dev/null >>"$dir/console" 2>&1
+            --capability=CAP_NET_ADMIN "${binds[@]}" </dev/null >>"$dir/console" 2>&1
     ) &
     echo $! >"$dir/pid"
 }
@@ -55,6 +59,8 @@ kill_host() { # number
     local dir=$LAB_DIR/hosts/$1 pid
     pid=$(cat "$dir/pid" 2>/dev/null) || return 0
     if grep -qa systemd-nspawn "/proc/$pid/cmdline" 2>/dev/null; then
+        # Otherwise this machine's kernel would close the host's connections, and refuse new ones at once.
+        ip link set "lab$1" down || true
         pkill -KILL -P "$pid" || true
         await_end "$pid"
     fi

@@ -4,7 +4,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 # shellcheck disable=SC1091
 [ ! -f "$lab/local.env" ] || . "$lab/local.env"
-work=$(mktemp -d)
+work=${LAB_WORK:-$(mktemp -d)}
+mkdir -p "$work"
 # The hosts don't reach MongoDB's repository. This archive has bin/mongod, mongodump and mongorestore.
 mongodb=${LAB_MONGODB_ARCHIVE:-${LAB_DIR:-/var/lib/squall-lab}/mongodb.tar.gz}
 
@@ -32,7 +33,7 @@ callback_result_format = yaml
 forks = 10
 [ssh_connection]
 pipelining = true
-ssh_args = -i ${LAB_DIR:-/var/lib/squall-lab}/key -o UserKnownHostsFile=/dev/null -o ControlMaster=auto -o ControlPersist=60s
+ssh_args = -i ${LAB_DIR:-/var/lib/squall-lab}/key -o UserKnownHostsFile=/dev/null -o ControlMaster=auto -o ControlPersist=60s -o ServerAliveInterval=5
 END
     export ANSIBLE_CONFIG=$work/ansible.cfg
     ansible-galaxy collection install --force -p "$work/collections" "$lab/../../deploy/ansible" >/dev/null
@@ -51,8 +52,9 @@ END
 }
 
 # Three hosts as in the collection's example.
-cluster_inventory() {
+cluster_inventory() { # more variables, one line each
     lab_variables
+    printf '    %s\n' "$@"
     cat <<'END'
   hosts:
     n1: { ansible_host: 10.231.0.11 }
@@ -61,7 +63,7 @@ cluster_inventory() {
 squall: { hosts: &nodes { n1: , n2: , n3: } }
 mongodb: { hosts: *nodes }
 rabbitmq: { hosts: *nodes }
-postgresql: { hosts: { n1: } }
+postgresql: { hosts: *nodes }
 loadbalancer: { hosts: *nodes }
 END
 }
@@ -72,7 +74,7 @@ healthy() {
     status=$(on 1 squall cluster status)
     echo "$status"
     [ "$(grep -cE '^ +n[123] +yes ' <<<"$status")" = 3 ] && grep -q ': leader n[123],' <<<"$status" || return 1
-    for i in 1 2 3; do on "$i" 'curl -fsS http://127.0.0.1:8080/healthz/ready >/dev/null' || return 1; done
+    for i in 1 2 3; do on "$i" "curl -fsS http://10.231.0.1$i:8080/healthz/ready >/dev/null" || return 1; done
 }
 
 # Repeats a command until it succeeds, for at most two minutes.
@@ -102,4 +104,63 @@ play() { # playbook, options
 # Succeeds if the last run of a playbook changed nothing.
 changed_nothing() { # playbook
     ! grep -E 'changed=[1-9]' "$work/$1.log"
+}
+
+# Succeeds if a playbook fails for this reason, before it has changed anything.
+refuses() { # reason, playbook, options
+    ! play "${@:2}" && tr -s ' \n' ' ' <"$work/$2.log" | grep -E "$1" >/dev/null && changed_nothing "$2"
+}
+
+# Runs load.py with a command.
+load() {
+    python3 "$lab/checks/load.py" "$("$lab/lab.sh" dir)/shared/load" "$@"
+}
+
+install_load() {
+    local dir
+    dir=$("$lab/lab.sh" dir)/shared/load
+    rm -rf "$dir" && install -d -m 777 "$dir" && cp -r "$lab/checks/pack" "$dir/lab" &&
+        on 1 "eval \"\$(squall env)\"; st2 pack install file://$dir/lab" &&
+        on 1 'st2 auth st2admin -t -p "$(cat /var/lib/squall/admin-password)"' >"$dir/token"
+}
+
+# Runs a command while clients use an address, and checks what became of their work.
+under_load() { # address, options of load.py, --, command…
+    local options=() clients dir status=0
+    dir=$("$lab/lab.sh" dir)/shared/load
+    while [ "$1" != -- ]; do options+=("$1") && shift; done
+    rm -f "$dir/started" "$dir/stop"
+    load "${options[@]}" >"$work/load.log" 2>&1 &
+    clients=$!
+    eventually test -e "$dir/started" && "${@:2}" || status=1
+    touch "$dir/stop"
+    wait "$clients" || status=1
+    cat "$work/load.log"
+    return $status
+}
+
+# The doctor finds no fault, no way to lose commits, and no difference between the nodes.
+doctor_is_content() {
+    local report status=0
+    report=$(on 1 squall doctor) || status=1
+    echo "$report"
+    [ $status = 0 ] && ! grep -E '^WARN +(commits|logins|ssh key):' <<<"$report"
+}
+
+servers_require_tls() {
+    local i
+    for i in 1 2 3; do
+        on "$i" "! ss -Hltn | grep ':5672 ' &&
+            psql -w 'host=10.231.0.1$i user=squall sslmode=disable' 2>&1 | grep 'no encryption' &&
+            python3 -c 'import pymongo; pymongo.MongoClient(serverSelectionTimeoutMS=3000).server_info()' 2>&1 |
+            grep -E 'connection closed|reset by peer'" || return 1
+    done
+}
+
+write_secret() { # value
+    on 1 "eval \"\$(squall env)\"; st2 key set lab_secret $1 --encrypt >/dev/null"
+}
+
+secret_is() { # value
+    on 1 'eval "$(squall env)"; st2 key get lab_secret --decrypt -a value' | grep -q "$1"
 }

@@ -6,7 +6,7 @@
 step "pack MongoDB" pack_mongodb
 fresh_hosts 3
 install_collection
-cluster_inventory >"$work/inventory.yml"
+cluster_inventory "" >"$work/inventory.yml"
 
 step "install --check on fresh hosts" play install --check
 began=$SECONDS
@@ -23,8 +23,7 @@ step "run an action while a node is lost" runs_an_action_through_the_balancer
 "$lab/lab.sh" on 3
 step "the cluster is healthy again" becomes_healthy
 "$lab/lab.sh" off 1
-# It was MongoDB's primary, too: the others choose a new one after ten seconds.
-step "run an action while the machine with PostgreSQL is lost" eventually runs_an_action_through_the_balancer 2
+step "run an action while the machine with the primaries is lost" eventually runs_an_action_through_the_balancer 2
 "$lab/lab.sh" on 1
 step "the cluster is healthy once more" becomes_healthy
 step "the installation took less than five minutes" test "$duration" -lt 300

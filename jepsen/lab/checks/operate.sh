@@ -19,18 +19,10 @@ no_call_failed() {
     on 2 'touch /tmp/stop; wc -l /tmp/calls /tmp/failed; test -s /tmp/calls && ! test -s /tmp/failed'
 }
 
-write_secret() { # value
-    on 1 "eval \"\$(squall env)\"; st2 key set lab_secret $1 --encrypt >/dev/null"
-}
-
-secret_is() { # value
-    on 1 'eval "$(squall env)"; st2 key get lab_secret --decrypt -a value' | grep -q "$1"
-}
-
 step "pack MongoDB" pack_mongodb
 fresh_hosts 3
 install_collection
-cluster_inventory >"$work/inventory.yml"
+cluster_inventory "" >"$work/inventory.yml"
 step "install" play install
 
 call_all_the_time &
@@ -42,8 +34,7 @@ step "no call failed" no_call_failed
 wait "$calls"
 step "the cluster is healthy" becomes_healthy
 
-"$lab/lab.sh" off 3
-step "remove a lost machine" play remove_node -e node=n3
+step "remove a running machine" play remove_node -e node=n3
 "$lab/lab.sh" new 3
 step "install a new one in its place" play install
 step "the cluster is healthy" becomes_healthy

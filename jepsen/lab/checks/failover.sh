@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# Under load, each of three hosts loses its power while it has both primaries, and is replaced with an empty one.
+# shellcheck source=ansible.sh
+. "$(dirname "$0")/ansible.sh"
+
+address=10.231.0.10
+
+# Runs Python with the variable `admin`, a connection to a host's MongoDB.
+mongodb_admin() { # number of the host, statement
+    on "$1" python3 - <<END
+import pymongo
+admin = pymongo.MongoClient("127.0.0.1", directConnection=True, tls=True, tlsCAFile="/etc/squall-servers/ca.pem",
+                            username="admin", password="$(cat "$work/secrets/mongodb-admin")").admin
+$2
+END
+}
+
+patroni() { # arguments of patronictl
+    on 1 patronictl -c /etc/patroni/config.yml "$@"
+}
+
+# Takes one step towards this host being PostgreSQL's primary. Only the synchronous standby can take over.
+leads_postgresql() { # number of the host
+    local members leader standby
+    members=$(patroni list -f tsv)
+    leader=$(awk -F '\t' '$4 == "Leader" { print $2 }' <<<"$members")
+    standby=$(awk -F '\t' '$4 == "Sync Standby" { print $2 }' <<<"$members")
+    [ -n "$leader" ] && [ -n "$standby" ] && [ "$(grep -cE 'running|streaming' <<<"$members")" = 3 ] || return 1
+    [ "$leader" != "n$1" ] || return 0
+    patroni switchover --force --master "$leader" --candidate "$standby" squall
+    return 1
+}
+
+take_primaries() { # number of the host
+    eventually leads_postgresql "$1" &&
+        eventually mongodb_admin "$1" 'admin.command("isMaster")["ismaster"] or admin.command("replSetStepUp")' &&
+        becomes_healthy
+}
+
+lose_and_replace() { # number of the host
+    local other=$(($1 % 3 + 1))
+    "$lab/lab.sh" off "$1" &&
+        eventually on "$other" 'eval "$(squall env)"; timeout 60 st2 run lab.work id=probe log=/dev/null kind=quick' &&
+        play remove_node -e "node=n$1" &&
+        "$lab/lab.sh" new "$1" &&
+        play install
+}
+
+logins() { # number of the host
+    on "$1" 'sort /var/lib/squall/htpasswd; ssh-keygen -yf /home/stanley/.ssh/stanley_rsa'
+}
+
+add_user() {
+    local i line
+    line=ana:$(openssl passwd -6 secret)
+    for i in 1 2 3; do on "$i" 'cat >>/var/lib/squall/htpasswd' <<<"$line"; done
+}
+
+step "pack MongoDB" pack_mongodb
+fresh_hosts 3
+install_collection
+cluster_inventory "loadbalancer_virtual_address: $address" 'squall_listen_address: "{{ ansible_host }}"' >"$work/inventory.yml"
+step "install" play install
+step "the servers require TLS" servers_require_tls
+step "install the work" install_load
+add_user
+before=$(logins 1)
+for host in 1 2 3; do
+    step "move the primaries to n$host" take_primaries $host
+    step "lose and replace n$host" under_load $address --lost "squall-lab-$host" -- lose_and_replace $host
+    cat "$work/load.log"
+    step "it has the same users and SSH key" test "$(logins $host)" = "$before"
+    step "the user logs in there" on $host st2 auth ana -p secret
+done
+step "the doctor is content" eventually doctor_is_content
