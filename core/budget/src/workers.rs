@@ -54,7 +54,7 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn other_tasks_run_while_work_computes() {
-        let computing = tokio::spawn(crate::unit(async {
+        let computing = tokio::spawn(crate::Budget::unit(async {
             let has_run = Arc::new(AtomicBool::new(false));
             let flag = has_run.clone();
             tokio::spawn(async move { flag.store(true, Ordering::Relaxed) });
