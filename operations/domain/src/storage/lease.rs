@@ -117,21 +117,30 @@ impl<'a, T: Resource> Lease<'a, T> {
 
 /// The leases of others as this node has seen them: a hash of each document, and since when it has had that.
 #[derive(Debug, Default)]
-pub struct LeaseWatch(Mutex<HashMap<(&'static str, Id), (Id, Instant)>>);
+pub struct LeaseWatch(Mutex<HashMap<(&'static str, Id), Observation>>);
+
+#[derive(Debug, Clone, Copy)]
+struct Observation {
+    hash: Id,
+    since: Instant,
+}
 
 impl LeaseWatch {
     /// Returns `true` if a document that was just read has been seen unchanged for `ttl`. Its holder has stopped then.
     pub fn has_expired<T: Resource>(&self, stored: &Versioned<T>, ttl: Duration) -> bool {
         // Revisions begin again after a deletion, so the content counts too.
-        let current = (Id::of_content(&serde_json::to_vec(stored).unwrap_or_default()), Instant::now());
+        let current = Observation {
+            hash: Id::of_content(&serde_json::to_vec(stored).unwrap_or_default()),
+            since: Instant::now(),
+        };
         let mut watched = self.0.lock();
         if watched.len() >= MAX_WATCHED {
             watched.clear();
         }
         let seen = watched.entry((T::COLLECTION.name, stored.id())).or_insert(current);
-        if seen.0 != current.0 {
+        if seen.hash != current.hash {
             *seen = current;
         }
-        seen.1.elapsed() >= ttl
+        seen.since.elapsed() >= ttl
     }
 }
