@@ -1,4 +1,4 @@
-//! The files and the virtualenv of the revision with which a workflow started.
+//! The files and the virtualenv of the revision with which an execution runs.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use content::install::{history, packs_root, revision_of};
 use content::registration::former_actions;
 use content::revisions::activation;
 use domain::executions;
-use model::{Id, PinnedRevisions};
+use model::{Id, PackDeployment, PinnedRevisions};
 
 use crate::python_script::interpreter::Interpreter;
 use crate::runner::{Attempt, AttemptError};
@@ -21,20 +21,19 @@ impl Attempt<'_> {
     /// Returns the directory of the execution's revision, given the `active` one. A local override takes precedence.
     pub(crate) async fn pinned_directory(&self, active: PathBuf) -> Result<PathBuf, AttemptError> {
         let pack = &self.action.pack;
-        let is_root_workflow = self.execution.parent.is_none() && self.execution.action_is_workflow;
+        let records_revision =
+            self.execution.parent.is_none() && (self.execution.action_is_workflow || self.execution.pinned.is_some());
         let Some(current) = revision_of(pack, &active) else {
-            if is_root_workflow {
+            if records_revision {
                 self.pin(None).await?;
             }
             return Ok(active);
         };
-        // A workflow that starts now runs the active revision, even if the pack has changed since the request.
-        let revision = match self.pinned_revision().filter(|_| !is_root_workflow) {
+        let revision = match self.pinned_revision().filter(|_| self.execution.parent.is_some()) {
             Some(pinned) => pinned,
-            None if self.has_entry_point(&active).await => current,
-            None => Box::pin(former_actions::last_revision(self.services, self.action)).await?.unwrap_or(current),
+            None => Box::pin(self.starting_revision()).await?.unwrap_or(current),
         };
-        if is_root_workflow {
+        if records_revision {
             self.pin(Some(revision)).await?;
         }
         if revision != current {
@@ -48,12 +47,29 @@ impl Attempt<'_> {
         Ok(active)
     }
 
-    async fn has_entry_point(&self, directory: &Path) -> bool {
-        let file = &self.action.entry_point;
-        file.is_empty() || tokio::fs::try_exists(directory.join("actions").join(file)).await.unwrap_or(true)
+    /// Returns the registered revision, even if the pack has changed since the request. But if the action is now called
+    /// in another way, or is gone, only the files of the request fit it.
+    async fn starting_revision(&self) -> domain::Result<Option<Id>> {
+        let (catalog, action, requested) = (&self.services.catalog, self.action, self.pinned_revision());
+        if requested.is_some() {
+            if catalog.revision(&action.pack).await? == requested {
+                return Ok(requested);
+            }
+            // The node that took the request may be ahead of this one.
+            catalog.forget::<PackDeployment>();
+        }
+        let registered = catalog.revision(&action.pack).await?;
+        let fitting = match catalog.action(&action.reference).await? {
+            Some(now) => requested.filter(|_| {
+                (&now.runner_type, &now.entry_point, &now.parameters)
+                    != (&action.runner_type, &action.entry_point, &action.parameters)
+            }),
+            None => former_actions::last_revision(self.services, action).await?.or(requested),
+        };
+        Ok(fitting.or(registered))
     }
 
-    /// Records the revision with which a workflow starts.
+    /// Records the revision with which the execution starts.
     async fn pin(&self, revision: Option<Id>) -> Result<(), AttemptError> {
         if self.pinned_revision() != revision {
             let packs = BTreeMap::from_iter(revision.map(|revision| (self.action.pack.clone(), revision)));
@@ -70,7 +86,7 @@ impl Attempt<'_> {
     /// Returns the Python interpreter for the files in `pack_directory`.
     pub(crate) async fn interpreter(&self, pack_directory: &Path) -> Result<Interpreter, AttemptError> {
         let pack = self.action.pack.as_str();
-        let environment = match self.pinned_revision().and_then(|_| revision_of(pack, pack_directory)) {
+        let environment = match revision_of(pack, pack_directory) {
             Some(revision) => Box::pin(self.pinned_virtualenv(revision, pack_directory)).await?,
             None => None,
         };
@@ -86,9 +102,10 @@ impl Attempt<'_> {
             return Ok(None);
         }
         let desired = activation::desired_deployment(services, pack).await?;
+        let is_desired = desired.as_ref().is_some_and(|desired| desired.content == revision);
         let current = desired.map(|desired| desired.origin.python_settings).unwrap_or_default();
         let former = history::python_settings(services, pack, revision).await.map_err(domain::DomainError::from)?;
-        let settings = former.as_ref().unwrap_or(&current);
+        let settings = former.as_ref().filter(|_| !is_desired).unwrap_or(&current);
         if *settings == current && !virtualenv::differs_from_active(&services.settings, pack, directory).await? {
             return Ok(None);
         }

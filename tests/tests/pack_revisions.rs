@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use e2e::repo::{Repo, echo_action, manifest};
-use e2e::{Api, Node, binary, eventually};
+use e2e::{Api, Node, NodeOptions, binary, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -20,7 +20,11 @@ struct Bed {
 
 impl Bed {
     async fn new() -> Result<Self> {
-        let (node, dir) = (Node::start().await?, tempfile::tempdir()?);
+        Self::with(NodeOptions::default()).await
+    }
+
+    async fn with(options: NodeOptions) -> Result<Self> {
+        let (node, dir) = (Node::start_with(options).await?, tempfile::tempdir()?);
         let bed = Self { api: node.admin().await?, node, repo: Repo::new(dir.path().join("repo"))?, _dir: dir };
         bed.repo.write("shop/pack.yaml", &manifest("shop", "1.0.0", ""))?;
         bed.repo.write("shop/actions/say.yaml", &echo_action("one"))?;
@@ -64,6 +68,18 @@ impl Bed {
         let reply = self.api.call(Method::PUT, "/v1/packs/shop/files", Some(&json!({"files": files}))).await?;
         ensure!(reply.status == 200, "{}", reply.text);
         Ok(())
+    }
+
+    /// Writes a revision whose workflow calls an action that no other has. Its script fails with other metadata.
+    fn numbered(&self, number: u32) -> Result<()> {
+        let rest = format!(
+            "runner_type: local-shell-script\nentry_point: s.sh\nparameters: {{n: {{type: integer, position: 0, default: {number}}}}}"
+        );
+        self.repo.write("shop/actions/s.yaml", &format!("name: s{number}\n{rest}"))?;
+        self.repo.write("shop/actions/steady.yaml", &format!("name: steady\n{rest}"))?;
+        self.repo.write("shop/actions/s.sh", &format!("#!/bin/sh\n[ $1 = {number} ]\n"))?;
+        let last = format!("  b: {{action: shop.s{number}, next: [publish: [said: x]]}}");
+        self.workflow("f", &format!("  a: {{action: shop.steady, next: [{{when: <% succeeded() %>, do: b}}]}}\n{last}"))
     }
 
     fn workflow(&self, name: &str, tasks: &str) -> Result<()> {
@@ -225,6 +241,67 @@ async fn running_workflow_finishes_with_its_revision() -> Result<()> {
     assert_eq!(done["result"]["output"]["said"], "one shop other", "{done}");
     let later = api.run("shop.say", json!({})).await?;
     assert_eq!(api.finished(&later, DEADLINE).await["result"]["stdout"], "two");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn work_that_starts_during_a_deployment_sees_one_revision() -> Result<()> {
+    let (bed, mut started) = (Bed::new().await?, Vec::new());
+    bed.numbered(0)?;
+    bed.pack("install ./shop").await?;
+    for number in 1..=3 {
+        bed.numbered(number)?;
+        let is_installed = std::sync::OnceLock::new();
+        let installing = async { bed.pack("install ./shop").await.map(|_| is_installed.set(()).is_ok()) };
+        let starting = async {
+            while is_installed.get().is_none() && started.len() < 60 * number as usize {
+                started.push(bed.api.run("shop.f", json!({})).await?);
+                started.push(bed.api.run("shop.steady", json!({})).await?);
+            }
+            anyhow::Ok(())
+        };
+        tokio::try_join!(installing, starting)?;
+    }
+    for id in started {
+        let done = bed.api.finished(&id, DEADLINE).await;
+        assert_eq!(done["status"], "succeeded", "{done}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rerun_that_would_reach_a_dropped_action_is_refused() -> Result<()> {
+    let bed = Bed::new().await?;
+    bed.numbered(1)?;
+    bed.repo.write("shop/actions/s.sh", "#!/bin/sh\nfalse\n")?;
+    bed.pack("install ./shop").await?;
+    let id = bed.api.run("shop.f", json!({})).await?;
+    assert_eq!(bed.api.finished(&id, DEADLINE).await["status"], "failed");
+    // The last revision only fixes the script.
+    for (number, field, expected) in [(2, "result", "Re-run the whole workflow"), (1, "status", "succeeded")] {
+        bed.numbered(number)?;
+        bed.pack("install ./shop").await?;
+        let rerun = bed.api.post(&format!("/v1/executions/{id}/re_run"), &json!({"tasks": ["a"]})).await?;
+        let done = bed.api.finished(rerun["id"].as_str().unwrap(), DEADLINE).await;
+        assert!(done[field].to_string().contains(expected), "{done}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn installation_succeeds_without_the_permission_to_view_the_pack() -> Result<()> {
+    let bed = Bed::with(NodeOptions { env: vec![("SQUALL_RBAC__ENABLE".into(), "true".into())] }).await?;
+    let follow = json!({"resource_uid": "action:packs:install", "permission_types": ["action_view"]});
+    let role = json!({"name": "ci", "permission_grants": [{"permission_types": ["pack_install"]}, follow]});
+    for (folder, file) in [("roles", role), ("assignments", json!({"username": "st2admin", "roles": ["ci"]}))] {
+        bed.repo.write(&format!("rbac/{folder}/ci.yaml"), &file.to_string())?;
+    }
+    let mut apply = tokio::process::Command::new(binary("squall"));
+    apply.args(["rbac", "apply", "--dir"]).arg(bed.repo.path.join("rbac")).arg("--data-dir").arg(&bed.node.data_dir);
+    let applied = apply.env_remove("ST2_API_URL").output().await?;
+    ensure!(applied.status.success(), "{applied:?}");
+    bed.prints("install ./shop", &["shop 1.0.0", "added action shop.say"]).await?;
+    bed.fails("get shop", "pack_view").await;
     Ok(())
 }
 

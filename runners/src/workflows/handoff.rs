@@ -9,6 +9,7 @@ use domain::{DomainError, executions};
 use model::execution::context::ServerContext;
 use model::{ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp};
 use serde_json::{Value, json};
+use store::StoreExt;
 use workflow::engine::{self, EngineError};
 use workflow::mistral::{self, Workbook};
 use workflow::orquesta::{Document, Program};
@@ -85,7 +86,10 @@ impl WorkflowRunner {
 impl Workflows {
     /// Reads and inspects a workflow of `orquesta`, and begins it.
     async fn begin_orquesta(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
-        let examined = examine_for(run.services, subworkflow(run), definition_text(run).await?).await?;
+        let yaml = definition_text(run).await?;
+        let examined =
+            examine_for(run.services, Some(repinned(run).await?.as_deref().unwrap_or(&run.execution.doc)), yaml)
+                .await?;
         let (document, faults) = examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
         if !faults.is_empty() {
             return Err(HandoffError::faults(&json!(faults)));
@@ -118,7 +122,13 @@ impl Workflows {
 
     /// Reads and inspects a workflow or workbook of `mistral-v2`, and begins it.
     async fn begin_mistral(&self, run: &mut Attempt<'_>) -> Result<(), HandoffError> {
-        let examined = examine_mistral_for(run.services, subworkflow(run), definition_text(run).await?).await?;
+        let yaml = definition_text(run).await?;
+        let examined = examine_mistral_for(
+            run.services,
+            Some(repinned(run).await?.as_deref().unwrap_or(&run.execution.doc)),
+            yaml,
+        )
+        .await?;
         let MistralFile { document, errors, warnings } =
             examined.map_err(|error| HandoffError::refused(&error.to_string()))?;
         if !errors.is_empty() {
@@ -201,9 +211,12 @@ impl From<AttemptError> for HandoffError {
     }
 }
 
-/// Returns the execution if it is a task of another workflow, whose revisions it shares.
-fn subworkflow<'a>(run: &Attempt<'a>) -> Option<&'a model::Execution> {
-    run.execution.parent.is_some().then_some(&run.execution.doc)
+/// Reads the execution again if reading its definition may have pinned another revision.
+async fn repinned(run: &Attempt<'_>) -> domain::Result<Option<Box<model::Execution>>> {
+    if run.execution.parent.is_some() || run.execution.pinned.is_none() {
+        return Ok(None);
+    }
+    Ok(run.services.store.read::<model::Execution>(run.execution.id).await?.map(|found| Box::new(found.doc)))
 }
 
 /// Returns the text of a draft, or else of the action's file, whose authors are stored in the execution.

@@ -63,10 +63,10 @@ pub async fn examine(
     examine_for(services, None, text).await
 }
 
-/// Like [`examine`], with the actions as the execution of a subworkflow sees them.
+/// Like [`examine`], with the actions as an execution of the workflow sees them.
 pub async fn examine_for(
     services: &Services,
-    subworkflow: Option<&model::Execution>,
+    execution: Option<&model::Execution>,
     text: String,
 ) -> Result<Result<(Document, Vec<WorkflowFault>), LoadError>, DomainError> {
     let read = match INSPECTED.get(&text) {
@@ -87,7 +87,7 @@ pub async fn examine_for(
         let (place, keys) = (format!("tasks.{name}"), ["action", "input"]);
         Some(PackCall { place, keys, action: task.action.as_deref()?, input: &task.input })
     });
-    let ContentFaults { actions, inputs } = content(services, subworkflow, calls.collect()).await?;
+    let ContentFaults { actions, inputs } = content(services, execution, calls.collect()).await?;
     let mut faults = [actions, inputs].concat();
     faults.sort_by(|a, b| (&a.schema_path, &a.spec_path).cmp(&(&b.schema_path, &b.spec_path)));
     faults.extend(inspected.faults.iter().cloned());
@@ -122,10 +122,10 @@ pub async fn examine_mistral(
     examine_mistral_for(services, None, text).await
 }
 
-/// Like [`examine_mistral`], with the actions as the execution of a subworkflow sees them.
+/// Like [`examine_mistral`], with the actions as an execution of the workflow sees them.
 pub async fn examine_mistral_for(
     services: &Services,
-    subworkflow: Option<&model::Execution>,
+    execution: Option<&model::Execution>,
     text: String,
 ) -> Result<Result<MistralFile, NotMistral>, DomainError> {
     let work = move || {
@@ -144,7 +144,7 @@ pub async fn examine_mistral_for(
         Err(error) => return Ok(Err(error)),
     };
     let calls = workbook.pack_calls();
-    let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, subworkflow, calls).await?;
+    let ContentFaults { actions: mut warnings, inputs: mut errors } = content(services, execution, calls).await?;
     warnings.extend(duplicate.map(|duplicate| {
         WorkflowFault::new(WorkflowFaultKind::Syntax, format!("{duplicate}; its last value is used."))
     }));
@@ -171,7 +171,7 @@ struct ContentFaults {
 /// Reports tasks whose actions don't exist or don't accept the given parameters.
 async fn content(
     services: &Services,
-    subworkflow: Option<&model::Execution>,
+    execution: Option<&model::Execution>,
     calls: Vec<PackCall<'_>>,
 ) -> Result<ContentFaults, DomainError> {
     let mut found = ContentFaults::default();
@@ -189,7 +189,7 @@ async fn content(
             found.actions.push(fault(message, format!("{place}.{key}"), "action"));
             continue;
         }
-        let former = match subworkflow {
+        let former = match execution {
             Some(execution) => {
                 content::registration::former_actions::resolve(services, execution, reference).await?.former
             }

@@ -2,18 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use content::revisions::activation;
 use domain::executions::admission::{generations, reapproval, workflow_behind};
+use domain::services::catalog::Plan;
 use domain::{DomainError, executions};
 use model::execution::context::Field;
-use model::{Execution, Id, Object, Versioned, WorkflowLanguage};
+use model::{DroppedAction, Execution, Id, Object, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 use store::{Condition, Order, Query, StoreExt};
 use workflow::engine::MISTRAL;
 use workflow::engine::message::{self, NestedRerun, TaskRerun};
+use workflow::orquesta::Program;
 use workflow_state::TaskQuery;
 
 use super::Workflows;
 use super::handoff::{HandoffError, context_of};
+use super::inspect::examine;
 use crate::runner::Attempt;
 
 /// Number of task instances read at a time.
@@ -103,7 +107,17 @@ impl Workflows {
         }
         // The workflow continues with the definition that it began with. A re-run that was refused has no authors.
         let first = generations(&self.services, rerun.original).await?.pop();
-        let authors = first.ok_or_else(|| HandoffError::refused(GONE))?.doc.authors;
+        let first = first.ok_or_else(|| HandoffError::refused(GONE))?.doc;
+        if head.execution != execution.id
+            && head.engine != MISTRAL
+            && let Some(action) = Box::pin(self.dropped_call(&first, &rerun)).await?
+        {
+            return Err(HandoffError::refused(&format!(
+                "The workflow began with an earlier revision of its pack, and would call \"{action}\", which has been \
+                 removed. Re-run the whole workflow, or roll the pack back."
+            )));
+        }
+        let authors = first.authors;
         executions::update(&self.services, execution.id, |execution, _| {
             if !authors.is_empty() {
                 execution.authors.clone_from(&authors);
@@ -140,6 +154,34 @@ impl Workflows {
             }
         }
         self.continue_workflow(run, workflow, tasks, below).await
+    }
+
+    /// Returns an action that the re-run can reach, and that was dropped since the `first` run's revision. It can't run
+    /// from its former files, because the policies that guarded it may be gone too.
+    async fn dropped_call(&self, first: &Execution, rerun: &Rerun) -> Result<Option<String>, DomainError> {
+        let services = &self.services;
+        let pack = first.action.split('.').next().unwrap_or_default();
+        let registered = services.catalog.revision(pack).await?;
+        let began = first.pinned.as_ref().and_then(|pinned| pinned.packs.get(pack).copied());
+        let Some(began) = began.filter(|began| Some(*began) != registered) else { return Ok(None) };
+        let Some(directory) = activation::unpacked(services, pack, began).await? else { return Ok(None) };
+        let file = directory.join("actions").join(&Plan::of_execution(services, first).await?.action.entry_point);
+        let Ok(text) = tokio::fs::read_to_string(file).await else { return Ok(None) };
+        let Ok((document, _)) = examine(services, text).await? else { return Ok(None) };
+        let (program, mut seen) = (Program::from_document(&document), BTreeSet::new());
+        let mut ahead =
+            Vec::from_iter(rerun.tasks.iter().filter_map(|task| program.graph.node_of(task.split('.').next()?)));
+        while let Some(id) = ahead.pop() {
+            let node = program.graph.get(id);
+            ahead.extend(node.edges.iter().map(|edge| edge.target).filter(|target| seen.insert(*target)));
+            if let Some(action) = program.definition.tasks.get(&*node.name).and_then(|task| task.action.as_deref())
+                && services.catalog.action(action).await?.is_none()
+                && services.store.find_first::<DroppedAction>(&Query::eq("ref", action)).await?.is_some()
+            {
+                return Ok(Some(action.to_owned()));
+            }
+        }
+        Ok(None)
     }
 
     /// Sends a workflow the request to continue from some of its tasks.

@@ -3,14 +3,15 @@
 //! 1. [`Change::prepare`] unpacks the revisions and registers them in a dry run. Nobody sees that, so a failure or a crash
 //!    leaves nothing to undo.
 //! 2. [`Change::commit`] writes one batch: the desired revisions, each with a journal entry ([`PendingRegistration`]), their
-//!    history, and the caller's own writes. Nodes activate the files from then on.
+//!    history, and the caller's own writes. Nodes activate the files, but work still runs the [`registered_revision`].
 //! 3. [`Change::complete`] registers the resources, in a transaction that also removes the journal entries. After a crash,
 //!    any node does so from the journal ([`resume`]).
 
 use domain::Services;
+use domain::services::catalog::registered_revision;
 use domain::storage::conflict_retries::ConflictRetries;
 use futures::future::BoxFuture;
-use model::{Id, PackDeployment, PackNodeStatus, PendingRegistration, Resource, RevisionCause, Timestamp};
+use model::{Id, PackDeployment, PackNodeStatus, PendingRegistration, Resource, Timestamp};
 use store::{Batch, Query, StoreError, StoreExt};
 use tokio::sync::Mutex;
 
@@ -40,18 +41,16 @@ pub struct NewRevision {
 pub enum Base {
     /// An edit replaces exactly this deployment.
     Edit(Option<Box<PackDeployment>>),
-    /// An installation replaces anything but an edit after this revision, which would be lost without a warning.
+    /// An installation replaces this revision, which its plan and warnings describe, or one with its own files.
     Installation(Option<Id>),
 }
 
 impl Base {
-    fn admits(&self, current: Option<&PackDeployment>) -> bool {
+    fn admits(&self, current: Option<&PackDeployment>, new: Id) -> bool {
         let identity = |one: &PackDeployment| (one.content, one.installed_at);
         match self {
             Self::Edit(base) => base.as_deref().map(identity) == current.map(identity),
-            Self::Installation(base) => {
-                current.is_none_or(|now| now.origin.cause != Some(RevisionCause::Edit) || Some(now.content) == *base)
-            }
+            Self::Installation(base) => current.is_none_or(|now| now.content == new || Some(now.content) == *base),
         }
     }
 }
@@ -138,7 +137,7 @@ impl Change {
                 let stored = stored_deployment(services, &new.pack).await?;
                 let old = stored.as_deref();
                 new.id = old.map_or(new.id, |old| old.id);
-                if !base.admits(old) {
+                if !base.admits(old, new.content) {
                     let expected = stored.map_or(0, |stored| stored.rev - 1);
                     return Err(StoreError::Stale { collection: deployments, id: new.id, expected });
                 }
@@ -152,14 +151,14 @@ impl Change {
                     removes_dropped: !self.options.keep_removed,
                     // Nodes of release 0.2.0 ignore `pinned`.
                     keeps_disabled: self.options.keep_disabled || is_edit || pinned.is_some(),
-                    replaced: old.map(|old| old.content),
+                    replaced: old.map(registered_revision),
                     pinned,
                 });
                 let pending = old.and_then(|old| old.registering.clone());
                 new.registering = if is_edit { pending.or(entry) } else { entry.or(pending) };
                 batch.put(stored.as_ref(), new);
                 let Some(old) = old.cloned() else { continue };
-                self.files.replaced.insert(old.pack.clone(), old.content);
+                self.files.replaced.insert(old.pack.clone(), registered_revision(&old));
                 if old.content == new.content && old.origin.pin == new.origin.pin {
                     discarded.push(old);
                 } else {

@@ -4,10 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use api::packs::{InstallPacks, PackPlan};
+use domain::services::catalog::registered_revision;
 use futures::future::BoxFuture;
-use model::{Id, PackDeployment, RevisionOrigin};
+use model::{Id, PackDeployment, RevisionCause, RevisionOrigin};
 use serde_json::{Value, json};
 use store::{Batch, StoreError};
+use tokio::sync::MutexGuard;
 use tokio_util::sync::CancellationToken;
 
 use super::audit::{self, AuditedPack};
@@ -74,7 +76,8 @@ pub fn install<'a>(
                 review(context, &mut staged, request).await.map(|()| (staged, failures))
             };
             let (staged, failures) = Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)??;
-            let deploying = deploy(context, staged, request, Batch::new(), &*context.services, stop);
+            let deploying =
+                deploy(context, staged, request, OutdatedPlan::Renew, Batch::new(), &*context.services, stop);
             Ok::<_, InstallError>(Installed { failures, ..Box::pin(deploying).await? })
         };
         let outcome = installing.await;
@@ -110,7 +113,7 @@ pub(crate) fn activate<'a>(
         |one: &StagedPack| AuditedPack { name: one.pack.reference.clone(), version: one.origin.version.clone() };
     let audited: Vec<AuditedPack> = staged.iter().map(audited).collect();
     Box::pin(async move {
-        let outcome = Box::pin(deploy(context, staged, request, writes, committer, stop)).await;
+        let outcome = Box::pin(deploy(context, staged, request, OutdatedPlan::Refuse, writes, committer, stop)).await;
         record(context, request, &audited, &outcome).await;
         outcome
     })
@@ -144,29 +147,63 @@ async fn review(context: &InstallContext, staged: &mut [StagedPack], request: &I
     Ok(())
 }
 
+/// The response to another installation of a pack between its plan and its turn.
+#[derive(Clone, Copy, PartialEq)]
+enum OutdatedPlan {
+    Renew,
+    /// For a plan that the user has already seen.
+    Refuse,
+}
+
+/// Plans again if another installation has changed one of the packs. An edit remains a conflict.
+async fn renew_plans(context: &InstallContext, staged: &mut [StagedPack], request: &InstallRequest) -> Result<()> {
+    let mut is_outdated = false;
+    for one in staged.iter_mut() {
+        let now = activation::desired_deployment(&context.services, &one.pack.reference).await?;
+        if let Some(now) = now.filter(|now| now.origin.cause != Some(RevisionCause::Edit)) {
+            let base = (Some(now.content), Some(registered_revision(&now)));
+            is_outdated |= base != (one.replaces, one.registered);
+            (one.replaces, one.registered) = base;
+        }
+    }
+    if is_outdated { review(context, staged, request).await } else { Ok(()) }
+}
+
+async fn take_turn(stop: &CancellationToken) -> Result<MutexGuard<'static, ()>> {
+    stop.run_until_cancelled(INSTALLATION_LOCK.lock()).await.ok_or(InstallError::Stopped)
+}
+
 async fn deploy(
     context: &InstallContext,
     mut staged: Vec<StagedPack>,
     request: &InstallRequest,
+    outdated: OutdatedPlan,
     writes: Batch,
     committer: &dyn Committer,
     stop: &CancellationToken,
 ) -> Result<Installed> {
+    let mut import_warnings = Vec::new();
     let building = async {
         let environments = build(context, &staged, request.timeout, false).await?;
-        for (one, environment) in staged.iter_mut().zip(&environments) {
-            let warnings = import_check::warnings(context, one.to_pack_dir(), *environment).await;
-            one.plan.warnings.extend(warnings);
+        for (one, environment) in staged.iter().zip(&environments) {
+            import_warnings.push(import_check::warnings(context, one.to_pack_dir(), *environment).await);
         }
         Ok::<_, InstallError>(environments.iter().any(Option::is_some))
     };
     let builds = Box::pin(stop.run_until_cancelled(building)).await.ok_or(InstallError::Stopped)??;
+    let turn = take_turn(stop).await?;
+    if outdated == OutdatedPlan::Renew {
+        Box::pin(renew_plans(context, &mut staged, request)).await?;
+    }
+    for (one, warnings) in staged.iter_mut().zip(import_warnings) {
+        one.plan.warnings.extend(warnings);
+    }
     // Dependencies are registered first, because rules refer to triggers of other packs.
     let names = staged.iter().rev().map(|one| one.pack.reference.clone()).collect();
     let registration =
         RegisterRequest { packs: Some(names), kinds: request.kinds.clone(), fail_on_failure: !request.force };
     let change = Change { writes, registration: Some(registration), ..to_change(context, &mut staged, request) };
-    let warnings = Box::pin(carry_out(context, change, committer, stop)).await?;
+    let warnings = Box::pin(carry_out(context, change, turn, committer, stop)).await?;
     let mut done = Installed { warnings, ..Installed::default() };
     for StagedPack { pack, plan, .. } in staged {
         done.warnings.retain(|warning| !plan.warnings.contains(warning));
@@ -203,20 +240,21 @@ fn to_change(context: &InstallContext, staged: &mut [StagedPack], request: &Inst
 async fn carry_out(
     context: &InstallContext,
     mut change: Change,
+    _turn: MutexGuard<'static, ()>,
     committer: &dyn Committer,
     stop: &CancellationToken,
 ) -> Result<Vec<String>> {
     let services = &*context.services;
-    let _alone = stop.run_until_cancelled(INSTALLATION_LOCK.lock()).await.ok_or(InstallError::Stopped)?;
     if let Some(packs) = change.registration.as_ref().and_then(|request| request.packs.as_ref()) {
         context.progress.report(format!("registering {}", packs.join(", ")));
     }
     stop.run_until_cancelled(change.prepare(services)).await.ok_or(InstallError::Stopped)??;
     let committed = change.commit(services, committer).await;
     if let Err(StoreError::Stale { id, .. }) = &committed
-        && let Some(edited) = change.revisions.iter().find(|one| one.deployment.id == *id)
+        && let Some(changed) = change.revisions.iter().find(|one| one.deployment.id == *id)
     {
-        let text = format!("Pack \"{}\" was edited during the installation: install it again.", edited.deployment.pack);
+        let text =
+            format!("Pack \"{}\" was changed during the installation: install it again.", changed.deployment.pack);
         return Err(InstallError::refused(text));
     }
     committed?;
@@ -355,7 +393,7 @@ pub async fn download(
         let done = match Box::pin(stop.run_until_cancelled(ready)).await.ok_or(InstallError::Stopped)? {
             Ok(mut staged) => {
                 let change = to_change(context, &mut staged, &request);
-                let done = Box::pin(carry_out(context, change, &*context.services, stop)).await;
+                let done = Box::pin(carry_out(context, change, take_turn(stop).await?, &*context.services, stop)).await;
                 done.map(|_| staged[0].pack.reference.clone())
             }
             Err(error) => Err(error),

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use domain::executions::unfinished;
 use domain::{DomainError, Result, Services};
-use model::{Action, Backoff, DroppedAction, Execution, Id, PinnedRevisions, Resource, Rule, Timestamp};
+use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Resource, Rule, Timestamp};
 use quick_cache::sync::Cache;
 use store::{Condition, Query, StoreExt};
 
@@ -26,9 +26,6 @@ const PAGE_SIZE: u64 = 500;
 /// Minimum time for which a dropped action is kept, for executions of it that haven't started yet.
 const MIN_RETENTION: Duration = Duration::from_secs(24 * 3600);
 
-/// Maximum time for which an execution whose files are gone waits for the registration of its pack.
-const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
-
 type ActionsByRef = Arc<HashMap<String, Action>>;
 
 /// Actions of former revisions. A revision's id is the hash of its files, so entries never become stale.
@@ -37,7 +34,7 @@ static DEFINED: LazyLock<Cache<Id, ActionsByRef>> = LazyLock::new(|| Cache::new(
 /// The action of a task, and the revisions with which its execution runs.
 #[derive(Debug)]
 pub struct TaskAction {
-    /// `None` stands for the registered action, if there is one.
+    /// `None` if there is no such action.
     pub former: Option<Arc<Action>>,
     pub pinned: Box<PinnedRevisions>,
 }
@@ -47,41 +44,41 @@ pub struct TaskAction {
 pub async fn resolve(services: &Services, workflow: &Execution, reference: &str) -> Result<TaskAction> {
     let unpinned = || Box::new(PinnedRevisions { since: workflow.start_timestamp, packs: BTreeMap::new() });
     let mut task = TaskAction { former: None, pinned: workflow.pinned.clone().unwrap_or_else(unpinned) };
-    let (latest, latest_revision) = match services.catalog.action(reference).await? {
+    let pack = reference.split('.').next().unwrap_or_default();
+    // A registration may commit between any two reads.
+    let before = services.catalog.revision(pack).await?;
+    let (latest, dropped) = match services.catalog.action(reference).await? {
         Some(action) => (action, None),
         None => {
             let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", reference)).await?;
-            let Some(dropped) = dropped.filter(|dropped| task.pinned.since <= dropped.dropped_at) else {
+            let Some(dropped) = dropped.filter(|dropped| dropped.dropped_at != Timestamp::from_micros(0)) else {
                 return Ok(task);
             };
-            (task.former.insert(Arc::new(dropped.doc.action)).clone(), dropped.doc.revision)
+            (Arc::new(dropped.doc.action), Some((dropped.doc.dropped_at, dropped.doc.revision)))
         }
     };
-    let pack = &latest.pack;
     if let Some(&revision) = task.pinned.packs.get(pack)
-        && services.catalog.revision(pack).await? != Some(revision)
+        && (dropped.is_some() || before != Some(revision) || services.catalog.revision(pack).await? != before)
     {
         if let Some(action) = Box::pin(defined(services, pack, revision)).await?.get(reference) {
             task.former = Some(Arc::new(Action { id: latest.id, enabled: latest.enabled, ..action.clone() }));
             return Ok(task);
         }
-        // It was created through the API, or by a later revision.
+        // It was created through the API, or by another revision.
         task.pinned.packs.remove(pack);
     }
-    task.pinned.packs.extend(latest_revision.map(|revision| (pack.clone(), revision)));
+    if let Some((dropped_at, revision)) = dropped {
+        if dropped_at < task.pinned.since {
+            return Ok(task);
+        }
+        task.pinned.packs.extend(revision.map(|revision| (pack.to_owned(), revision)));
+    }
+    task.former = Some(latest);
     Ok(task)
 }
 
-/// Returns the last revision with the files of an action that was dropped after an execution of it was requested. New
-/// files are active before they are registered, so this waits for a registration that is under way.
+/// Returns the last revision with the files of an action that was dropped after an execution of it was requested.
 pub async fn last_revision(services: &Services, action: &Action) -> Result<Option<Id>> {
-    let mut backoff = Backoff::new(Duration::from_millis(20), Duration::from_secs(1));
-    let deadline = tokio::time::Instant::now() + REGISTRATION_TIMEOUT;
-    while tokio::time::Instant::now() < deadline
-        && activation::desired_deployment(services, &action.pack).await?.is_some_and(|now| now.registering.is_some())
-    {
-        tokio::time::sleep(backoff.next_delay()).await;
-    }
     let dropped = services.store.find_first::<DroppedAction>(&Query::eq("ref", action.reference.as_str())).await?;
     Ok(dropped.filter(|dropped| dropped.action.id == action.id).and_then(|dropped| dropped.revision))
 }

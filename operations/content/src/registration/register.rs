@@ -106,9 +106,19 @@ pub(crate) fn transact<'a>(
             let mut counts = register_builtin(if is_dry { buffered } else { services }, request).await?;
             let mut first = dry_run_after.cloned().unwrap_or_default();
             // Read before the files, so that the commit fails if a later revision replaces them.
-            for pack in request.packs.as_deref().filter(|_| files.completes.is_some()).unwrap_or_default() {
-                if let Some(mut stored) = activation::stored_deployment(services, pack).await? {
-                    stored.doc.registering.take_if(|entry| Some(entry.since) == files.completes);
+            for mut stored in services.store.find_all::<PackDeployment>(&Query::all()).await? {
+                if request.packs.as_ref().is_some_and(|packs| !packs.contains(&stored.pack)) {
+                    continue;
+                }
+                stored.doc.registering.take_if(|entry| Some(entry.since) == files.completes);
+                // Another change keeps its entry, but work no longer runs the revision that it has replaced.
+                let is_whole = !is_dry
+                    && files.only.is_none()
+                    && !options.keep_removed
+                    && request.kinds.as_ref().is_none_or(|kinds| kinds.contains(&Kind::Action));
+                let overtaken =
+                    stored.doc.registering.as_mut().filter(|_| is_whole).and_then(|entry| entry.replaced.take());
+                if files.completes.is_some() || overtaken.is_some() {
                     first.update(&stored);
                 }
             }

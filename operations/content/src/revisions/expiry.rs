@@ -39,9 +39,11 @@ const GRACE_PERIOD: Duration = Duration::from_secs(60);
 /// unfinished action was requested stay; workflows get theirs from the store again. The caller holds [`TURN`].
 pub(super) async fn trim(services: &Services, pack: &str) {
     let taking = async {
-        let (desired, name) = (services.catalog.revision(pack).await?, pack.to_owned());
+        let (registered, name) = (services.catalog.revision(pack).await?, pack.to_owned());
+        let desired = services.store.find_first::<model::PackDeployment>(&store::Query::eq("pack", pack)).await?;
+        let desired = desired.map(|desired| desired.content);
         let find = move |path: &PackPath| {
-            let needed = [path.current(), desired];
+            let needed = [path.current(), desired, registered];
             let mut inactive = Vec::from_iter(entries(&path.revisions()).iter().map(DirEntry::path));
             inactive.retain(|directory| revision_of(&name, directory).is_some_and(|id| !needed.contains(&Some(id))));
             Ok(beyond_limit(inactive))

@@ -27,6 +27,16 @@ impl Node {
         node
     }
 
+    /// Returns the request for a version of `shop` whose action depends on `number`.
+    fn request(&self, number: u32) -> InstallRequest {
+        let source = self.manifest(number)["packs"][0]["source"].as_str().unwrap().to_owned();
+        write(
+            &Path::new(&source).join("actions/a.yaml"),
+            &format!("{{name: a, runner_type: noop, description: v{number}}}"),
+        );
+        InstallRequest { packs: vec![source], ..InstallRequest::default() }
+    }
+
     /// Changes to the state `number`, 1 or 2.
     async fn change(&self, way: Way, number: u32) -> Result<(), Box<dyn std::error::Error>> {
         let (services, manifest) = (&*self.context.services, self.manifest(number));
@@ -148,6 +158,38 @@ async fn every_change_is_all_or_nothing_after_a_fault_at_any_step() {
             }
         }
     }
+}
+
+#[tokio::test]
+async fn interrupted_installation_keeps_the_registered_revision_and_is_no_edit() {
+    let (node, stop) = (Node::new().await, CancellationToken::new());
+    node.store.0.fault.set(Fault::CrashAfter).unwrap();
+    install(&node.context, &node.request(1), &stop).await.unwrap();
+    let (first, catalog) = (node.shop().await.content, &node.context.services.catalog);
+    for number in [2, 3] {
+        let request = node.request(number);
+        node.store.0.remaining.store(0, Ordering::SeqCst);
+        tokio::select! {
+            _ = install(&node.context, &request, &stop) => unreachable!(),
+            () = node.store.0.stopped.notified() => catalog.forget::<PackDeployment>(),
+        }
+        assert_ne!(node.shop().await.content, first);
+        assert_eq!(catalog.revision("shop").await.unwrap(), Some(first));
+    }
+    let warnings = install(&node.context, &node.request(3), &stop).await.unwrap().warnings;
+    assert!(!warnings.concat().contains("loses"), "{warnings:?}");
+    assert_eq!(catalog.revision("shop").await.unwrap(), Some(node.shop().await.content));
+}
+
+#[tokio::test]
+async fn concurrent_installations_report_what_they_have_replaced() {
+    let (node, stop) = (Node::new().await, CancellationToken::new());
+    let replaced = async |number| {
+        install(&node.context, &node.request(number), &stop).await.unwrap().plans.remove(0).previous_version
+    };
+    replaced(1).await;
+    let (second, third) = tokio::join!(replaced(2), replaced(3));
+    assert_ne!(second, third);
 }
 
 #[tokio::test]

@@ -35,6 +35,11 @@ pub(crate) async fn fill(services: &Services, staged: &mut [StagedPack], request
         run.overrides.clone()?;
         run.kinds = request.kinds.as_deref();
         run.changed_files = one.plan.files.iter().map(|file| file.path.clone()).collect();
+        if let Some((registered, desired)) = one.registered.zip(one.replaces) {
+            // Resources that lag behind their files weren't edited.
+            run.changed_files
+                .extend(drift::between(services, registered, desired).await?.into_iter().map(|file| file.path));
+        }
         runs.push(run);
     }
     let plans = Box::pin(plan_all(&runs, &request.options)).await?;

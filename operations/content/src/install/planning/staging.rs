@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use api::packs::PackPlan;
+use domain::services::catalog::registered_revision;
 use domain::{Feature, Services};
 use model::{Id, Object, Pack, PackDeployment, PythonSettings, RevisionCause, RevisionOrigin};
 use store::{Query, StoreExt};
@@ -46,6 +47,8 @@ pub struct StagedPack {
     pub published: Option<Vec<u8>>,
     /// The desired revision when the pack was staged.
     pub replaces: Option<Id>,
+    /// The registered revision at that time. It differs while a change is incomplete.
+    pub registered: Option<Id>,
     /// The requested version, if the source is a plain directory with another one.
     ignored_version: Option<String>,
 }
@@ -117,6 +120,7 @@ pub async fn stage(
     }
     let current = crate::revisions::activation::desired_deployment(services, &pack.reference).await?;
     let replaces = current.as_ref().map(|current| current.content);
+    let registered = current.as_ref().map(registered_revision);
     let (mut published, mut ignored_version) = (None, None);
     if origin.cause != Some(RevisionCause::Rollback) {
         ignored_version =
@@ -145,6 +149,7 @@ pub async fn stage(
         bundle,
         published,
         replaces,
+        registered,
         ignored_version,
         errors: Vec::new(),
     })

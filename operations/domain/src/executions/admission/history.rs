@@ -121,7 +121,9 @@ impl History {
     }
 
     async fn add_task(&mut self, services: &Services, task: &Execution, place: Place) -> Result<()> {
-        self.add_revisions(task);
+        if task.action_is_workflow {
+            self.add_revisions(task);
+        }
         self.tasks.entry(place.task.clone()).or_default().push(task.id);
         let (action, started_at) = (task.action.clone(), task.start_timestamp);
         if task.runner_type != approval::RUNNER {

@@ -119,20 +119,24 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     build(services, &plan, request, parameters, pool, failure)
 }
 
-/// Returns the plan of the requested action. A workflow pins the revision of its pack, unless one above it has.
+/// Returns the plan of the requested action. Pins the revision of its pack, unless a workflow above it has.
 async fn resolve(services: &Services, request: &mut ExecutionRequest) -> Result<Arc<Plan>> {
+    // Read first, so that the revision is never newer than the plan.
+    let revision = services.catalog.revision(request.action.split('.').next().unwrap_or_default()).await?;
+    let registered = services.catalog.plan(&request.action).await?;
     let plan = match request.former_action.take() {
-        Some(action) => {
+        Some(action) if registered.as_ref().is_none_or(|plan| !Arc::ptr_eq(&plan.action, &action)) => {
             let runner = services.catalog.runner_type(&action.runner_type).await?;
             runner.map(|runner| Arc::new(Plan::new(action, runner)))
         }
-        None => services.catalog.plan(&request.action).await?,
+        _ => registered,
     };
     let Some(plan) = plan else { return Err(missing(services, &request.action).await) };
     let pack = &plan.action.pack;
     if !plan.is_workflow() {
         request.pinned.take_if(|pinned| !pinned.packs.contains_key(pack));
-    } else if let Some(revision) = services.catalog.revision(pack).await? {
+    }
+    if let Some(revision) = revision {
         let new = || Box::new(PinnedRevisions { since: services.now(), packs: BTreeMap::new() });
         request.pinned.get_or_insert_with(new).packs.entry(pack.clone()).or_insert(revision);
     }

@@ -45,6 +45,9 @@ impl Plan {
     pub fn new(action: Arc<Action>, runner: Arc<RunnerType>) -> Self {
         let mut parameters = effective_parameters(&runner.runner_parameters, &action.parameters);
         durations::add_maximums(&mut parameters, &action, &runner);
+        for schema in parameters.values_mut().filter(|schema| expr::params::takes_structures(schema)) {
+            schema["type"] = serde_json::json!(["string", "object", "array"]);
+        }
         Self {
             action_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*action)))),
             runner_snapshot: Arc::new(ResourceSnapshot::new(Value::Object(to_object(&*runner)))),
@@ -64,6 +67,11 @@ impl Plan {
 /// Returns `true` if a text in `value` may refer to `config_context`.
 pub fn mentions_config(value: &Value) -> bool {
     has_text(value, &|text| text.contains("config_context"))
+}
+
+/// Returns the revision whose resources the store has. New work runs its files, whichever ones are active on a node.
+pub fn registered_revision(deployment: &PackDeployment) -> Id {
+    deployment.registering.as_ref().and_then(|entry| entry.replaced).unwrap_or(deployment.content)
 }
 
 /// Resources that are often looked up by name, cached until they change.
@@ -101,9 +109,11 @@ struct Caches {
 impl Caches {
     fn forget(&self, collection: &str) {
         let is = |declared: &model::Collection| declared.name == collection;
-        self.actions.clear_if(is(Action::COLLECTION));
+        // Actions and their revision change in one commit, but its events arrive one by one.
+        let is_registration = is(Action::COLLECTION) || is(PackDeployment::COLLECTION);
+        self.actions.clear_if(is_registration);
         self.runner_types.clear_if(is(RunnerType::COLLECTION));
-        self.plans.clear_if(is(Action::COLLECTION) || is(RunnerType::COLLECTION));
+        self.plans.clear_if(is_registration || is(RunnerType::COLLECTION));
         self.rules.clear_if(is(Rule::COLLECTION));
         self.brakes.clear_if(is(Rule::COLLECTION) || is(RuleMute::COLLECTION) || is(RuleBreaker::COLLECTION));
         self.triggers.clear_if(is(Trigger::COLLECTION));
@@ -116,7 +126,7 @@ impl Caches {
         self.packs.clear_if(is(Pack::COLLECTION));
         self.pack_pools.clear_if(is(Pack::COLLECTION));
         self.pools.clear_if(is(Pool::COLLECTION));
-        self.revisions.clear_if(is(PackDeployment::COLLECTION));
+        self.revisions.clear_if(is_registration);
         self.configs.clear_if(is(Config::COLLECTION));
         self.config_schemas.clear_if(is(ConfigSchema::COLLECTION));
         // They are written before the schemas that they outlast, and must never be older than these.
@@ -247,9 +257,10 @@ impl Catalog {
         Ok(self.caches.pools.get("", load).await?.unwrap_or_default())
     }
 
-    /// Returns the desired revision of a pack; `None` if the pack has no revisions.
+    /// Returns the [`registered_revision`] of a pack; `None` if the pack has no revisions.
     pub async fn revision(&self, pack: &str) -> Result<Option<Id>, StoreError> {
-        let load = async { Ok(Some(self.one::<PackDeployment>("pack", pack).await?.map(|found| found.content))) };
+        let load =
+            async { Ok(Some(self.one::<PackDeployment>("pack", pack).await?.as_deref().map(registered_revision))) };
         Ok(self.caches.revisions.get(pack, load).await?.flatten())
     }
 
