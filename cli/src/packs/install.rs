@@ -125,13 +125,17 @@ async fn run(context: &Context, input: PackInstallInput) -> Result<()> {
     }
     let done = follow(context, InstallPacks.body(&input)).await?;
     let names = value::at(&done, "result.output.packs_list").map_or(input.packs, |names| model::texts(Some(names)));
+    let plans = value::at(&done, "result.plans").cloned().unwrap_or_default();
+    let plans = serde_json::from_value::<Vec<PackPlan>>(plans).unwrap_or_default();
     let mut installed = Vec::new();
     for reference in names {
-        installed.extend(context.client.find(GetPack { reference }).await?);
+        // The installation has succeeded, even if the user may not view the pack or the server is gone.
+        let found = context.client.find(GetPack { reference: reference.clone() }).await;
+        let version = plans.iter().find(|plan| plan.pack == reference).map(|plan| &plan.version);
+        installed.extend(found.unwrap_or_else(|_| Some(json!({"ref": reference, "version": version}))));
     }
     show_packs(context, &installed);
-    let plans = value::at(&done, "result.plans").cloned().unwrap_or_default();
-    for one in serde_json::from_value::<Vec<PackPlan>>(plans).unwrap_or_default() {
+    for one in plans {
         plan::print(context, &plan::plan_lines(&one));
     }
     plan::print_warnings(context, &model::texts(value::at(&done, "result.output.warning_list")));
