@@ -59,6 +59,7 @@ pub async fn handle(shared: Arc<Shared>, route: &'static Route, params: PathPara
     let hook = params.as_ref().ok().filter(|_| routes::is_webhook(route));
     let hook = hook.and_then(|params| params.iter().next()).map(|(_, hook)| hook.to_owned());
     let client = request.extensions().get::<Caller>().and_then(|caller| caller.client);
+    let read = (route.method == Method::GET).then(|| request.uri().clone());
     let mut outcome = serve(shared.clone(), route, params, request, &mut handled.user).await;
     // Senders such as Alertmanager repeat a request after 503, but drop it after 429.
     if let Err(error) = &mut outcome
@@ -69,6 +70,11 @@ pub async fn handle(shared: Arc<Shared>, route: &'static Route, params: PathPara
     }
     if let (Some(hook), Err(error)) = (hook, &outcome) {
         shared.rejections.record(&hook, error, client, shared.options.services.now());
+    }
+    if let (Some(uri), Err(ApiError { status: status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN), .. })) =
+        (read, &outcome)
+    {
+        shared.rejections.record_method(&route.method, uri.path(), *status, client, shared.options.services.now());
     }
     let mut response = outcome.into_response();
     response.extensions_mut().insert(handled);

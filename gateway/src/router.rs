@@ -15,6 +15,7 @@ use http::{Method, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
 use crate::api::webhooks::handshake;
+use crate::http::context::Caller;
 use crate::http::query::PathParams;
 use crate::http::{ApiError, Reply, Result};
 use crate::request::HandledBy;
@@ -111,8 +112,12 @@ async fn unknown(
     {
         return Ok((Extension(HandledBy { route: web::ROUTE, user: None }), page).into_response());
     }
+    let error = shared.check_readiness().err().unwrap_or_else(ApiError::no_route);
+    let client = request.extensions().get::<Caller>().and_then(|caller| caller.client);
+    let now = shared.options.services.now();
+    shared.rejections.record_method(request.method(), request.uri().path(), error.status, client, now);
     shared.discard(request.into_body()).await;
-    Err(shared.check_readiness().err().unwrap_or_else(ApiError::no_route))
+    Err(error)
 }
 
 /// Gives a request the path that the router knows. Returns this path.

@@ -9,11 +9,12 @@ use bytes::Bytes;
 use encoding_rs::Encoding;
 use futures::{FutureExt, stream};
 use http::StatusCode;
+use http::header::CONTENT_DISPOSITION;
 use model::Object;
 use percent_encoding::percent_decode;
 use serde_json::{Value, json};
 
-use super::body::{check_parsed_size, over, refused};
+use super::body::{check_parsed_size, essence, over, refused};
 use super::{ApiError, Result, media_type};
 
 const MAX_PARTS: usize = 1000;
@@ -29,15 +30,14 @@ pub fn url_encoded(content_type: &str, body: &[u8]) -> Result<Value> {
         Some((sides.next()?, sides.next().filter(|value| !value.is_empty())?))
     });
     let charset = charset(content_type, pairs.clone());
-    let decode = |encoded: &[u8]| -> Result<String> {
+    let decode = |encoded: &[u8]| {
         let spaced: Vec<u8> = encoded.iter().map(|&byte| if byte == b'+' { b' ' } else { byte }).collect();
         let bytes: Vec<u8> = percent_decode(&spaced).collect();
-        let text = media_type::decode(charset, &bytes).map(String::from);
-        text.ok_or_else(|| refused("the form isn't UTF-8, and Content-Type doesn't name its charset"))
+        media_type::form_text(charset, &bytes).into_owned()
     };
     let mut fields = Object::new();
     for (name, value) in pairs {
-        add(&mut fields, decode(name)?, decode(value)?.into());
+        add(&mut fields, decode(name), decode(value).into());
     }
     Ok(fields.into())
 }
@@ -69,6 +69,11 @@ struct Part {
 }
 
 impl Part {
+    fn is_text_field(&self) -> bool {
+        let is_text = self.content_type.as_deref().is_none_or(|label| essence(label).starts_with("text/"));
+        is_text && self.filename.is_none() && !self.content.contains(&0)
+    }
+
     /// Returns the text of a field, or an object for a file or other binary content.
     fn value(&self, form_charset: Option<&'static Encoding>) -> Value {
         let own_charset = self.content_type.as_deref().and_then(media_type::charset);
@@ -76,6 +81,7 @@ impl Part {
         let (key, content) = match media_type::text(charset, &self.content) {
             Some(text) if self.filename.is_none() => return text.into(),
             Some(text) => ("text", text.into_owned()),
+            None if self.is_text_field() => return media_type::form_text(charset, &self.content).into(),
             None => ("base64", STANDARD.encode(&self.content)),
         };
         json!({"filename": self.filename, "content_type": self.content_type, "size": self.content.len(), key: content})
@@ -94,12 +100,22 @@ async fn read_parts(boundary: &str, body: &[u8]) -> Result<Vec<Part>> {
         }
         parts.push(Part {
             name: field.name().ok_or_else(|| refused("a part of the form has no name"))?.to_owned(),
-            filename: field.file_name().filter(|name| !name.is_empty()).map(str::to_owned),
+            filename: encoded_filename(&field)
+                .or_else(|| field.file_name().map(str::to_owned))
+                .filter(|name| !name.is_empty()),
             content_type: field.content_type().map(ToString::to_string),
             content: field.bytes().await.map_err(|_| malformed())?,
         });
     }
     Ok(parts)
+}
+
+/// Reads `filename*=CHARSET'LANGUAGE'NAME`.
+fn encoded_filename(field: &multer::Field<'_>) -> Option<String> {
+    let disposition = media_type::header_text(field.headers().get(CONTENT_DISPOSITION)?.as_bytes());
+    let (charset, rest) = media_type::parameter(&disposition, "filename*")?.split_once('\'')?;
+    let name: Vec<u8> = percent_decode(rest.split_once('\'')?.1.as_bytes()).collect();
+    Some(media_type::form_text(Encoding::for_label(charset.as_bytes()), &name).into_owned())
 }
 
 /// The parser's own errors may quote the body.

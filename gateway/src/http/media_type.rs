@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, ISO_2022_JP, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, ISO_2022_JP, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 /// Number of bytes in which an XML declaration is looked for.
 const XML_DECLARATION_BYTES: usize = 128;
@@ -39,6 +39,11 @@ pub fn decode<'a>(declared: Option<&'static Encoding>, bytes: &'a [u8]) -> Optio
 /// Like [`decode`], but also returns `None` for binary data that happens to be valid.
 pub fn text<'a>(declared: Option<&'static Encoding>, bytes: &'a [u8]) -> Option<Cow<'a, str>> {
     decode(declared, bytes).filter(|text| !text.contains('\0'))
+}
+
+/// Like [`decode`], but never fails. Without a declared charset, what isn't UTF-8 is windows-1252, as in browsers.
+pub fn form_text<'a>(declared: Option<&'static Encoding>, bytes: &'a [u8]) -> Cow<'a, str> {
+    decode(declared, bytes).unwrap_or_else(|| declared.unwrap_or(WINDOWS_1252).decode_without_bom_handling(bytes).0)
 }
 
 /// Returns the value of a header, which is UTF-8 or else ISO 8859-1.

@@ -67,6 +67,24 @@ async fn bodies_are_read_by_media_type_and_charset() {
         ("text/xml", b"<?xml encoding='latin1'?><a>\xf6</a>", json!("<?xml encoding='latin1'?><a>ö</a>")),
         ("application/x-www-form-urlencoded; charset=ISO-8859-1", b"a=Gr%F6%DFe", json!({"a": ["Größe"]})),
         (FORM, b"a=%80+%2B&b=&charset=cp1252", json!({"a": ["€ +"], "charset": ["cp1252"]})),
+        (FORM, b"b=Gr%F6%DFe+%80", json!({"b": ["Größe €"]})),
+        (FORM, b"caf\xe9", json!("café")),
+        ("application/x-www-form-urlencoded; charset=utf-8", b"a=%C3%B6%C3", json!({"a": ["ö\u{fffd}"]})),
+        (
+            MULTIPART,
+            b"--e=1\r\nContent-Disposition: form-data; name=a\r\n\r\ncaf\xe9\r\n--e=1--",
+            json!({"a": ["café"]}),
+        ),
+        (
+            MULTIPART,
+            b"--e=1\r\nContent-Disposition: form-data; name=a; filename*=UTF-8''%C3%B6\r\n\r\nx\r\n--e=1--",
+            json!({"a": [{"filename": "ö", "content_type": null, "size": 1, "text": "x"}]}),
+        ),
+        (
+            "application/json",
+            br#"["\ud83d\ude00\ud83d", "\\ud83d\ude00"]"#,
+            json!(["\u{1f600}\u{fffd}", "\\ud83d\u{fffd}"]),
+        ),
         (FORM, b"disk is full", json!("disk is full")),
         (FORM, b"<a b='c'/>", json!("<a b='c'/>")),
     ];
@@ -79,7 +97,6 @@ async fn bodies_are_read_by_media_type_and_charset() {
         (MULTIPART, &parts[..parts.len() - 12], 400),
         ("multipart/form-data", parts, 400),
         ("multipart/form-data; boundary=other", parts, 400),
-        (FORM, b"a=Gr%F6%DFe", 400),
         ("application/json", b"text", 400),
         ("text/plain", b"\xf6", 415),
         ("application/octet-stream", b"\x00\x01", 415),
@@ -129,7 +146,7 @@ async fn query_reaches_the_event_without_credentials() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn event_grids_handshakes_need_a_login_and_create_no_event() {
+async fn event_grids_handshakes_need_a_login_and_rules_see_its_validation() {
     let server = prepare(Server::start_options(|options| options.allow_origin = Vec::new()).await).await;
     let event =
         json!([{"eventType": "Microsoft.EventGrid.SubscriptionValidationEvent", "data": {"validationCode": "c"}}])
@@ -155,7 +172,8 @@ async fn event_grids_handshakes_need_a_login_and_create_no_event() {
         );
     }
     assert_eq!(options("deploy").send().await.unwrap().status(), 200);
-    assert!(payloads(&server).await.is_empty());
+    let events = payloads(&server).await;
+    assert_eq!((events.len(), &events[0]["body"][0]["data"]["validationCode"]), (1, &json!("c")));
     for (origin, status) in [("grid.example", 202), ("https://grid.example", 403), ("null", 403)] {
         let headers = [("Origin", origin), ("aeg-event-type", "Notification")];
         assert_eq!(send_with_login(&server, &headers, &event).await.status, status, "{origin}");
@@ -247,5 +265,22 @@ async fn rejections_need_the_permission_to_view_their_webhook() {
     auth::rbac::apply(server.services.store.as_ref(), &serde_json::from_value(definitions).unwrap()).await.unwrap();
     for (path, status) in [(REJECTIONS, 403), ("/v1/webhookrejections/ci/own", 200)] {
         assert_eq!(rbac::call(&server, "ana", Method::GET, path, None).await.status, status, "{path}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rejections_name_their_causes() {
+    let server = start_with_settings().await;
+    for (method, status) in [(Method::PUT, 404), (Method::PATCH, 404), (Method::GET, 401)] {
+        let request = server.client.request(method, format!("{}/v1/webhooks/deploy", server.api));
+        assert_eq!(request.send().await.unwrap().status(), status);
+    }
+    send_with_login(&server, &[], read_all(GzEncoder::new(&b"{}"[..], Compression::default()))).await;
+    set_key(&server, "shared", "").await;
+    let unverified = send_as_github(&server, SECRET, "1", "{}").await;
+    assert!(unverified.status == 503 && !unverified.text.contains("empty"), "{}", unverified.text);
+    let listed = json!(rejections(&server, |listed| listed.len() == 5).await).to_string();
+    for cause in ["A PUT", "A PATCH", "A GET", "Use POST", "Content-Encoding: gzip", "the value is empty"] {
+        assert!(listed.contains(cause), "{cause}: {listed}");
     }
 }

@@ -8,6 +8,7 @@ use model::Object;
 use percent_encoding::percent_decode;
 use serde_json::Value;
 
+use super::lossy_json;
 use crate::http::{ApiError, Result, body, media_type};
 
 const MAX_BATCH_EVENTS: usize = 1000;
@@ -29,7 +30,7 @@ pub struct CloudEvent {
 pub fn parse(headers: &HeaderMap, bytes: &[u8]) -> Result<Option<Vec<CloudEvent>>> {
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let is_binary = || REQUIRED_HEADERS.iter().all(|name| headers.get(*name).is_some_and(|value| !value.is_empty()));
-    let json = || body::json(&body::decoded(content_type.unwrap_or_default(), bytes));
+    let json = || lossy_json::parse(&body::decoded(content_type.unwrap_or_default(), bytes));
     let event = match body::essence(content_type.unwrap_or_default()).as_str() {
         "application/cloudevents-batch+json" => return parse_batch(json()?).map(Some),
         "application/cloudevents+json" => json()?,
@@ -104,7 +105,7 @@ fn unquote(text: &str) -> Option<String> {
 fn binary_data(content_type: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<(&'static str, Value)> {
     let essence = body::essence(content_type);
     if essence.ends_with("+json") {
-        return Ok(("data", body::json(&body::decoded(content_type, bytes))?));
+        return Ok(("data", lossy_json::parse(&body::decoded(content_type, bytes))?));
     }
     match body::parse(headers, bytes) {
         Ok(data) => Ok(("data", data)),

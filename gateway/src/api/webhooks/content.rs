@@ -6,15 +6,20 @@ use model::trigger::webhook::WebhookSender;
 use pycompat::to_repr;
 use serde_json::Value;
 
+use super::lossy_json;
 use crate::http::body::{self, over};
 use crate::http::{ApiError, RequestContext, Result, media_type};
 
 /// End of the error for JSON of another type, which begins with the value.
 pub const NOT_STRUCTURED: &str = "is not of type 'object', 'array'";
+const GZIP_START: &[u8] = b"\x1f\x8b";
 
 pub fn parse(ctx: &RequestContext) -> Result<Value> {
+    if ctx.body.starts_with(GZIP_START) {
+        return Err(ApiError::bad_request("The body is compressed. Send the header Content-Encoding: gzip."));
+    }
     let content_type = ctx.header("content-type").unwrap_or_default();
-    let json = || match body::json(&body::decoded(content_type, &ctx.body))? {
+    let json = || match lossy_json::parse(&body::decoded(content_type, &ctx.body))? {
         body @ (Value::Object(_) | Value::Array(_)) => Ok(body),
         other => Err(ApiError::bad_request(format!("{} {NOT_STRUCTURED}", to_repr(&other)))),
     };
@@ -37,7 +42,9 @@ fn text(content_type: &str, bytes: &[u8]) -> Result<Value> {
     let fault =
         "The body is binary, or isn't UTF-8 and Content-Type doesn't name its charset. Send JSON, a form or text.";
     budget::charge(bytes.len()).map_err(over)?;
-    let text = media_type::text(media_type::charset(content_type), bytes);
+    let charset = media_type::charset(content_type);
+    let is_form = body::essence(content_type) == "application/x-www-form-urlencoded" && !bytes.contains(&0);
+    let text = if is_form { Some(media_type::form_text(charset, bytes)) } else { media_type::text(charset, bytes) };
     text.map(Value::from).ok_or_else(|| ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, fault))
 }
 
@@ -47,7 +54,7 @@ fn form(ctx: &RequestContext) -> Result<Value> {
     let Some(text) = form["payload"][0].as_str().filter(|_| ctx.body.starts_with(b"payload=")) else { return Ok(form) };
     let payload = || {
         budget::charge(budget::json::measure(text.as_bytes()).bytes).map_err(over)?;
-        body::json(text.as_bytes())
+        lossy_json::parse(text.as_bytes())
     };
     match ctx.signed.as_ref().map(|signed| signed.sender) {
         Some(WebhookSender::GitHub) => payload(),

@@ -33,19 +33,20 @@ impl Event {
 /// Dispatches the events of a request, unless they were accepted before.
 pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>> {
     let events = parse(ctx)?;
-    if let [Event::Plain(body)] = events.as_slice()
-        && let Some(answer) = handshake::answer_challenge(ctx, hook, body).await?
-    {
+    let is_slack = ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::Slack);
+    let plain = if let [Event::Plain(body)] = events.as_slice() { Some(body) } else { None };
+    if let Some(answer) = plain.filter(|_| is_slack).and_then(handshake::answer_slack) {
         return Response::json(&answer);
     }
+    let validation = plain.and_then(|body| handshake::answer_event_grid(ctx, body));
     let settings = ctx.services().catalog.webhook_settings(hook.trim_matches('/')).await?;
     let is_empty = settings.is_some_and(|settings| settings.response == Some(WebhookResponse::Empty));
-    let is_slack = ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::Slack);
-    let response = match events.as_slice() {
+    let response = match (validation, events.as_slice()) {
+        (Some(answer), _) => Response::json(&answer)?,
         // Slack expects 200 for a slash command, and shows the response to the user.
         _ if is_slack => Response::rendered(Reply::text("")),
         _ if is_empty => Response::rendered(Reply::text("").without_header(&CONTENT_TYPE)).status(StatusCode::ACCEPTED),
-        [event] => Response::json(event.body())?.status(StatusCode::ACCEPTED),
+        (None, [event]) => Response::json(event.body())?.status(StatusCode::ACCEPTED),
         _ => Response::json(&json!({}))?.status(StatusCode::ACCEPTED),
     };
     let record = ctx.signed.as_ref().and_then(|signed| delivery_id(signed, &events));

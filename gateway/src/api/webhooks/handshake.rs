@@ -1,9 +1,7 @@
-//! Requests with which senders check a URL before they deliver to it. They need the rights of a delivery, and create no
-//! event.
+//! Requests with which senders check a URL before they deliver to it. They need the rights of a delivery.
 
 use http::header::{ALLOW, HeaderName};
 use http::{HeaderMap, Method};
-use model::trigger::webhook::WebhookSender;
 use serde_json::{Value, json};
 
 use super::require_triggers;
@@ -12,21 +10,20 @@ use crate::http::{Reply, RequestContext, Result};
 const REQUEST_ORIGIN: &str = "webhook-request-origin";
 const EVENT_GRID_VALIDATION: &str = "Microsoft.EventGrid.SubscriptionValidationEvent";
 
-/// Returns the answer to a challenge of Slack or Azure Event Grid; `None` if the body is an event.
-pub(super) async fn answer_challenge(ctx: &RequestContext, hook: &str, body: &Value) -> Result<Option<Value>> {
-    if ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::Slack)
-        && body["type"] == "url_verification"
-    {
-        return Ok(Some(json!({"challenge": body["challenge"]})));
-    }
+/// Returns the answer to Slack's challenge, which is no event.
+pub(super) fn answer_slack(body: &Value) -> Option<Value> {
+    (body["type"] == "url_verification").then(|| json!({"challenge": body["challenge"]}))
+}
+
+/// Returns the answer to the validation of Azure Event Grid. It is also an event: rules may open its `validationUrl`.
+pub(super) fn answer_event_grid(ctx: &RequestContext, body: &Value) -> Option<Value> {
     // Publishers choose the type of their events, but not this header.
     let is_validation = match ctx.header("aeg-event-type") {
         Some(kind) => kind.eq_ignore_ascii_case("SubscriptionValidation"),
         None => body[0]["eventType"] == EVENT_GRID_VALIDATION && body[1].is_null(),
     };
-    let Some(code) = body[0]["data"]["validationCode"].as_str().filter(|_| is_validation) else { return Ok(None) };
-    require_triggers(ctx.services(), hook).await?;
-    Ok(Some(json!({"validationResponse": code})))
+    let code = body[0]["data"]["validationCode"].as_str().filter(|_| is_validation)?;
+    Some(json!({"validationResponse": code}))
 }
 
 /// Returns `true` for the request with which a sender of CloudEvents asks whether it may deliver.

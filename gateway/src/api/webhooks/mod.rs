@@ -5,6 +5,7 @@ mod content;
 mod delivery;
 mod envelope;
 pub mod handshake;
+mod lossy_json;
 pub mod rejections;
 mod settings;
 

@@ -9,6 +9,7 @@ use model::{Scope, WebhookSettings};
 use store::{Query, StoreExt};
 
 use super::formats;
+use crate::api::webhooks::rejections::NO_SECRET;
 use crate::http::{ApiError, Result};
 
 const PREFETCH_INTERVAL: Duration = Duration::from_secs(15);
@@ -33,7 +34,7 @@ pub async fn prefetch(services: &Services) {
 
 /// Returns the usable secrets. Without any the answer is 503, so that senders retry until an operator has set one.
 pub(super) async fn read(services: &Services, settings: &WebhookSettings) -> Result<Vec<String>> {
-    let mut secrets = Vec::new();
+    let (mut secrets, mut problems) = (Vec::new(), Vec::new());
     for key in &settings.secret_keys {
         let read = match reference::parse_whole(key) {
             Ok(Some(reference)) => {
@@ -62,9 +63,10 @@ pub(super) async fn read(services: &Services, settings: &WebhookSettings) -> Res
             }
         };
         tracing::warn!(settings = settings.reference, key, problem, "a webhook's secret can't be used");
+        problems.push(problem);
     }
     if secrets.is_empty() {
-        return Err(ApiError::unavailable("There is no usable secret for this webhook: see the node's log."));
+        return Err(ApiError::unavailable(NO_SECRET).detail(problems.join("; ")));
     }
     Ok(secrets)
 }
