@@ -15,14 +15,36 @@
   roles:
     - squall.squall.settings
   tasks:
-    - name: Name the backup after the time, and choose a node
+    - name: Name the backup after the time, and choose a node and a form
       ansible.builtin.set_fact:
         squall_new_backup: "{{ squall_backup_dir }}/{{ now(utc=true, fmt='%Y-%m-%dT%H%M%SZ') }}"
         squall_backup_host: "{{ (squall_state.ready + squall_state.installed) | first }}"
+        squall_needs_dumps: >-
+          {{ groups['mongodb'] | default([]) | length > 0 and not without_workflows | default(false) | bool
+             and (not squall_backup_archive | bool or squall_state.versions | select('version', '0.2.0', '<') | list | length > 0) }}
+      run_once: true
+
+    - name: Check that the databases can be dumped
+      ansible.builtin.assert:
+        that:
+          - groups['mongodb'] is not subset(squall_state.down)
+          - groups['postgresql'] | default([]) | length == 0 or groups['postgresql'] is not subset(squall_state.down)
+        fail_msg: Dumps need a host of MongoDB and one of PostgreSQL that can be reached.
+        quiet: true
+      when: squall_needs_dumps
+      run_once: true
+
+    - name: Create the directory of the backup
+      ansible.builtin.file:
+        path: "{{ squall_new_backup }}.incomplete"
+        state: directory
+        mode: "0700"
+      delegate_to: localhost
+      become: false
       run_once: true
 
     - name: Copy an archive and its key
-      when: inventory_hostname == squall_backup_host
+      when: inventory_hostname == squall_backup_host and not squall_needs_dumps
       block:
         # Only the single node of a release before 0.2.0 can't check an archive.
         - name: Write the archive and check it
@@ -39,14 +61,6 @@
           ansible.builtin.debug:
             var: squall_backup_result.stderr_lines
           when: "'warning:' in squall_backup_result.stderr | default('')"
-
-        - name: Create the directory of the backup
-          ansible.builtin.file:
-            path: "{{ squall_new_backup }}.incomplete"
-            state: directory
-            mode: "0700"
-          delegate_to: localhost
-          become: false
 
         - name: Fetch the archive
           ansible.builtin.fetch:
@@ -65,6 +79,10 @@
           ansible.builtin.file:
             path: /var/tmp/squall-backup.tar.gz
             state: absent
+
+- name: Back up a cluster with the servers' own tools
+  ansible.builtin.import_playbook: backup_dumps.yml
+  when: hostvars[squall_state.installed[0]].squall_needs_dumps
 
 - name: Back up what each node has for itself
   hosts: squall:&squall_up

@@ -22,11 +22,11 @@
       - operations: [backup]
         fails: "{{ squall_state.versions | length == 0 }}"
         reason: No host with a node can be reached.
-      - operations: [backup, restore]
+      - operations: [restore]
         fails: >-
-          {{ (squall_operation == 'restore' or groups['mongodb'] | default([]) | length > 0)
+          {{ groups['mongodb'] | default([]) | length > 0 and not hostvars[groups['squall'][0]].squall_restores_dumps | default(false)
              and squall_state.versions | select('version', '0.2.0', '<') | list | length > 0 }}
-        reason: This needs Squall 0.2.0. For an earlier release, use its own collection.
+        reason: A cluster needs Squall 0.2.0 to restore an archive.
       - operations: [remove_node]
         fails: "{{ squall_without_majority | length > 0 }}"
         reason: "Too few hosts would be left running for a majority in: {{ squall_without_majority | join(', ') }}."

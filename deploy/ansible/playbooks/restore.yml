@@ -18,9 +18,11 @@
     squall_restore_dir: /var/lib/squall-restore
     # The earliest backups have the key in the archive.
     squall_has_key: "{{ (squall_restored_backup ~ '/datastore-key.json') is exists }}"
+    # Before 0.2.0, `squall restore` has neither --key nor --dry-run.
+    squall_has_options: "{{ (host_survey.found.version or '0.2.0') is version('0.2.0', '>=') }}"
     squall_restore_command: >-
       squall restore {{ squall_restore_dir }}/squall-backup.tar.gz
-      {{ '--key ' ~ squall_restore_dir ~ '/datastore-key.json' if squall_has_key else '' }}
+      {{ '--key ' ~ squall_restore_dir ~ '/datastore-key.json' if squall_has_key and squall_has_options else '' }}
       {{ '--workflows-only' if workflows_only | default(false) | bool else '' }}
   tasks:
     - name: Restore the archive
@@ -41,11 +43,20 @@
             - name: Check the archive
               ansible.builtin.command: "{{ squall_restore_command }} --dry-run"
               changed_when: false
+              when: squall_has_options
 
         - name: Stop the node
           ansible.builtin.systemd_service:
             name: squall
             state: stopped
+
+        - name: Put back the key for the archive's secrets, and keep a copy of the present one
+          ansible.builtin.copy:
+            src: "{{ squall_restored_backup }}/datastore-key.json"
+            dest: /var/lib/squall/datastore-key.json
+            mode: "0600"
+            backup: true
+          when: squall_has_key and not squall_has_options
 
         - name: Replace the databases, and the files of the first node
           ansible.builtin.command: "{{ squall_restore_command }}"

@@ -1,5 +1,5 @@
 ---
-# Part of `restore`, for the dumps that the playbooks of 0.2.0 and earlier wrote.
+# Part of `restore`, for the dumps of a cluster.
 - name: Restore a cluster from dumps
   hosts: "{{ 'squall:mongodb:postgresql' if hostvars[groups['squall'][0]].squall_restores_dumps | default(false) else [] }}"
   become: true
@@ -74,7 +74,7 @@
             state: stopped
           when: "'squall' in group_names"
 
-        # After an interruption, the copy of the first run is the one that counts.
+        # After an interruption, the copy of the first run is the one that counts. Releases before 0.2.0 can't make one.
         - name: Keep a copy of the present data on the first node
           ansible.builtin.shell:
             cmd: |
@@ -85,7 +85,7 @@
               cp -p /var/lib/squall/datastore-key.json "$copy"
             creates: "{{ squall_restore_guard }}"
           register: squall_kept
-          when: inventory_hostname == groups['squall'][0]
+          when: inventory_hostname == groups['squall'][0] and host_survey.found.version is version('0.2.0', '>=')
 
         - name: Keep the node from starting on half of the data
           ansible.builtin.shell:
