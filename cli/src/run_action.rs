@@ -1,6 +1,6 @@
 //! Commands that start executions: `st2 run`, `st2 action execute` and `st2 execution re-run`.
 
-use api::actions::GetAction;
+use api::actions::{GetAction, GetActionParameters};
 use api::executions::{CreateExecution, GetExecution, NewExecution, RerunExecution, RerunOptions};
 use api::runner_types::{ListRunnerTypes, RunnerTypeListQuery};
 use api_client::IntoRequest;
@@ -126,7 +126,14 @@ async fn types(context: &Context, action: &Value, words: &[String]) -> Result<Sc
 async fn runner_parameters(context: &Context, action: &Value) -> Result<Map<String, Value>> {
     let name = Some(value::text(action, "runner_type").to_owned());
     let request = ListRunnerTypes.query(&RunnerTypeListQuery { name, ..RunnerTypeListQuery::default() });
-    let runners = context.client.send(request.into_any().with_trailing_slash()).await?.documents();
+    let runners = match context.client.send(request.into_any().with_trailing_slash()).await {
+        // This view includes the runner's parameters, and needs only the right to view the action.
+        Err(Error::Http { status: 403, .. }) => {
+            let view = GetActionParameters { reference: value::text(action, "ref").to_owned() };
+            return Ok(context.client.call(view).await?.parameters);
+        }
+        response => response?.documents(),
+    };
     let parameters =
         runners.into_iter().next().and_then(|mut runner| runner.get_mut("runner_parameters").map(Value::take));
     Ok(parameters.and_then(|parameters| parameters.as_object().cloned()).unwrap_or_default())

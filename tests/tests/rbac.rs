@@ -76,6 +76,17 @@ async fn definitions_are_applied_while_the_node_runs_and_while_it_does_not() -> 
     assert_eq!(status(&admin, Method::GET, "/v1/actions", None).await?, 200);
     let body = json!({"action": "core.noop"});
     assert_eq!(status(&admin, Method::POST, "/v1/executions", Some(&body)).await?, 403);
+    // An operator may not list runner types, which declare these parameters.
+    node.stop(std::time::Duration::from_secs(30)).await?;
+    write(&node.data_dir.join("rbac"), &[("assignments/st2admin.yaml", "username: st2admin\nroles: [operator]\n")])?;
+    rbac(&["apply", "--data-dir", &data])?;
+    node.restart().await?;
+    let (operator, home) = (node.admin().await?, tempfile::tempdir()?);
+    assert_eq!(status(&operator, Method::GET, "/v1/runnertypes", None).await?, 403);
+    let mut st2 = Command::new(binary("st2"));
+    st2.env_clear().env("HOME", home.path()).env("ST2_AUTH_TOKEN", &operator.token);
+    let output = st2.args(["--url", &operator.base, "run", "-a", "core.local", "cmd=true", "env=A=1"]).output()?;
+    assert!(output.status.success(), "{output:?}");
     Ok(())
 }
 
