@@ -201,6 +201,11 @@ async fn system_packs_are_as_recorded() {
         let found = bench.services.store.find_first::<Action>(&Query::eq("ref", reference)).await.unwrap();
         let ours = to_object(&found.unwrap_or_else(|| panic!("{reference} is missing")).doc);
         let mut ours = without_descriptions(&ours.into());
+        if reference == "core.http" {
+            // The body also takes mappings and lists. Its type stays, because StackStorm's client needs it.
+            let added = ours["parameters"]["body"].as_object_mut().unwrap().remove("anyOf");
+            assert_eq!(added, Some(json!(["string", "object", "array", "null"].map(|kind| json!({"type": kind})))));
+        }
         if reference == "packs.install" {
             let added = [
                 "keep_removed",

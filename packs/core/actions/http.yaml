@@ -12,6 +12,8 @@ parameters:
     description: >-
       Text of the request, or a mapping or list to send as JSON. With the header Content-Type: application/json, a text
       must parse as JSON.
+    # StackStorm's client needs a single type.
+    type: string
     anyOf: [{type: string}, {type: object}, {type: array}, {type: "null"}]
   file_content:
     description: Text to upload as a file in a multipart form, instead of body. Needs file_name.

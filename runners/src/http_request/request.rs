@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use expr::params::{FinalParameters, is_null_marker};
+use expr::params::FinalParameters;
 use http::Method;
 use http::header::{
     ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue,
@@ -104,7 +104,6 @@ fn make_body(definition: &Action, action: &Object, content_type: Option<&str>) -
     let is_json = content_type == Some(body::JSON)
         || (definition.reference == "core.http" && !content_type.is_some_and(|kind| kind.starts_with(body::FORM)));
     match action.get("body") {
-        Some(value) if is_null_marker(value) => Ok(None),
         Some(value @ (Value::Object(_) | Value::Array(_))) if is_json => {
             let content_type = content_type.is_none().then(|| body::JSON.to_owned());
             Ok(Some(Body { bytes: value.to_string().into_bytes(), content_type }))

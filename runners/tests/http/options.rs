@@ -13,7 +13,8 @@ async fn bed() -> Bed {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let bed = Bed::new().await;
     let parameters = json!({
-        "method": {"type": "string"}, "body": {}, "params": {}, "auth": {},
+        "method": {"type": "string"}, "params": {}, "auth": {},
+        "body": {"type": "string", "anyOf": [{"type": "string"}, {"type": "object"}, {"type": "array"}]},
         "timeout": {"type": "number", "default": 60}, "file_name": {"type": "string"},
         "file_content": {"type": "string"}, "file_content_type": {"type": "string"},
     });

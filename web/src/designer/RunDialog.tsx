@@ -48,7 +48,7 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
   // biome-ignore lint/correctness/useExhaustiveDependencies: later, the user sends the form.
   useEffect(() => {
     if (!isQuick || !isLoaded || !isSupported) return;
-    const { parameters, errors } = parseForm(fields, textsOf(fields, initial));
+    const { parameters, errors } = parseForm(fields, textsOf(fields, initial), initial);
     // Secrets of an earlier execution have to be typed again.
     const lacksSecret = fields.some(field => field.kind === "secret" && field.name in initial);
     if (Object.keys(errors).length === 0 && !lacksSecret) mutate(parameters);

@@ -4,13 +4,14 @@ import type { Path } from "./text/source.ts";
 const EXPRESSION = /<%.*%>|\{\{.*\}\}/s;
 
 /** Reads what was typed for a parameter. Expressions stay texts, also inside lists and objects. */
-export function parseInput(field: Field, text: string): Parsed {
+export function parseInput(field: Field, text: string, former?: unknown): Parsed {
   if (!EXPRESSION.test(text)) {
     const isWrong = field.kind === "switch" && !/^(true|false)$/.test(text.trim());
-    return isWrong ? { error: "Must be true, false or an expression." } : parseField(field, text);
+    return isWrong ? { error: "Must be true, false or an expression." } : parseField(field, text, former);
   }
   const isJson = /^\s*(\[|\{(?![{%]))/.test(text);
   if (isJson && (field.kind === "list" || field.kind === "object")) return parseField(field, text);
+  if (isJson && field.schema.anyOf) return parseField(field, text, former);
   const hasLines = text
     .replace(/<%.*?%>|\{\{.*?\}\}/gs, "_")
     .trim()

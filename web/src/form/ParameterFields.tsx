@@ -13,6 +13,7 @@ interface Props {
 
 /** The parameters of an action or a trigger, as a part of a larger form. */
 export function ParameterFields({ fields, values, onChange, expressions }: Props): ReactNode {
+  const [initial] = useState(values);
   const [texts, setTexts] = useState(() => textsOf(fields, values));
   const control = (field: Field): ReactNode => {
     const text = texts[field.name] ?? "";
@@ -25,7 +26,7 @@ export function ParameterFields({ fields, values, onChange, expressions }: Props
         error={parsed && "error" in parsed ? parsed.error : undefined}
         set={text => {
           setTexts({ ...texts, [field.name]: text });
-          onChange(withParameter(values, field, text));
+          onChange(withParameter(values, field, text, initial[field.name]));
         }}
         {...(expressions ? { expressions } : {})}
       />

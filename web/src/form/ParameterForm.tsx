@@ -68,7 +68,7 @@ export function ParameterForm(props: Props): ReactNode {
 
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    const values = parseForm(fields, texts);
+    const values = parseForm(fields, texts, initial);
     setErrors(values.errors);
     const [first] = Object.keys(values.errors);
     if (first) focus(first);
@@ -125,7 +125,7 @@ export function ParameterForm(props: Props): ReactNode {
             Reset
           </button>
         )}
-        {props.more?.(parseForm(fields, texts).parameters)}
+        {props.more?.(parseForm(fields, texts, initial).parameters)}
       </footer>
     </form>
   );

@@ -84,3 +84,11 @@ it("leaves references to secrets to the server, in fields of any type", () => {
     errors: {},
   });
 });
+
+it("sends typed JSON as text, and keeps a mapping", () => {
+  const fields = fieldsOf({ body: { type: "string", anyOf: [{ type: "string" }, { type: "object" }] } }, []);
+  const texts = { body: '{"a":1}' };
+  expect(parseForm(fields, texts).parameters).toEqual(texts);
+  expect(parseForm(fields, texts, texts).parameters).toEqual(texts);
+  expect(parseForm(fields, texts, { body: { a: 0 } }).parameters).toEqual({ body: { a: 1 } });
+});

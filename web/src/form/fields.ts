@@ -83,7 +83,7 @@ function isExpression(text: string): boolean {
 }
 
 /** Reads the text of a field; an expression stays a text, as the server computes it. */
-export function parseField(field: Field, text: string): Parsed {
+export function parseField(field: Field, text: string, former?: unknown): Parsed {
   const trimmed = text.trim();
   if (isExpression(trimmed)) return { value: trimmed };
   switch (field.kind) {
@@ -106,16 +106,17 @@ export function parseField(field: Field, text: string): Parsed {
     case "object":
       return parseJson(trimmed);
     default:
-      return structureOf(field, text) ?? { value: text };
+      return structureOf(field, text, former) ?? { value: text };
   }
 }
 
-/** Undoes `textOf` for a mapping or list in a field that also takes text, such as the body of `core.http`. */
-function structureOf(field: Field, text: string): Parsed | null {
+/** Keeps a mapping or list in a field that also takes text, such as the body of `core.http`. Other JSON is text. */
+function structureOf(field: Field, text: string, former: unknown): Parsed | null {
+  if (typeof former !== "object" || former === null) return null;
   const type = { "{": "object", "[": "array" }[text.charAt(0)];
   if (!type || !field.schema.anyOf?.some(one => one.type === type)) return null;
   const parsed = parseJson(text);
-  return "value" in parsed && textOf(field, parsed.value) === text ? parsed : null;
+  return "value" in parsed ? parsed : null;
 }
 
 function parseJson(text: string): Parsed {
@@ -139,7 +140,11 @@ export interface Values {
 }
 
 /** Reads a whole form. Empty fields are left out, and so are those that have their default. */
-export function parseForm(fields: Field[], texts: Record<string, string>): Values {
+export function parseForm(
+  fields: Field[],
+  texts: Record<string, string>,
+  initial: Record<string, unknown> = {},
+): Values {
   const values: Values = { parameters: {}, errors: {} };
   for (const field of fields) {
     const text = texts[field.name] ?? "";
@@ -151,7 +156,7 @@ export function parseForm(fields: Field[], texts: Record<string, string>): Value
       else if (field.schema.required && text === "") values.errors[field.name] = "This field is required.";
       continue;
     }
-    const parsed = parseField(field, text);
+    const parsed = parseField(field, text, initial[field.name]);
     if ("error" in parsed) values.errors[field.name] = parsed.error;
     else values.parameters[field.name] = parsed.value;
   }
@@ -163,10 +168,11 @@ export function withParameter(
   values: Record<string, unknown>,
   field: Field,
   text: string,
+  former?: unknown,
 ): Record<string, unknown> {
   const { [field.name]: _, ...others } = values;
   if (text === "") return others;
-  const parsed = parseField(field, text);
+  const parsed = parseField(field, text, former);
   return { ...values, [field.name]: "error" in parsed ? text : parsed.value };
 }
 

@@ -25,9 +25,10 @@ pub enum CastError {
     Literal(#[from] LiteralError),
 }
 
-/// Returns `true` for the text that `use_none` makes of null. [`cast`] replaces it only for a schema with one type.
-pub fn is_null_marker(value: &Value) -> bool {
-    *value == MAGIC_NONE
+/// Returns `true` for a parameter of type `string` whose `anyOf` adds mappings and lists. Clients treat it as text.
+pub fn takes_structures(schema: &Value) -> bool {
+    let allows = |kind: &str| schema["anyOf"].as_array().is_some_and(|all| all.iter().any(|one| one["type"] == kind));
+    schema["type"] == "string" && allows("object") && allows("array")
 }
 
 /// Casts `value` to the schema type `kind`. Null values and unknown types are left unchanged.

@@ -20,7 +20,7 @@ use crate::jinja::engine::compile;
 use graph::{Graph, is_immutable};
 
 pub use crate::error::ParamError;
-pub use cast::{CastError, cast, is_null_marker};
+pub use cast::{CastError, cast, takes_structures};
 pub use graph::has_template;
 pub use hosts::join_hosts;
 
@@ -180,6 +180,9 @@ fn resolve(
 
 fn cast_parameter(name: &str, value: Value, [action, runner]: Schemas<'_>) -> Result<Value, ParamError> {
     let schema = runner.get(name).or_else(|| action.get(name));
+    if (value.is_object() || value.is_array()) && schema.is_some_and(takes_structures) {
+        return Ok(value);
+    }
     let kind = schema.and_then(|schema| schema.get("type")).and_then(Value::as_str);
     cast(join_hosts(name, value, runner), kind).map_err(|reason| {
         let text = format!("{reason} (parameter \"{name}\" of type {})", kind.unwrap_or("string"));

@@ -131,6 +131,9 @@ impl Signature<'_> {
         if *value == MASK || expr::params::has_template(value) || code::any_tag(value, |_| true) {
             return None;
         }
+        if (value.is_object() || value.is_array()) && expr::params::takes_structures(schema) {
+            return None;
+        }
         let alone = |value: Value| Object::from_iter([(name.to_owned(), value)]);
         let problem = match expr::params::cast(
             expr::params::join_hosts(name, value.clone(), &self.parameters),

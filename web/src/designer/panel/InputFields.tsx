@@ -96,7 +96,7 @@ function Parameter({
   const { name, kind, schema } = field;
   const path: Path = ["tasks", task.name, "input", name];
   const commit = (text: string): void => {
-    const parsed = text === "" ? null : parseInput(field, text);
+    const parsed = text === "" ? null : parseInput(field, text, value);
     setError(parsed && "error" in parsed ? parsed.error : undefined);
     if (!parsed) editing.edit(source => (source.get(path) ? source.remove(path, 2) : []));
     else if ("value" in parsed) editing.edit(source => source.set(path, parsed.value));
