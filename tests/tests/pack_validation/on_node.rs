@@ -65,6 +65,11 @@ async fn mistake_is_reported_however_it_arrives() -> Result<()> {
     let unchanged = api.call(Method::PUT, "/v1/rules/shop.copy", Some(&stored)).await?;
     assert_eq!((unchanged.status, unchanged.headers.get("x-squall-warnings")), (200, None));
     st2(&api, root, "rule create empty.yaml", false, &["empty.yaml: the file is empty"]);
+    write(root, "typo/pack.yaml", &manifest("typo", "1.0.0", ""))?;
+    write(root, "typo/rules/a.yaml", &RULE.replace("criteria", "critera").replace("shop", "typo"))?;
+    for command in ["pack install ./typo", "rule create typo/rules/a.yaml"] {
+        st2(&api, root, command, false, &["Did you mean \"criteria\"?"]);
+    }
 
     write(
         root,

@@ -24,7 +24,7 @@ use crate::jsonpath::{JsonPath, PathError};
 pub use error::{MatchError, OperatorError};
 pub use input::MatchInput;
 use operators::Operator;
-pub use operators::names as operator_names;
+pub use operators::{names as operator_names, pattern_seconds};
 use pattern::Pattern;
 use search::Search;
 pub use selector::{Effect, Element, Selection, Selector, SelectorError, stored_key};

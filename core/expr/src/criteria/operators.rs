@@ -3,9 +3,9 @@
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
 use chrono::{Offset as _, Utc};
-use model::Timestamp;
+use model::{ConfigDuration, Timestamp};
 use pycompat::dates::PartialDate;
-use pycompat::{compare_numbers, to_float, type_name};
+use pycompat::{FloatError, compare_numbers, to_float, type_name};
 use serde_json::Value;
 
 use super::error::{OperatorError, OperatorResult};
@@ -45,8 +45,8 @@ const OPERATORS: &[(&str, Operator)] = &[
     ("iendswith", Compare(|value, pattern, _| Ok(lower(value)?.ends_with(&lower(pattern)?)))),
     ("lt lessthan", Compare(|value, pattern, _| Ok(order(value, pattern, '<')? == Some(Less)))),
     ("gt greaterthan", Compare(|value, pattern, _| Ok(order(value, pattern, '>')? == Some(Greater)))),
-    ("td_lt timediff_lt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? < to_float(pattern)?))),
-    ("td_gt timediff_gt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? > to_float(pattern)?))),
+    ("td_lt timediff_lt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? < pattern_seconds(pattern)?))),
+    ("td_gt timediff_gt", Compare(|value, pattern, now| Ok(seconds_since(value, now)? > pattern_seconds(pattern)?))),
     ("exists", CompareNullable(|value, _| !value.is_null())),
     ("nexists", CompareNullable(|value, _| value.is_null())),
     ("inside in", Compare(|value, pattern, _| is_in(value, pattern))),
@@ -143,4 +143,10 @@ fn seconds_since(value: &Value, now: Timestamp) -> Result<f64, OperatorError> {
     };
     let then = instant().ok_or_else(|| OperatorError::InvalidDate(text.clone()))?;
     Ok((now.as_micros() - then.and_utc().timestamp_micros()) as f64 / 1e6)
+}
+
+/// Reads the pattern of a time difference: seconds, or a duration such as `15m`.
+pub fn pattern_seconds(pattern: &Value) -> Result<f64, FloatError> {
+    let duration = || Some(pattern.as_str()?.parse::<ConfigDuration>().ok()?.0.as_secs_f64());
+    to_float(pattern).or_else(|error| duration().ok_or(error))
 }

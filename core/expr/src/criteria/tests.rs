@@ -56,6 +56,8 @@ fn time_differences() {
         ("td_lt", json!(60), ago(30, "%Y-%m-%dT%H:%M:%S+00:00"), "match"),
         ("td_lt", json!(60), ago(30, "%Y-%m-%dT%H:%M:%S+02:00"), "no"),
         ("td_lt", json!("60"), ago(30, plain), "match"),
+        ("td_lt", json!("15 min"), ago(600, plain), "match"),
+        ("td_gt", json!("15 min"), ago(600, plain), "no"),
         ("td_lt", json!("abc"), ago(30, plain), "error"),
         ("td_lt", json!(60), ago(-30, plain), "match"),
         ("td_gt", json!(60), ago(-300, plain), "no"),

@@ -14,9 +14,24 @@ use serde_json::{Value, json};
 
 use super::{invalid, object, runner_names, text};
 use crate::builtin;
+use crate::lint::suggest;
 
 pub(super) fn check(schema: &Value, source: &Object) -> Result<()> {
-    Ok(validate(schema, &Value::Object(source.clone()))?)
+    validate(schema, &Value::Object(source.clone())).map_err(|mut error| {
+        if let meant @ Some(_) = meant_field(schema, &error.path) {
+            error.message = format!("{}.{}", error.message, suggest::propose(meant));
+        }
+        error.into()
+    })
+}
+
+/// Returns the field of which the end of a path is a typo, if the schema forbids it.
+fn meant_field(schema: &Value, path: &str) -> Option<String> {
+    let mut steps = path.split('.');
+    let name = steps.next_back()?;
+    let parent = steps.fold(schema, |schema, step| &schema["properties"][step]);
+    let known = parent["properties"].as_object().filter(|known| !known.contains_key(name))?;
+    suggest::typo_of(name, known.keys()).filter(|_| parent["additionalProperties"] == false)
 }
 
 /// Returns `true` if a relative path stays below its directory: it doesn't begin with a slash or contain `..`.

@@ -1,7 +1,7 @@
 //! Checks of the criteria of rules.
 
 use api::file_schemas::FileKind;
-use expr::criteria::operator_names;
+use expr::criteria::{operator_names, pattern_seconds};
 use expr::jsonpath::JsonPath;
 use pycompat::regex::{Flags, LazyRegex};
 use serde_json::Value;
@@ -13,6 +13,7 @@ use super::templates::Scope;
 use crate::file_schemas;
 
 pub const SEARCH_CONDITIONS: [&str; 4] = ["all", "any", "all2any", "any2any"];
+const TIME_OPERATORS: [&str; 4] = ["timediff_lt", "timediff_gt", "td_lt", "td_gt"];
 
 /// Returns the scope of patterns and keys, which read the event from the variables `roots`.
 pub fn scope<'a>(roots: &[&'a str]) -> Scope<'a> {
@@ -47,6 +48,12 @@ pub fn check(criteria: &Value, place: &Place, roots: &[&str], findings: &mut Fin
             let schema = &file_schemas::cached(FileKind::Rule)["properties"]["criteria"];
             super::fields::correct(schema, &mut pattern.clone(), &place.at("pattern"), findings);
             check(pattern, &place.at("pattern"), &["item"], findings);
+        } else if TIME_OPERATORS.contains(&operator.as_str()) && !pattern.as_str().is_some_and(expr::is_template) {
+            if pattern_seconds(pattern).is_err() {
+                let message =
+                    format!("The pattern of {operator} must be a number of seconds or a duration such as 15m.");
+                findings.error(Code::InvalidDefinition, place.at("pattern"), message);
+            }
         } else if let Some(text) = pattern.as_str() {
             if expr::is_template(text) {
                 scope(roots).check(pattern, &place.at("pattern"), findings);

@@ -33,7 +33,11 @@ impl Walk<'_> {
             let unknown: Vec<String> = fields.keys().filter(|name| !known.contains_key(*name)).cloned().collect();
             for name in unknown {
                 let absent: Vec<&String> = known.keys().filter(|known| !fields.contains_key(*known)).collect();
-                let advice = self.advice(&name, &absent, place);
+                let advice = if schema["properties"]["next"]["items"]["properties"].get(&name).is_some() {
+                    " It belongs in an entry of \"next\".".to_owned()
+                } else {
+                    self.advice(&name, &absent, place)
+                };
                 if *of_others == false {
                     self.findings.error(
                         Code::UnknownField,

@@ -23,7 +23,7 @@ mod rules;
 mod secret_references;
 mod shell;
 mod source;
-mod suggest;
+pub(crate) mod suggest;
 mod templates;
 pub(crate) mod workflows;
 

@@ -209,7 +209,20 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     if system && parameters.contains_key(model::trigger::timer::CRONTAB) {
         services.require(Feature::CRONTAB)?;
     }
-    model::trigger::timer::check(&trigger_type.reference, parameters).map_err(DomainError::invalid)
+    check_timer(&trigger_type.reference, parameters)
+}
+
+/// Checks the schedule of a timer; accepts other triggers. Separate cron fields may match no day, as in StackStorm.
+pub fn check_timer(type_ref: &str, parameters: &Object) -> Result<()> {
+    use model::trigger::timer::{self, CRONTAB, Schedule};
+    timer::check(type_ref, parameters).map_err(DomainError::invalid)?;
+    let epoch = Timestamp::default();
+    if let Some(line) = parameters.get(CRONTAB).filter(|line| line.is_string())
+        && Schedule::parse(type_ref, parameters, epoch).is_ok_and(|schedule| schedule.next_after(epoch).is_none())
+    {
+        return Err(DomainError::Invalid(format!("crontab {line} never fires: none of its months has that day")));
+    }
+    Ok(())
 }
 
 /// Returns `true` if the lower-case name of a header suggests that its value is a credential.

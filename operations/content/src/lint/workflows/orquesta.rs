@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use api::file_schemas::FileKind;
 use regex::Regex;
 use serde_json::Value;
-use workflow::orquesta::spec::{Misread, misread_pairs, split_pairs};
+use workflow::orquesta::spec::{Misread, delay_seconds, misread_pairs, split_pairs};
 use workflow::orquesta::{Assignment, COMMANDS, Definition, Document, Graph, LoadError, Task, inspect};
 
 use super::{Workflow, after_fail, inquiries, jinja_names, waits};
@@ -85,6 +85,7 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
 
 fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findings) {
     pools::check_name(written["pool"].as_str(), place, findings);
+    check_numbers(task, place, findings);
     if let Some(action) = written["action"].as_str().filter(|action| !split_pairs(action).is_empty()) {
         check_inline(action, &place.at("action"), findings);
         if !written["input"].is_null() {
@@ -99,6 +100,28 @@ fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findin
             let message =
                 "The condition is text, so it is always true. Write all of it in one <% %> or {{ }}, on one line.";
             findings.warning(Code::ConstantCondition, place.at("when"), message);
+        }
+    }
+}
+
+/// Reports texts that fail a task once it is reached. The inspection lets them pass, as StackStorm's does.
+fn check_numbers(task: &Task, place: &Place, findings: &mut Findings) {
+    let retry = task.retry.as_ref();
+    // The inspection checks the delay of polling.
+    let retry_delay = retry.filter(|retry| retry.until.is_none()).and_then(|retry| retry.delay.as_ref());
+    let (duration, number) = ("a number of seconds or a duration such as 30s", "a whole number without quotes");
+    for (field, value, expected) in [
+        ("delay", task.delay.as_ref().filter(|delay| delay_seconds(delay).is_none()), duration),
+        ("retry.delay", retry_delay.filter(|delay| delay_seconds(delay).is_none()), duration),
+        ("retry.count", retry.map(|retry| &retry.count), number),
+        ("with.concurrency", task.with.as_ref().and_then(|with| with.concurrency.as_ref()), number),
+    ] {
+        if let Some(text) = value.and_then(Value::as_str).filter(|text| !expr::workflow::is_expression(text)) {
+            findings.error(
+                Code::InvalidDefinition,
+                place.at(field),
+                format!("{field} must be {expected}, not '{text}'."),
+            );
         }
     }
 }
@@ -122,6 +145,12 @@ fn is_always_text(condition: &str) -> bool {
 
 fn check_inline(text: &str, place: &Place, findings: &mut Findings) {
     for misread in misread_pairs(text) {
+        if let Misread::Truncated(name) = misread
+            && let Some(message) = misread_timeout(text, name)
+        {
+            findings.error(Code::InvalidParameter, place.word(name), message);
+            continue;
+        }
         let (name, effect) = match misread {
             Misread::Dropped(name) => (name, "ignored"),
             Misread::Truncated(name) => (name, "cut short"),
@@ -129,6 +158,14 @@ fn check_inline(text: &str, place: &Place, findings: &mut Findings) {
         let message = format!("The inline value of \"{name}\" is {effect}. Put all of it in one pair of quotes.");
         findings.warning(Code::IgnoredValue, place.word(name), message);
     }
+}
+
+/// Describes an inline timeout such as `1h30m`, of which only the first number is read, as in StackStorm.
+fn misread_timeout(text: &str, name: &str) -> Option<String> {
+    let written = text.split([' ', ',', ';', '\n']).find_map(|word| word.strip_prefix(name)?.strip_prefix('='))?;
+    let (_, read) = split_pairs(text).into_iter().find(|(other, _)| other == name)?;
+    (name.ends_with("timeout") && read != delay_seconds(&written.into())?)
+        .then(|| format!("The inline value of \"{name}\" is read as {read}. Write {name}=\"{written}\"."))
 }
 
 /// Checks the functions and tasks that the expressions of a text name.

@@ -11,6 +11,7 @@ pub(crate) mod quantities;
 pub use definition::{Assignment, CleanupSection, Definition, Join, Retry, Task, Transition, WithItems};
 pub use inline::{Misread, Pair, misread_pairs, split_action, split_pairs};
 pub use load::{Document, LoadError};
+pub use quantities::delay as delay_seconds;
 
 /// Engine commands, which `do` accepts in addition to names of tasks.
 pub const COMMANDS: [&str; 4] = ["continue", "fail", "noop", "retry"];
