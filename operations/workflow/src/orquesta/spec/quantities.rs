@@ -36,7 +36,9 @@ pub enum ItemCount {
 impl ItemCount {
     pub fn read(value: &Value) -> Result<Self, Expected> {
         let percent = || value.as_str()?.strip_suffix('%')?.parse::<usize>().ok().filter(|percent| *percent <= 100);
-        let number = value.as_u64().and_then(|number| number.try_into().ok()).map(Self::Number);
+        // A parameter that may hold a percentage is a string.
+        let number = value.as_u64().or_else(|| value.as_str()?.parse().ok());
+        let number = number.and_then(|number| number.try_into().ok()).map(Self::Number);
         number.or_else(|| percent().map(Self::Percent)).ok_or("a whole number, or a percentage from 0% to 100%")
     }
 
