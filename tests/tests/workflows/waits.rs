@@ -126,3 +126,14 @@ async fn wait_ends_by_time_kept_signal_or_timeout() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rerun_warns_of_callbacks() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    bed.workflow("job", "orquesta", json!({}), CALLBACK).await?;
+    let id = bed.api.run("default.job", json!({})).await?;
+    waiting_task(&bed, &id, "gate").await;
+    let view = bed.api.get(&format!("/v1/executions/{id}/workflow")).await?;
+    assert!(text(&view["rerun_warning"]).contains("callback_url()"), "{view}");
+    Ok(())
+}

@@ -18,9 +18,13 @@ use crate::chain::{self, Entry};
 use crate::mistral::{self, Call, Plan, Workbook};
 use crate::orquesta::{COMMANDS, CleanupSection, Definition, Graph, Join, Node, NodeId, Status};
 
+const CALLBACK_WARNING: &str = "The callback URLs of this run don't work in a re-run. To wait for a callback again, \
+                                re-run from the task that calls callback_url().";
+
 /// Returns the view of a workflow. Fails if the state is unavailable or can't be read.
 pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<WorkflowView> {
     let loader = Loader::new(state, head.id);
+    let mut has_callbacks = false;
     let (engine, graph, tasks, truncated) = if head.engine == CHAIN {
         let begin: Option<chain::Begin> = loader.document("chain").await?;
         let entries: Vec<Entry> = loader.list("entry").await?;
@@ -29,15 +33,22 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         (WorkflowEngine::ActionChain, graph, tasks, false)
     } else if head.engine == MISTRAL {
         let begin: mistral::Begin = loader.required_document("mistral").await?;
+        has_callbacks = uses_callbacks(&begin.document.to_string());
         let (mut tasks, truncated) = tasks(&loader).await?;
         // Tasks of the workflows that it runs aren't part of its graph.
         tasks.retain(|task| task.route == Some(0));
         (WorkflowEngine::Mistral, mistral_graph(&begin), tasks, truncated)
     } else {
-        let definition = Definition::read(&load_definition(&loader).await?);
+        let document = load_definition(&loader).await?;
+        has_callbacks = uses_callbacks(document.as_json());
+        let definition = Definition::read(&document);
         let (tasks, truncated) = tasks(&loader).await?;
         (WorkflowEngine::Orquesta, Some(graph(&definition)), tasks, truncated)
     };
+    let warnings = [
+        graph.as_ref().and_then(|graph| cleanup_warning(graph, &tasks)),
+        has_callbacks.then(|| CALLBACK_WARNING.to_owned()),
+    ];
     Ok(WorkflowView {
         id: head.id,
         engine,
@@ -46,7 +57,7 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
         created: head.created,
         updated: head.updated,
         finished: head.finished,
-        rerun_warning: graph.as_ref().and_then(|graph| rerun_warning(graph, &tasks)),
+        rerun_warning: warnings.into_iter().flatten().reduce(|first, second| format!("{first} {second}")),
         graph,
         tasks,
         truncated,
@@ -55,8 +66,12 @@ pub async fn workflow_view(state: &dyn Reader, head: &WorkflowRow) -> Result<Wor
     })
 }
 
+fn uses_callbacks(definition: &str) -> bool {
+    definition.contains("callback_url(")
+}
+
 /// Names the tasks with which a cleanup or a failure branch has begun.
-fn rerun_warning(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Option<String> {
+fn cleanup_warning(graph: &WorkflowGraph, tasks: &[WorkflowTask]) -> Option<String> {
     let has_failed = |task: &&WorkflowTask| matches!(task.status, WorkflowStatus::Execution(status) if Status::from(status).is_abended());
     let failed: BTreeSet<u32> = tasks.iter().filter(has_failed).filter_map(|task| task.seq).collect();
     let mut names = Vec::new();
