@@ -9,6 +9,7 @@ mod inspect;
 mod interim_result;
 mod launch;
 mod nesting;
+mod obstacle;
 mod parents;
 mod past_values;
 mod reconcile;
@@ -93,7 +94,8 @@ impl Workflows {
         let now = self.services.now();
         let is_untrusted = execution.status.is_completed() && has_untrusted_result(&self.services, execution).await?;
         let untrusted = is_untrusted.then(|| message::untrusted_result(execution.id, execution.attempt, now));
-        Ok(untrusted.into_iter().chain([status_message(execution, now)]).collect())
+        let obstacle = obstacle::find(&self.services, execution).await?;
+        Ok(untrusted.into_iter().chain([status_message(execution, obstacle, now)]).collect())
     }
 
     async fn deliver(&self, workflow: Id, message: Message) -> Result<(), DomainError> {
@@ -107,7 +109,7 @@ fn workflow_of(execution: &Execution) -> Id {
 }
 
 /// Returns the message that tells a workflow of the status of its child execution.
-fn status_message(execution: &Execution, at: Timestamp) -> Message {
+fn status_message(execution: &Execution, obstacle: Option<message::Obstacle>, at: Timestamp) -> Message {
     let result = match &execution.result {
         Some(model::ResultValue::Inline(result)) => Some(result),
         // The engine reads large results from the store itself.
@@ -115,7 +117,7 @@ fn status_message(execution: &Execution, at: Timestamp) -> Message {
         None => Some(&Value::Null),
     };
     let has_waited = execution.log.iter().any(|entry| matches!(entry.status, Status::Pending | Status::Paused));
-    message::status_after(has_waited, execution.id, execution.attempt, execution.status.into(), result, at)
+    message::status_after(has_waited, obstacle, execution.id, execution.attempt, execution.status.into(), result, at)
 }
 
 #[async_trait]

@@ -57,6 +57,11 @@ pub fn is_requester(execution: &Execution, user: &str) -> bool {
     requesters(execution).any(|requester| requester == user)
 }
 
+/// Returns `true` if an execution has failed without the approval that a policy put in front of it.
+pub fn was_refused(guarded: &Execution) -> bool {
+    guarded.status.is_failed() && guarded.policy_approval.is_some() && !guarded.awaited_approvals.is_empty()
+}
+
 /// Completes a waiting approval: it succeeds if approved, and fails if rejected. Fails with [`DomainError::Superseded`] if
 /// it was decided, is overdue, or belongs to a workflow that was canceled.
 pub async fn decide(services: &Services, execution: &Execution, decision: Decision, user: &str) -> Result<Approval> {

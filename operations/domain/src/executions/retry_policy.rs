@@ -41,7 +41,7 @@ pub(super) fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> 
     let names_parent = parent.is_present() && !parent.as_deref().is_some_and(ExecutionContext::is_empty);
     let has_parent = execution.parent.is_some() || names_parent;
     // An execution that wasn't approved has run nothing, and would only ask again.
-    let was_refused = (execution.policy_approval.is_some() && !execution.awaited_approvals.is_empty())
+    let was_refused = super::approval::was_refused(execution)
         || (execution.continued().is_some() && !execution.context.server.workflow_execution.is_present());
     let parameters = &policy.parameters;
     let applies = policy.policy_type == RETRY_POLICY

@@ -423,7 +423,7 @@ impl WorkflowInstance for Chain {
             return;
         }
         match body {
-            MessageBody::Status { status, result, has_waited } => {
+            MessageBody::Status { status, result, has_waited, .. } => {
                 if let Some(current) = self.current.as_mut().filter(|current| current.execution == source) {
                     current.has_waited |= has_waited;
                     self.effects.note("execution", json!({"id": source, "status": status}));

@@ -57,7 +57,7 @@ impl Bench {
     }
 
     fn ends(&mut self, status: Status, result: Value) {
-        self.take(MessageBody::Status { status, result: Some(result), has_waited: false });
+        self.take(MessageBody::Status { status, result: Some(result), has_waited: false, obstacle: None });
     }
 
     fn control(&mut self, operation: ControlOperation) {
@@ -262,7 +262,7 @@ fn responded_inquiry_has_result_under_result() {
 fn an_answer_may_come_before_the_question_is_known() {
     let mut bench = Bench::new(asking(), json!({}));
     let result = Some(json!({"response": {"go": "on"}}));
-    bench.take(MessageBody::Status { status: Status::Succeeded, result, has_waited: true });
+    bench.take(MessageBody::Status { status: Status::Succeeded, result, has_waited: true, obstacle: None });
     assert_eq!(bench.orders[1].input, json!({"long": "on", "short": "on"}));
 }
 
@@ -282,7 +282,7 @@ fn results_of_others_and_of_the_past_are_dropped() {
     let mut bench = Bench::new(two(), json!({"n": 1}));
     let first = bench.orders[0].id;
     bench.ends(Status::Succeeded, json!({"result": 1}));
-    let content = MessageBody::Status { status: Status::Failed, result: None, has_waited: false };
+    let content = MessageBody::Status { status: Status::Failed, result: None, has_waited: false, obstacle: None };
     bench.chain.handle_message(first, content, ENV);
     assert_eq!(bench.chain.effects.take(), []);
     assert_eq!(bench.names(), ["a", "b"]);

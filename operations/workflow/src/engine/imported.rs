@@ -243,6 +243,8 @@ fn task_state(task: StoredTask, execution: Option<&ImportedTask>, lists: &mut Co
     let completed = execution.filter(|_| status.is_completed());
     let published = task.ctxs.out.iter().next_back();
     TaskState {
+        unstarted_items: [].into(),
+        attempted_items: [].into(),
         is_superseded: false,
         deadline: None,
         has_timed_out: false,

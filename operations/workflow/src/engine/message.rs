@@ -29,6 +29,8 @@ pub enum MessageBody {
         /// later than this one.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         has_waited: bool,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        obstacle: Option<Obstacle>,
     },
     /// An execution can't be requested. `known` is `false` if the action doesn't exist.
     Refused {
@@ -63,6 +65,18 @@ pub enum MessageBody {
     Held,
 }
 
+/// What has kept a completed execution from doing its work. Without one, its action counts as having run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Obstacle {
+    /// It ended while it waited to start.
+    NotStarted,
+    /// It didn't start, because the approval in front of it wasn't given.
+    NotApproved,
+    /// It is an approval that wasn't given, or a workflow that has failed after one.
+    NotApprovedAfterStart,
+}
+
 impl MessageBody {
     /// Decodes the body of a message. Returns `None` if it can't be read.
     pub(super) fn of(message: &Message) -> Option<Self> {
@@ -92,12 +106,13 @@ pub struct NestedRerun {
 
 /// Reports the status of an execution: completed, pending, paused, or running again.
 pub fn status(execution: Id, attempt: u32, status: Status, result: Option<&Value>, at: Timestamp) -> Message {
-    status_after(false, execution, attempt, status, result, at)
+    status_after(false, None, execution, attempt, status, result, at)
 }
 
-/// As [`status`], for an execution that may have waited before.
+/// As [`status`], for an execution that may have waited before, or met an obstacle.
 pub fn status_after(
     has_waited: bool,
+    obstacle: Option<Obstacle>,
     execution: Id,
     attempt: u32,
     status: Status,
@@ -105,7 +120,7 @@ pub fn status_after(
     at: Timestamp,
 ) -> Message {
     let small = result.filter(|result| result.to_string().len() <= MAX_RESULT_BYTES);
-    let content = MessageBody::Status { status, result: small.cloned(), has_waited };
+    let content = MessageBody::Status { status, result: small.cloned(), has_waited, obstacle };
     message(execution, attempt, &format!("status:{status}"), &content, at)
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workflow_state::WorkflowChanges;
 
-use super::message::{NestedRerun, Rerun};
+use super::message::{NestedRerun, Obstacle, Rerun};
 use super::{
     ChildExecutionRequest, ControlOperation, Effect, Effects, MessageBody, Result, Timer, WorkflowInstance,
     orquesta_rows,
@@ -138,6 +138,23 @@ impl OrquestaInstance {
         }
         self.touched.insert(source);
         Some(running)
+    }
+
+    /// Records why an execution hasn't done its work, before its final status is applied.
+    fn take_obstacle(&mut self, source: Id, obstacle: Obstacle, result: &Value) {
+        let Some(ActiveExecution { task, route, item, is_late, .. }) = self.running.get(&source) else { return };
+        if let Some(item) = item.filter(|_| obstacle != Obstacle::NotApprovedAfterStart) {
+            self.conductor.record_unstarted_item(task, *route, item);
+        }
+        if obstacle == Obstacle::NotStarted {
+            // The result of an execution that a policy has canceled.
+            if let (Some(policy), Some(message)) = (result.get("policy"), result["message"].as_str()) {
+                let entry = ErrorEntry::new(message).of_task(&task.as_str().into(), Some(*route));
+                self.conductor.log(ErrorEntry { data: Some(json!({ "policy": policy })), ..entry });
+            }
+        } else if !is_late {
+            self.conductor.end_tolerance(task, *route);
+        }
     }
 
     fn take_status(&mut self, source: Id, status: Status, result: Option<Value>, env: Env<'_>) {
@@ -305,6 +322,7 @@ impl OrquestaInstance {
             self.effects.report(Status::Canceling, None, now);
         } else if self.is_pause_requested {
             let _ = self.conductor.request_status(Status::Paused);
+            self.effects.repeat_report();
         }
         true
     }
@@ -419,7 +437,7 @@ impl OrquestaInstance {
         }
         // An error in the output may have failed the workflow.
         let status = self.conductor.status();
-        let result = status.is_completed().then(|| self.result());
+        let result = if status.is_completed() { Some(self.result()) } else { self.interim_result() };
         let status = if status.is_completed() { status } else { self.shown_status(status) };
         self.effects.report(status, result, env.now);
     }
@@ -473,8 +491,22 @@ impl OrquestaInstance {
         let mut result = json!({"output": self.conductor.state().output});
         if self.conductor.has_failure() {
             result["errors"] = json!(self.conductor.state().errors);
+        } else if self.is_canceled() {
+            let names_policy = |error: &&ErrorEntry| error.data.as_ref().is_some_and(|data| data["policy"].is_string());
+            if let Some(reason) = self.conductor.state().errors.iter().find(names_policy) {
+                result["errors"] = json!([reason]);
+            }
         }
         result
+    }
+
+    /// Returns the result that shows a failure or timeout while a pause keeps the workflow from ending with it.
+    fn interim_result(&self) -> Option<Value> {
+        let status = self.conductor.main_status();
+        (self.is_pause_requested && status.is_abended()).then(|| {
+            ErrorEntry::new(format!("The main tasks ended with the status {status}. A pause holds the cleanup."))
+                .as_result()
+        })
     }
 }
 
@@ -520,6 +552,13 @@ impl WorkflowInstance for OrquestaInstance {
     fn handle_message(&mut self, source: Id, body: MessageBody, env: Env<'_>) {
         let had_failed = self.status() == Status::Failed;
         let (was_canceled, is_control_request) = (self.is_canceled(), matches!(body, MessageBody::Control { .. }));
+        match &body {
+            MessageBody::Status { obstacle: Some(obstacle), result, .. } => {
+                self.take_obstacle(source, *obstacle, result.as_ref().unwrap_or(&Value::Null));
+            }
+            MessageBody::Refused { .. } => self.take_obstacle(source, Obstacle::NotStarted, &Value::Null),
+            _ => {}
+        }
         match body {
             MessageBody::Status { status, result, .. } => self.take_status(source, status, result, env),
             // No executions are launched for a workflow that is being canceled, so this one counts as canceled, not

@@ -1,6 +1,6 @@
 //! Serialisable state of a workflow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 
@@ -113,6 +113,12 @@ pub struct TaskState {
     /// The staged task's [`item_values`](StagedTask::item_values), once the task has completed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item_values: Option<Arc<[Value]>>,
+    /// Items of the current attempt that ended before their action began. Only workflows with a cleanup keep them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unstarted_items: BTreeSet<u32>,
+    /// Items whose action may have begun in an earlier attempt. Only workflows with a cleanup keep them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub attempted_items: BTreeSet<u32>,
     /// Statuses of the items, once the task has completed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub items: Option<Vec<Status>>,

@@ -64,3 +64,14 @@ async fn tolerated_failures_succeed_and_can_be_rerun() {
     run.set("t0 t7", Succeeded).await;
     assert_eq!(run.status(), Succeeded);
 }
+
+#[tokio::test]
+async fn rejection_stops_the_batches_and_a_rerun_tolerates_failures_again() {
+    let mut run = start("batch: '2', max_failures: '4'").await;
+    run.reject("t0").await;
+    run.set("t1", Succeeded).await;
+    assert_eq!(run.status(), Failed);
+    run.rerun("t").await;
+    run.set("t0", Failed).await;
+    assert_eq!(run.active(), "t2 t3");
+}

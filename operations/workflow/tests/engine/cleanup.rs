@@ -196,3 +196,26 @@ fn inspection_names_the_invalid_field() {
         assert_eq!(faults.iter().filter_map(|fault| fault.spec_path.as_deref()).collect::<Vec<_>>(), [path], "{to}");
     }
 }
+
+#[tokio::test]
+async fn item_is_not_started_only_if_no_attempt_began() {
+    let mut run = Run::start(&FLOW.replace("batch: 1}", "batch: 3}\n    retry: {count: 1}")).await;
+    run.set("lock", Succeeded).await;
+    for [runs, rejected] in [["patch0", "patch1"], ["patch1", "patch0"]] {
+        run.set(runs, Failed).await;
+        run.reject(rejected).await;
+        run.reject("patch2").await;
+    }
+    let items = json!({"status": "failed", "succeeded": [], "failed": ["a", "b"], "not_started": ["c"]});
+    assert_eq!(run.order("undo").input["outcome"]["tasks"]["patch"], items);
+}
+
+#[tokio::test]
+async fn paused_workflow_shows_its_timeout() {
+    let mut run = Run::start(&format!("{FLOW}timeout: 5")).await;
+    run.control(Pause).await;
+    run.set("lock", Succeeded).await;
+    run.pass(5).await;
+    assert_eq!(run.status(), Paused);
+    assert!(run.result()["errors"][0]["message"].as_str().unwrap().contains("the status timeout"));
+}

@@ -7,7 +7,7 @@ use std::time::Duration;
 use model::{Clock, Id, Timestamp};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use workflow::engine::message::{self, Rerun, TaskRerun};
+use workflow::engine::message::{self, Obstacle, Rerun, TaskRerun};
 use workflow::engine::{ChildExecutionRequest, ControlOperation, Engine, Options, view};
 use workflow::orquesta::{Status, inspect};
 use workflow_state::{Message, WorkflowState};
@@ -91,6 +91,14 @@ impl Run {
         let execution = self.order(name).id;
         self.ended.extend(status.is_completed().then_some(execution));
         self.send(|_, at| message::status(execution, 1, status, Some(&result), at)).await;
+    }
+
+    /// Fails an execution whose approval wasn't given.
+    pub async fn reject(&mut self, name: &str) {
+        let (execution, obstacle) = (self.order(name).id, Some(Obstacle::NotApproved));
+        self.ended.insert(execution);
+        self.send(|_, at| message::status_after(false, obstacle, execution, 0, Status::Failed, Some(&Value::Null), at))
+            .await;
     }
 
     pub async fn send(&mut self, message: impl FnOnce(Id, Timestamp) -> Message) {

@@ -169,7 +169,7 @@ impl Player {
             self.completions += 1;
         }
         let result = status.is_completed().then_some(result);
-        self.send(order.id, MessageBody::Status { status, result, has_waited: false });
+        self.send(order.id, MessageBody::Status { status, result, has_waited: false, obstacle: None });
     }
 
     fn request(&mut self, request: &Request) {
@@ -182,7 +182,10 @@ impl Player {
             "respond" => {
                 let inquiry = self.pending.pop_front().unwrap();
                 let result = Some(json!({"response": {}}));
-                self.send(inquiry, MessageBody::Status { status: Status::Succeeded, result, has_waited: true });
+                self.send(
+                    inquiry,
+                    MessageBody::Status { status: Status::Succeeded, result, has_waited: true, obstacle: None },
+                );
             }
             "rerun" => {
                 let tasks = request.tasks.iter();
@@ -300,7 +303,7 @@ fn last_report(instance: &mut Instance) -> StatusReport {
 fn send_status(instance: &mut Instance, task: &str, status: Status) {
     let mut running = instance.running.iter();
     let (id, _) = running.find(|(_, running)| &*instance.tasks[running.caller.task as usize].id == task).unwrap();
-    let body = MessageBody::Status { status, result: None, has_waited: false };
+    let body = MessageBody::Status { status, result: None, has_waited: false, obstacle: None };
     instance.handle_message(*id, body, Env { keys: &EmptyKeySource, now: START });
 }
 
@@ -353,7 +356,7 @@ fn inquiry_that_waits_after_a_cancellation_is_canceled() {
     let cancel = MessageBody::Control { operation: ControlOperation::Cancel, is_explicit: true, is_forced: false };
     player.instance.handle_message(Id::of_content(b"request"), cancel, env);
     player.instance.effects.take();
-    let waits = MessageBody::Status { status: Status::Pending, result: None, has_waited: false };
+    let waits = MessageBody::Status { status: Status::Pending, result: None, has_waited: false, obstacle: None };
     player.instance.handle_message(inquiry, waits, env);
     let effects = player.instance.effects.take();
     let cancels = |effect: &Effect| matches!(effect, Effect::Control(request) if request.executions == [inquiry]);
@@ -369,7 +372,7 @@ fn inquiry_is_canceled_when_its_task_times_out() {
     let effects = instance.effects.take();
     let timer = effects.iter().find_map(|effect| if let Effect::Timer(timer) = effect { Some(*timer) } else { None });
     let Timer { task, number, .. } = timer.unwrap();
-    let told = |status| MessageBody::Status { status, result: None, has_waited: false };
+    let told = |status| MessageBody::Status { status, result: None, has_waited: false, obstacle: None };
     instance.handle_message(inquiry, told(Status::Pending), env);
     instance.effects.take();
     instance.handle_message(Id::of_content(b"timer"), MessageBody::Timer { task, number }, env);
@@ -396,7 +399,7 @@ fn items_that_are_no_longer_in_the_list_fail_the_task() {
     let mut instance = start(&json!({"a": task}), &stored("a,b"));
     let first = *instance.running.keys().next().unwrap();
     instance.restore();
-    let succeeded = MessageBody::Status { status: Status::Succeeded, result: None, has_waited: false };
+    let succeeded = MessageBody::Status { status: Status::Succeeded, result: None, has_waited: false, obstacle: None };
     instance.handle_message(first, succeeded, Env { keys: &stored("a"), now: START });
     assert_eq!(instance.status(), Status::Failed);
 }

@@ -116,7 +116,10 @@ fn play(instance: &mut dyn WorkflowInstance, seed: Option<u64>) -> Run {
                         if seed.is_some() && hash.is_multiple_of(4) { Status::Failed } else { Status::Succeeded };
                     let result =
                         Some(json!({"n": hash / 4 % 4, "map": {format!("k{}", hash / 16 % 3): 1}, "input": input}));
-                    messages.push_back((order.id, MessageBody::Status { status, result, has_waited: false }));
+                    messages.push_back((
+                        order.id,
+                        MessageBody::Status { status, result, has_waited: false, obstacle: None },
+                    ));
                     actions.push(action);
                 }
                 Effect::Timer(timer) => {

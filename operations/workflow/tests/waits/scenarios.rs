@@ -50,7 +50,11 @@ fn item_of_a_workbook_continues_while_another_waits() {
     assert_eq!(asked.len(), 2);
     let mut launches_after = |id, status| {
         instance.effects().take();
-        instance.handle_message(id, MessageBody::Status { status, result: None, has_waited: false }, ENV);
+        instance.handle_message(
+            id,
+            MessageBody::Status { status, result: None, has_waited: false, obstacle: None },
+            ENV,
+        );
         instance.effects().orders().iter().map(|order| (order.id, order.task.clone())).unzip::<_, _, Vec<_>, Vec<_>>()
     };
     assert!(asked.iter().all(|id| launches_after(*id, Pending).0.is_empty()));

@@ -156,7 +156,7 @@ impl World {
             self.succeeded.insert((child.task, child.item));
         }
         let status = if status == Status::Resuming { Status::Running } else { status };
-        self.send(child.id, MessageBody::Status { status, result: None, has_waited: false });
+        self.send(child.id, MessageBody::Status { status, result: None, has_waited: false, obstacle: None });
     }
 
     /// Holds an execution if the workflow is paused, as if it hadn't started yet.

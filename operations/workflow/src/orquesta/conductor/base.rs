@@ -200,7 +200,7 @@ impl Conductor {
     }
 
     /// Adds an entry to the error log, unless the log contains an equal one.
-    pub(super) fn log(&mut self, entry: ErrorEntry) {
+    pub(crate) fn log(&mut self, entry: ErrorEntry) {
         let entry = ErrorEntry { cleanup: self.section(), ..entry };
         if self.index.logged.insert(entry.fingerprint()) || !self.state.errors.contains(&entry) {
             self.state.errors.push(entry);

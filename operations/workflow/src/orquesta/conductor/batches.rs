@@ -25,6 +25,16 @@ pub(super) fn has_too_many_failures(staged: &StagedTask) -> bool {
 }
 
 impl Conductor {
+    /// Lets the failure that is reported next stop a task, whatever its `max_failures`. A retry or re-run has the limit again.
+    pub fn end_tolerance(&mut self, task: &str, route: u32) {
+        if let Some(number) = self.program.graph.node_of(task).and_then(|node| self.index.staged((node, route)))
+            && let Some(limit) = self.state.staged.get_mut(&number).and_then(|staged| staged.max_failures.as_mut())
+        {
+            *limit = 0;
+            self.index.unstored.staged.insert(number);
+        }
+    }
+
     /// Returns the event that the recorded status of an item is for its task. With a limit on failures, or after a timeout,
     /// no single item decides: the task ends when none runs or waits, and none may start.
     pub(super) fn item_event(&self, place: TaskRoute, status: Status, others: Option<OtherItems>) -> Event {

@@ -38,7 +38,7 @@ impl Conductor {
     }
 
     /// Returns the status of the main tasks.
-    pub(super) fn main_status(&self) -> Status {
+    pub fn main_status(&self) -> Status {
         self.state.cleanup.sections.first().map_or(self.state.status, |run| run.previous_status)
     }
 

@@ -304,7 +304,13 @@ impl Conductor {
             delay = retry.delay.unwrap_or_default();
         }
         instance.ended = None;
-        instance.item_values = None;
+        let unstarted = std::mem::take(&mut instance.unstarted_items);
+        if instance.item_values.take().is_some() {
+            let launched = (0..).zip(instance.items.iter().flatten()).filter(|(_, status)| **status != Status::Unset);
+            instance
+                .attempted_items
+                .extend(launched.map(|(item, _)| item).filter(|item: &u32| !unstarted.contains(item)));
+        }
         let (ctx_in, prev) = (instance.ctx_in, instance.prev.clone());
         let number = self.stage(place, ctx_in, prev, true);
         if let Some(staged) = self.state.staged.get_mut(&number) {
