@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
 use domain::executions::view;
-use domain::executions::{self, CancelOutcome, Outcome, hold, inquiry, rights};
+use domain::executions::{self, CancelOutcome, Outcome, hold, inquiry, rights, window};
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use domain::storage::conflict_retries::ConflictRetries;
@@ -91,9 +91,22 @@ impl NodeHost {
             if parent.as_ref().is_none_or(|parent| rejects(parent, order)) {
                 let mode = parent.map(|parent| parent.cancel_mode).unwrap_or_default();
                 self.stop(lasting, mode).await.map_err(failed)?;
+            } else if let Some(parent) = parent.filter(|_| lasting.context.window_override().is_none()) {
+                Box::pin(self.pass_on_override(&parent, lasting)).await.map_err(failed)?;
             }
         }
         Ok(LaunchOutcome::Requested)
+    }
+
+    /// Gives a task the override of windows that its workflow got during the launch, if any.
+    async fn pass_on_override(&self, parent: &Execution, task: &Execution) -> Result<(), DomainError> {
+        let Some(decision) = window::inherited_override(&self.services, parent, &task.action).await? else {
+            return Ok(());
+        };
+        match window::add_override(&self.services, task.id, decision).await {
+            Ok(_) | Err(DomainError::Invalid(_) | DomainError::NotFound(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Moves a workflow's execution to a status that isn't final, by way of `running` if necessary, and gives it the result

@@ -19,6 +19,8 @@ use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, que
 /// Maximum number of waiting executions that are searched for those ahead.
 const MAX_WAITERS: u64 = 1000;
 const MAX_HOLDERS: u64 = 20;
+/// Maximum number of delayed tasks that are searched for a closed window.
+const MAX_TASKS: u64 = 10;
 /// Maximum number of executions ahead in the queue that are counted.
 const MAX_AHEAD: u64 = 10_000;
 
@@ -96,6 +98,8 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         if inquiry.is_some() && execution.pause.is_none() {
             reason = Some(WaitReason::Response);
         }
+        let closed =
+            if reason == Some(WaitReason::Tasks) { window_of_task(ctx, execution, now).await? } else { closed };
         let outage = match reason {
             Some(WaitReason::Response | WaitReason::Pause | WaitReason::StartTime) => None,
             Some(WaitReason::Time | WaitReason::Signal) => None,
@@ -129,6 +133,16 @@ async fn reasons(ctx: &RequestContext, executions: &[Execution]) -> Result<Vec<W
         });
     }
     Ok(found)
+}
+
+/// Names the window for which one of a workflow's own tasks waits.
+async fn window_of_task(ctx: &RequestContext, workflow: &Execution, now: Timestamp) -> Result<Option<String>> {
+    let delayed = Find::eq("parent", workflow.id).and(Condition::Eq("status", Status::Delayed.into())).limit(MAX_TASKS);
+    let describe = |task: Execution| {
+        let wait = task.awaited_window(now)?;
+        Some(format!("A task waits for the window of policy {}, which opens on {}.", wait.policy, wait.local_time))
+    };
+    Ok(summaries(ctx.services(), delayed, describe).await?.pop())
 }
 
 fn reason(execution: &Execution, now: Timestamp) -> Option<WaitReason> {

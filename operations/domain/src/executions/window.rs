@@ -10,11 +10,12 @@ use bus::Queue;
 use model::execution::WindowWait;
 use model::execution::context::WindowOverride;
 use model::time::window::Window;
-use model::{Execution, Id, Status, Timestamp};
+use model::{Execution, Id, Resource as _, Status, Timestamp};
 use serde_json::json;
+use store::{Condition, Query, StoreExt};
 
 use super::update::{advance, set_result, update};
-use super::{NextStep, StoredExecution};
+use super::{NextStep, StoredExecution, rights};
 use crate::{DomainError, Result, Services};
 
 pub const POLICY: &str = "action.window";
@@ -135,10 +136,45 @@ pub(super) async fn require_open(services: &Services, execution: &Execution) -> 
     Err(DomainError::Superseded(format!("the window of {} is closed", execution.id)))
 }
 
-/// Exempts an execution that hasn't started from its window. The caller has checked the user's permission.
+/// Returns the override that a workflow passes on to a task: only one whose user has the permission for that action.
+pub async fn inherited_override<'a>(
+    services: &Services,
+    workflow: &'a Execution,
+    action: &str,
+) -> Result<Option<&'a WindowOverride>> {
+    let Some(decision) = workflow.context.window_override() else { return Ok(None) };
+    let Some(user) = decision.user.as_deref() else { return Ok(None) };
+    Ok(rights::can_override_window(services, user, action).await?.then_some(decision))
+}
+
+/// Exempts an execution that hasn't started from its window, or the present and future tasks of a workflow from theirs.
+/// The caller has checked the user's permission for the execution itself. May be repeated.
 pub async fn add_override(services: &Services, id: Id, decision: &WindowOverride) -> Result<StoredExecution> {
+    let exempt = store_override(services, id, decision).await?;
+    let mut workflows = vec![exempt.clone()];
+    while let Some(workflow) = workflows.pop() {
+        let unfinished = Status::ALL.iter().filter(|status| !status.is_completed()).map(|status| (*status).into());
+        let tasks = Query::eq("parent", workflow.id).and(Condition::In("status", unfinished.collect()));
+        for id in services.store.ids(Execution::COLLECTION, &tasks).await? {
+            let Some(task) = services.store.read::<Execution>(id).await? else { continue };
+            if inherited_override(services, &workflow, &task.action).await?.is_none() {
+                continue;
+            }
+            match store_override(services, id, decision).await {
+                Ok(task) if task.action_is_workflow => workflows.push(task),
+                Ok(_) | Err(DomainError::Invalid(_) | DomainError::NotFound(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+    Ok(exempt)
+}
+
+/// Fails with [`DomainError::Invalid`] if the execution has nothing left to start.
+async fn store_override(services: &Services, id: Id, decision: &WindowOverride) -> Result<StoredExecution> {
     let exempt = update(services, id, |execution, now| {
-        if !is_unclaimed(execution) {
+        let is_active_workflow = execution.action_is_workflow && !execution.status.is_completed();
+        if !is_unclaimed(execution) && !is_active_workflow {
             let text = format!("The execution isn't waiting for a window: its status is {}.", execution.status);
             return Err(DomainError::Invalid(text));
         }
@@ -146,6 +182,8 @@ pub async fn add_override(services: &Services, id: Id, decision: &WindowOverride
         apply(None, execution, now).map(|_| true)
     })
     .await?;
-    services.enqueue_execution(Queue::Schedule, exempt.clone()).await;
+    if is_unclaimed(&exempt) {
+        services.enqueue_execution(Queue::Schedule, exempt.clone()).await;
+    }
     Ok(exempt)
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
 use crate::cluster::pools::PoolRequest;
 use crate::executions::secrets::ExecutionSecrets;
-use crate::executions::{rights, untrusted};
+use crate::executions::{rights, untrusted, window};
 use crate::secrets::external_secrets::check_rerun;
 use crate::{Result, Services};
 
@@ -87,10 +87,7 @@ impl<'a> Task<'a> {
             inherited.extend(self.parameters.keys().filter(|name| !edited.contains_key(*name)).cloned());
             Box::pin(self.apply_edits(services, edited)).await?;
         }
-        if let Some(decision) = parent.context.window_override()
-            && let Some(user) = decision.user.as_deref()
-            && rights::can_override_window(services, user, self.action).await?
-        {
+        if let Some(decision) = window::inherited_override(services, parent, self.action).await? {
             self.context.set_window_override(decision.clone());
         }
         let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| self.notify.is_some());
