@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use model::{Execution, Id, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
+use store::{Query, StoreExt};
 
 use super::rights::limited;
 use crate::datastore::DatastoreCaller;
-use crate::executions::{fault, view};
+use crate::executions::{approval, fault, view};
 use crate::rendering::render_for;
 use crate::triggers::pending_instance;
 use crate::{DomainError, Result, Services};
@@ -73,11 +74,11 @@ pub(super) async fn failure_trigger(services: &Services, execution: &Execution) 
     if !reports_failure(services, execution, execution.status).await? {
         return Ok(None);
     }
-    let result = match execution.result_size {
-        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?,
-        _ => Value::Null,
-    };
-    let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+    let (mut cause, mut result) = cause_and_result(services, execution).await?;
+    if let Some(attempt) = attempt_before_refusal(services, execution).await? {
+        let (failure, its_result) = cause_and_result(services, &attempt).await?;
+        (cause, result) = (format!("{failure} (retry: {cause})"), its_result);
+    }
     let payload = json!({
         "execution_id": execution.id,
         "status": execution.status,
@@ -89,6 +90,23 @@ pub(super) async fn failure_trigger(services: &Services, execution: &Execution) 
         "web_url": view::web_url(services, execution.id),
     });
     Ok(Some(instance(services, execution, follower_id("failure-trigger", execution, &[]), FAILURE_TRIGGER, payload)))
+}
+
+async fn cause_and_result(services: &Services, execution: &Execution) -> Result<(String, Value)> {
+    let result = match execution.result_size {
+        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?,
+        _ => Value::Null,
+    };
+    let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+    Ok((cause, result))
+}
+
+/// For a retry that wasn't approved, returns the execution that ran and failed.
+async fn attempt_before_refusal(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
+    let retry = execution.context.server.policies.get().and_then(|policies| policies.retry.get());
+    let retried = retry.and_then(|retry| retry.retried_liveaction_id.get().copied());
+    let Some(retried) = retried.filter(|_| approval::was_refused(execution)) else { return Ok(None) };
+    Ok(services.store.find_first::<Execution>(&Query::eq("liveaction", retried)).await?.map(|found| found.doc))
 }
 
 /// Derives the id of a document that follows from an execution's completion, so that storing it again changes nothing.

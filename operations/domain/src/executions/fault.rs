@@ -7,6 +7,7 @@ const MAX_DEPTH: usize = 10;
 
 /// Message of workflows for tasks whose own result says more.
 const SEE_RESULT: &str = "Execution failed. See result for details";
+const TIMED_OUT: &str = "Execution timed out. See result for details";
 
 /// Start of an error of the remote runners. Its first line names the hosts, and the rest is JSON.
 const NO_HOST_REACHED: &str = "Unable to connect to any one of the hosts";
@@ -45,6 +46,7 @@ fn of_workflow(result: &Value, depth: usize) -> Option<String> {
     let error = items("errors").iter().find_map(|error| {
         let message = error.get("message").and_then(Value::as_str).and_then(last_line);
         match message {
+            Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
             Some(message) if !message.starts_with(SEE_RESULT) => Some(message),
             message => below(error).or(message),
         }
@@ -53,6 +55,13 @@ fn of_workflow(result: &Value, depth: usize) -> Option<String> {
         task.get("state").and_then(Value::as_str).and_then(Status::parse).is_some_and(Status::is_failed)
     };
     error.or_else(|| items("tasks").iter().rev().find(has_failed).and_then(below))
+}
+
+/// Names the task. The output and exit code of a process that was killed say nothing about the cause.
+fn of_timeout(error: &Value) -> Option<String> {
+    let task = error["task_id"].as_str()?;
+    let reason = error["result"]["error"].as_str().and_then(last_line);
+    Some(format!("Task {task}: {}", reason.as_deref().unwrap_or("Execution timed out.")))
 }
 
 fn of_action(result: &Value) -> Option<String> {
