@@ -72,3 +72,17 @@ async fn waits_and_callbacks_need_upgraded_nodes() {
         assert!(error.to_string().contains("until all nodes"), "{error}");
     }
 }
+
+#[tokio::test]
+async fn signal_for_a_held_wait_that_has_timed_out_is_refused() {
+    let bench = bench(true).await;
+    let id = wait(&bench).await.unwrap().id;
+    let mut held = bench.reread(id).await;
+    held.doc.is_held = true;
+    let state = held.doc.wait.as_mut().unwrap();
+    (state.is_timeout, state.ends_at) = (true, model::Timestamp::default());
+    bench.services.store.update(held).await.unwrap();
+    let keep = Duration::from_secs(60);
+    let late = NewSignal { name: "go", data: Value::Null, execution: Some(id), senders: Vec::new(), keep };
+    assert!(signals::send(&bench.services, late).await.unwrap_err().to_string().contains("has timed out"));
+}

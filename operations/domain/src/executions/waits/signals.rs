@@ -64,6 +64,13 @@ pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutco
     if deliver(services, &waits, &kept, None).await? {
         return Ok(SignalOutcome::Delivered);
     }
+    // A pause keeps a wait from completing, but not from timing out.
+    if run.is_some()
+        && let Some(held) = services.store.find_first::<Execution>(&waits).await?.filter(|wait| wait.is_held)
+        && held.wait.as_ref().is_some_and(|wait| wait.is_timeout && wait.ends_at < now)
+    {
+        return Err(DomainError::Invalid("The wait for this signal has timed out.".to_owned()));
+    }
     if services.store.count_up_to(KeptSignal::COLLECTION, &kept_for(address, now), MAX_KEPT).await? >= MAX_KEPT {
         return Err(DomainError::Invalid(format!(
             "Nothing waits for this signal, and {MAX_KEPT} of its name are already kept, which is the limit."
