@@ -235,6 +235,9 @@ fn task_rows(children: &[Value], root: &str, now: DateTime<Utc>) -> Vec<Value> {
         });
         if let Some(task) = task_name(child) {
             row["task"] = json!(task);
+        } else if row["action"] == "core.approve" {
+            // An approval in front of an execution belongs to no task.
+            row["task"] = json!("(approval)");
         }
         row
     };

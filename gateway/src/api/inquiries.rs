@@ -179,7 +179,14 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
         _ => Vec::new(),
     };
     let has_permission = ctx.identity.grants.can_on(Permission::InquiryRespond, &target);
-    let task = row::task(execution).and_then(|task| task.name);
+    // A policy's approval of a task asks on behalf of that task.
+    let (task, parent) = match parent {
+        Some(guarded) if guarded.policy_approval == Some(execution.id) && guarded.parent.is_some() => {
+            (row::task(&guarded), workflow_of(ctx, &guarded).await?.0)
+        }
+        parent => (row::task(execution), parent),
+    };
+    let task = task.and_then(|task| task.name);
     let title = asked.approval.as_ref().map(|approval| approval.title.clone());
     let description = || Some(asked.schema.get("description")?.as_str()?.lines().next()?.to_owned());
     Ok(InquiryRow {
