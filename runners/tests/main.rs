@@ -17,5 +17,6 @@ mod pool;
 mod process;
 mod python;
 mod remote;
+mod upgrades;
 #[cfg(feature = "winrm")]
 mod winrm;

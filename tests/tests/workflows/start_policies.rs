@@ -56,6 +56,7 @@ async fn window_holds_until_it_is_overridden_or_removed() -> Result<()> {
     let body = json!({"action": "default.urgent", "override_window": "outage"});
     let urgent = text(&ana.post("/v1/executions", &body).await?["id"]);
     let task = text(&listed(&bed, &format!("/v1/executions/{urgent}/children"), 1, |_| true).await[0]["id"]);
+    ana.post(&format!("/v1/executions/{urgent}/override_window"), &json!({"reason": "outage"})).await?;
     let wait = ana.get(&format!("/v1/executions/{task}/wait")).await?;
     assert!(wait["window"] == "default.ship_window" && text(&wait["until"]).starts_with("2089-12-31T23:00"), "{wait}");
     assert!(bed.set(&task, "scheduled").await.is_err());
@@ -122,5 +123,83 @@ async fn failed_run_is_reported_once() -> Result<()> {
     bed.ends("core.local", json!({"cmd": "exit 3"})).await?;
     listed(&bed, alerts, 1, |alert| alert["trigger_instance"]["payload"]["cause"] == "Exit code 3").await;
     assert_eq!(listed(&bed, "/v1/triggerinstances?trigger=core.st2.execution.failed", 2, |_| true).await.len(), 2);
+    Ok(())
+}
+
+/// Adds `default.roll`, which runs the action `act` for three items, and `default.host`, a workflow around `default.ship`.
+async fn add_rollout(bed: &Bed) -> Result<()> {
+    const ROLLOUT: &str = "
+version: 1.0
+input: [act, limit]
+timeout: <% ctx(limit) %>
+tasks:
+  patch: {action: <% ctx(act) %>, with: {items: <% range(3) %>, batch: 1, max_failures: 100%}}
+  report: {action: core.noop}
+finally: [report]
+output: [{untouched: <% outcome().tasks.patch.not_started %>}]
+";
+    add_ship(bed).await?;
+    bed.workflow("host", "orquesta", json!({}), "version: 1.0\ntasks: {t: {action: default.ship}}").await?;
+    let parameters = json!({"act": {"default": "default.ship"}, "limit": {"default": "1h"}});
+    bed.workflow("roll", "orquesta", parameters, ROLLOUT).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rejection_stops_a_rollout() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    add_rollout(&bed).await?;
+    add_policy(&bed, "ship", "approval", json!({})).await?;
+    for (act, asker, untouched) in [
+        ("default.ship", ["default.roll", "patch"], json!([0, 1, 2])),
+        ("default.host", ["default.host", "t"], json!([1, 2])),
+    ] {
+        let id = bed.api.run("default.roll", json!({"act": act})).await?;
+        let [approval] = pending(&bed).await;
+        let rows = bed.api.get("/v1/inquiries?view=row").await?;
+        assert_eq!(["action", "task"].map(|name| text(&rows[0]["workflow"][name])), asker);
+        bed.api.post(&format!("/v1/inquiries/{approval}/reject"), &json!({})).await?;
+        assert_eq!(bed.becomes(&id, "failed").await["result"]["output"]["untouched"], untouched);
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn closed_window_leaves_a_rollout_untouched_until_it_is_overridden() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    add_rollout(&bed).await?;
+    add_policy(&bed, "ship", "window", closed("delay")).await?;
+    let timed_out = bed.ends("default.roll", json!({"limit": "1s"})).await?;
+    assert_eq!(timed_out["result"]["output"]["untouched"], json!([0, 1, 2]));
+
+    let id = bed.api.run("default.roll", json!({"act": "default.host"})).await?;
+    let host = text(&listed(&bed, "/v1/executions?status=delayed", 1, |_| true).await[0]["parent"]);
+    let wait = bed.api.get(&format!("/v1/executions/{host}/wait")).await?;
+    assert!(text(&wait["message"]).contains("default.ship_window"), "{wait}");
+    bed.api.post(&format!("/v1/executions/{id}/override_window"), &json!({"reason": "outage"})).await?;
+    bed.becomes(&id, "succeeded").await;
+
+    add_policy(&bed, "host", "window", closed("cancel")).await?;
+    let result = bed.ends("default.roll", json!({"act": "default.host"})).await?["result"].take();
+    assert!(text(&result["errors"][0]["message"]).contains("Canceled by policy default.host_window"), "{result}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn alert_keeps_the_cause_if_a_retry_is_rejected() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let definition = "version: 1.0\ntasks: {t: {action: core.wait, input: {signal: done, timeout: 1s}}}";
+    bed.workflow("slow", "orquesta", json!({}), definition).await?;
+    add_policy(&bed, "slow", "retry", json!({"retry_on": "failure", "max_retry_count": 1})).await?;
+    add_policy(&bed, "slow", "approval", json!({"allow_requester": true})).await?;
+    let (trigger, action) = (json!({"type": "core.st2.execution.failed"}), json!({"ref": "core.noop"}));
+    bed.api.post("/v1/rules", &json!({"name": "alert", "enabled": true, "trigger": trigger, "action": action})).await?;
+    bed.api.run("default.slow", json!({})).await?;
+    for decision in ["approve", "reject"] {
+        let [approval] = pending(&bed).await;
+        bed.api.post(&format!("/v1/inquiries/{approval}/{decision}"), &json!({})).await?;
+    }
+    let alerts = listed(&bed, "/v1/executions?rule=alert", 1, |_| true).await;
+    let cause = "Task t: The wait timed out. (retry: Not approved. Rejected by st2admin)";
+    assert_eq!(alerts[0]["trigger_instance"]["payload"]["cause"], cause);
     Ok(())
 }
