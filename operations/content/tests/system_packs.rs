@@ -204,7 +204,12 @@ async fn system_packs_are_as_recorded() {
         if reference == "core.http" {
             // The body also takes mappings and lists. Its type stays, because StackStorm's client needs it.
             let added = ours["parameters"]["body"].as_object_mut().unwrap().remove("anyOf");
-            assert_eq!(added, Some(serde_json::json!(["string", "object", "array", "null"].map(|kind| json!({"type": kind})))));
+            assert_eq!(
+                added,
+                Some(serde_json::json!(
+                    ["string", "object", "array", "null"].map(|kind| serde_json::json!({"type": kind}))
+                ))
+            );
         }
         if reference == "packs.install" {
             let added = [
