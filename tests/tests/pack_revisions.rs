@@ -247,9 +247,9 @@ async fn running_workflow_finishes_with_its_revision() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn work_that_starts_during_a_deployment_sees_one_revision() -> Result<()> {
     let (bed, mut started) = (Bed::new().await?, Vec::new());
-    bed.numbered(0)?;
+    bed.numbered(1)?;
     bed.pack("install ./shop").await?;
-    for number in 1..=3 {
+    for number in 2..=4 {
         bed.numbered(number)?;
         let is_installed = std::sync::OnceLock::new();
         let installing = async { bed.pack("install ./shop").await.map(|_| is_installed.set(()).is_ok()) };
