@@ -1,4 +1,4 @@
-//! What a workflow learns about a task that hasn't done its work.
+//! The reason why a task hasn't done its work, for its workflow.
 
 use domain::executions::approval;
 use domain::{DomainError, Services};

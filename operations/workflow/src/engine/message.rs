@@ -65,7 +65,7 @@ pub enum MessageBody {
     Held,
 }
 
-/// What has kept a completed execution from doing its work. Without one, its action counts as having run.
+/// Reason why a completed execution hasn't done its work. Without one, its action counts as having run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Obstacle {
