@@ -16,7 +16,7 @@ use domain::{ClusterNodes, DomainError, Feature, Parts, Rbac, Services, Settings
 use model::resource::to_object;
 use model::{Action, Object, Resource, Rule, Trigger};
 use reference::without_descriptions;
-use serde_json::Value;
+use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
 
@@ -204,12 +204,7 @@ async fn system_packs_are_as_recorded() {
         if reference == "core.http" {
             // The body also takes mappings and lists. Its type stays, because StackStorm's client needs it.
             let added = ours["parameters"]["body"].as_object_mut().unwrap().remove("anyOf");
-            assert_eq!(
-                added,
-                Some(serde_json::json!(
-                    ["string", "object", "array", "null"].map(|kind| serde_json::json!({"type": kind}))
-                ))
-            );
+            assert_eq!(added, Some(json!(["string", "object", "array", "null"].map(|kind| json!({"type": kind})))));
         }
         if reference == "packs.install" {
             let added = [
