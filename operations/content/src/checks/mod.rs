@@ -6,6 +6,7 @@ mod pack;
 mod resources;
 pub mod runner_names;
 mod secret_references;
+pub(crate) mod suggest;
 mod webhooks;
 
 pub(crate) use pack::complete_config;

@@ -12,9 +12,9 @@ use model::time::window::Window;
 use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
 use serde_json::{Value, json};
 
+use super::suggest;
 use super::{invalid, object, runner_names, text};
 use crate::builtin;
-use crate::lint::suggest;
 
 pub(super) fn check(schema: &Value, source: &Object) -> Result<()> {
     validate(schema, &Value::Object(source.clone())).map_err(|mut error| {

@@ -9,7 +9,8 @@ use serde_json::Value;
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
-use super::{code, secret_references, suggest};
+use super::{code, secret_references};
+use crate::checks::suggest;
 
 /// A place that runs an action.
 #[derive(Debug)]

@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::report::Code;
-use super::suggest;
 use super::templates::Scope;
+use crate::checks::suggest;
 use crate::file_schemas;
 
 pub const SEARCH_CONDITIONS: [&str; 4] = ["all", "any", "all2any", "any2any"];

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::findings::{Findings, Place};
 use super::report::Code;
-use super::suggest;
+use crate::checks::suggest;
 
 /// Reports unknown fields. One that the schema forbids is corrected or removed, so that the other checks find the
 /// remaining mistakes, and not its consequences. One that it tolerates is ignored, which is a warning.

@@ -9,7 +9,7 @@ use store::{Query, StoreExt};
 
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
-use super::suggest;
+use crate::checks::suggest;
 
 /// Runner types by name.
 pub type Runners = HashMap<String, RunnerType>;

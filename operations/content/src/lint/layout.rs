@@ -7,11 +7,12 @@ use api::file_schemas::FileKind;
 use budget::Budget;
 use model::WorkflowLanguage;
 
+use super::actions;
 use super::findings::{Findings, Place};
 use super::report::Code;
 use super::source::{FOLDERS, Metadata, PackSource};
-use super::{actions, suggest};
 use crate::checks::runner_names;
+use crate::checks::suggest;
 
 /// The pack whose actions the node runs itself, without files.
 const BUILT_IN_PACK: &str = "packs";

@@ -23,7 +23,6 @@ mod rules;
 mod secret_references;
 mod shell;
 mod source;
-pub(crate) mod suggest;
 mod templates;
 pub(crate) mod workflows;
 

@@ -13,8 +13,9 @@ use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::workflows::Workflow;
-use super::{fields, layout, suggest};
+use super::{fields, layout};
 use crate::builtin;
+use crate::checks::suggest;
 
 /// Checks the action of a policy, and the parameters that its attributes name.
 pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {

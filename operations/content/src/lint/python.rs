@@ -19,7 +19,8 @@ use tokio::process::Command;
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
 use super::source::PackSource;
-use super::{code, layout, suggest, templates};
+use super::{code, layout, templates};
+use crate::checks::suggest;
 
 const COMPILE_TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_PROCESSES: usize = 4;

@@ -11,7 +11,8 @@ use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::templates::{self, PARAMETER_VARIABLES, Scope};
-use super::{code, criteria, fields, pools, suggest};
+use super::{code, criteria, fields, pools};
+use crate::checks::suggest;
 
 const WEBHOOK: &str = "core.st2.webhook";
 const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];

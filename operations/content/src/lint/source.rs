@@ -15,7 +15,8 @@ use super::files::PackFiles;
 use super::findings::{Findings, Place};
 use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
-use super::{fields, secret_references, suggest};
+use super::{fields, secret_references};
+use crate::checks::suggest;
 use crate::pack_dir::{PackDir, is_pack_ref};
 use crate::{Kind, checks, file_schemas};
 

@@ -10,7 +10,7 @@ use super::code::{self, KeyAccess};
 use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::{Code, Severity};
-use super::suggest;
+use crate::checks::suggest;
 
 /// Variables that the templates in all parameters have.
 pub const PARAMETER_VARIABLES: [&str; 3] = ["st2kv", "action_context", "config_context"];

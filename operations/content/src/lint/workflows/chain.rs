@@ -4,12 +4,13 @@ use serde_json::Value;
 use workflow::chain::{Definition, NODE_KEYS};
 
 use super::Workflow;
+use crate::checks::suggest;
 use crate::lint::calls::Call;
 use crate::lint::code::Notation;
 use crate::lint::findings::{Findings, Place};
+use crate::lint::pools;
 use crate::lint::report::{Code, Severity};
 use crate::lint::templates::Scope;
-use crate::lint::{pools, suggest};
 
 pub fn read(mut document: Value, file: &Place, findings: &mut Findings) -> Option<Workflow> {
     let nodes = document["chain"].as_array().into_iter().flatten();

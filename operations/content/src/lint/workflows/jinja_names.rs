@@ -2,10 +2,11 @@
 //! workflow starts all the same, so they are warnings.
 
 use super::Workflow;
+use crate::checks::suggest;
+use crate::lint::code;
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
 use crate::lint::templates::PARAMETER_VARIABLES;
-use crate::lint::{code, suggest};
 
 /// Returns the variables of a template, without functions, and without those that the engines reserve.
 fn variables(text: &str) -> Vec<String> {

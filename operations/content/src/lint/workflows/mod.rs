@@ -27,8 +27,9 @@ use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::{Code, Severity};
 use super::source::{Metadata, PackSource};
-use super::{layout, shell, suggest, templates};
+use super::{layout, shell, templates};
 use crate::PackDir;
+use crate::checks::suggest;
 use crate::error::blocking;
 use crate::revisions::activation;
 

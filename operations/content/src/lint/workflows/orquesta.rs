@@ -10,12 +10,13 @@ use workflow::orquesta::spec::{Misread, delay_seconds, misread_pairs, split_pair
 use workflow::orquesta::{Assignment, COMMANDS, Definition, Document, Graph, LoadError, Task, inspect};
 
 use super::{Workflow, after_fail, inquiries, jinja_names, waits};
+use crate::checks::suggest;
 use crate::file_schemas;
 use crate::lint::calls::Call;
 use crate::lint::code::{self, Notation};
 use crate::lint::findings::{Findings, Place};
 use crate::lint::report::Code;
-use crate::lint::{fields, pools, suggest};
+use crate::lint::{fields, pools};
 
 /// Words of either language that a parenthesis may follow.
 const KEYWORDS: [&str; 12] = ["and", "or", "not", "in", "mod", "if", "elif", "else", "for", "set", "do", "loop"];
