@@ -61,7 +61,7 @@ pub struct NodeReadiness {
     started: CancellationToken,
     stopping: AtomicBool,
     /// The store was unavailable at the last check.
-    is_store_away: AtomicBool,
+    is_store_down: AtomicBool,
     /// The store counts as unavailable if it is late once more.
     is_losing_store: AtomicBool,
     /// Neither the store nor the node's group answers.
@@ -93,7 +93,7 @@ impl NodeReadiness {
             fenced_off: Arc::default(),
             started: CancellationToken::new(),
             stopping: AtomicBool::new(false),
-            is_store_away: AtomicBool::new(false),
+            is_store_down: AtomicBool::new(false),
             is_losing_store: AtomicBool::new(false),
             is_cut_off: AtomicBool::new(false),
             last: tokio::sync::Mutex::default(),
@@ -127,8 +127,8 @@ impl NodeReadiness {
             late = if matches!(state, State::Late) { late.saturating_add(1) } else { 0 };
             self.is_cut_off.fetch_and(late > 0, Ordering::Relaxed);
             self.is_losing_store.store(late >= MAX_CONSECUTIVE_TIMEOUTS - 1, Ordering::Relaxed);
-            let is_away = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
-            match (self.is_store_away.swap(is_away, Ordering::Relaxed), is_away) {
+            let is_down = matches!(state, State::Failed(_)) || late >= MAX_CONSECUTIVE_TIMEOUTS;
+            match (self.is_store_down.swap(is_down, Ordering::Relaxed), is_down) {
                 (false, true) => tracing::warn!(away = "store", "the API returns 503 until the dependency recovers"),
                 (true, false) => tracing::info!(was_away = "store", "the API is available again"),
                 _ => {}
@@ -243,7 +243,7 @@ impl Readiness for NodeReadiness {
     }
 
     fn refusal(&self) -> Option<String> {
-        self.is_store_away.load(Ordering::Relaxed).then(|| "store".to_owned())
+        self.is_store_down.load(Ordering::Relaxed).then(|| "store".to_owned())
     }
 
     fn is_cut_off(&self) -> bool {

@@ -31,9 +31,9 @@ impl Ini {
             let trimmed = line.trim();
             let indent = line.len() - line.trim_start().len();
             let comment = trimmed.is_empty() || trimmed.starts_with(['#', ';']);
-            let goes_on = !comment && open.is_some_and(|open| indent > open);
+            let is_continuation = !comment && open.is_some_and(|open| indent > open);
             let last = lines.iter_mut().rev().find_map(|line| match line {
-                Line::Setting(_, value) if goes_on => Some(value),
+                Line::Setting(_, value) if is_continuation => Some(value),
                 _ => None,
             });
             if let Some(value) = last {

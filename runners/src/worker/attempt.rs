@@ -31,7 +31,7 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
 /// Longest time that an outside system may take for an answer.
-const QUESTION_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Delay before a job that can't run now returns to the queue.
 const REQUEUE_DELAY: Duration = Duration::from_millis(500);
@@ -84,9 +84,9 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
         drop(registration);
         return pass_on(shared, delivery).await;
     }
-    let is_question = matches!(&known, Ok(Some(known)) if executions::is_external(known));
-    let question = is_question.then(|| shared.questions.try_acquire());
-    if matches!(question, Some(Err(_))) {
+    let is_poll = matches!(&known, Ok(Some(known)) if executions::is_external(known));
+    let poll = is_poll.then(|| shared.polls.try_acquire());
+    if matches!(poll, Some(Err(_))) {
         // It is still due, so recovery enqueues it again.
         return delivery.ack();
     }
@@ -99,12 +99,12 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     };
     let fixed = match &known {
         _ if matches!(prefetched, PrefetchOutcome::Failed(_)) => None,
-        Ok(Some(known)) if !is_question => fixed_outcome(shared, known).await,
+        Ok(Some(known)) if !is_poll => fixed_outcome(shared, known).await,
         _ => None,
     };
     let is_finished = fixed.is_some();
     let claimed = match known {
-        Ok(Some(known)) if is_question => executions::next_check(&shared.services, &known).await,
+        Ok(Some(known)) if is_poll => executions::next_check(&shared.services, &known).await,
         Ok(Some(known)) => match fixed {
             Some(outcome) => claim_and_finish(shared, &known, &session, outcome).await,
             None => claim(shared, &known, &session, &stop).await,
@@ -114,7 +114,7 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     };
     match claimed {
         Ok(_) if is_finished => delivery.ack(),
-        Ok(claimed) if is_question => {
+        Ok(claimed) if is_poll => {
             // Actions don't wait for a system that is slow to answer.
             delivery.ack();
             drop(slot);
@@ -197,7 +197,7 @@ async fn run_and_finish(
     let attempt = AssertUnwindSafe(attempt).catch_unwind().await;
     let mut ending = match attempt {
         Ok(Ok(ending)) => ending,
-        // The next question is planned already.
+        // The next poll is planned already.
         Ok(Err(AttemptError(error))) if claimed.external.is_some() => {
             return tracing::warn!(error, "no answer about the execution");
         }
@@ -325,7 +325,7 @@ async fn ask_outside_system(
     let Some(system) = runner.outside_system() else {
         return Ok(AttemptOutcome::failed("its runner can't poll the external system that runs it"));
     };
-    let question = async {
+    let poll = async {
         if run.execution.status == Status::Canceling {
             system.cancel(run, reference).await?;
             return Ok(Some(AttemptOutcome::new(Status::Canceled, Value::Null)));
@@ -334,10 +334,10 @@ async fn ask_outside_system(
     };
     let mut stop = run.stop.clone();
     let answer = tokio::select! {
-        answer = tokio::time::timeout(QUESTION_TIMEOUT, question) => {
+        answer = tokio::time::timeout(POLL_TIMEOUT, poll) => {
             answer.unwrap_or_else(|_| Err(AttemptError::new("the external system didn't respond in time")))
         }
-        // The next question comes from another node, or cancels the work.
+        // The next poll comes from another node, or cancels the work.
         _ = stop.next() => Ok(None),
     };
     Ok(answer?.unwrap_or_else(|| AttemptOutcome::new(Status::Running, Value::Null)))

@@ -34,8 +34,8 @@ use crate::host::{Host, RunnerOptions};
 use crate::registry::Registry;
 use crate::stop::StopReason;
 
-/// Number of questions to outside systems that wait for an answer at a time.
-const MAX_QUESTIONS: usize = 50;
+/// Number of polls of outside systems that wait for an answer at a time.
+const MAX_POLLS: usize = 50;
 
 /// Time that stopped attempts have to end, in addition to the grace period between SIGTERM and SIGKILL.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
@@ -74,8 +74,8 @@ pub(crate) struct Shared {
     pub registry: Registry,
     pub running: Arc<ActiveAttempts>,
     pub sessions: Sessions,
-    /// Permits for questions to outside systems, which take no slots.
-    pub questions: Semaphore,
+    /// Permits for polls of outside systems, which take no slots.
+    pub polls: Semaphore,
     pub memory: MemoryQuota,
 }
 
@@ -89,7 +89,7 @@ impl Worker {
         registry: Registry,
     ) -> Self {
         let host = Host::new(options, tokens, &services.settings);
-        let questions = Semaphore::new(MAX_QUESTIONS);
+        let polls = Semaphore::new(MAX_POLLS);
         let memory = MemoryQuota::new(budget::limits().node_memory / 2);
         let shared = Shared {
             services,
@@ -97,7 +97,7 @@ impl Worker {
             registry,
             running: Arc::default(),
             sessions: Sessions::new(sessions),
-            questions,
+            polls,
             memory,
         };
         Self { shared: Arc::new(shared) }

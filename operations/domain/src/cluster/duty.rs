@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_renewed_lease_goes_on() {
+    async fn a_renewed_lease_continues() {
         let (sender, leases) = watch::channel(lease(1, 250));
         let cancel = CancellationToken::new();
         let ended = Arc::new(AtomicU64::new(0));
@@ -169,19 +169,19 @@ mod tests {
             })
         };
         // A busy machine may renew the lease too late, but not in every round.
-        let mut goes_on = false;
+        let mut continues = false;
         for _ in 0..5 {
             let before = ended.load(Ordering::SeqCst);
             for _ in 0..20 {
                 sender.send_replace(lease(1, 250));
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
-            goes_on = ended.load(Ordering::SeqCst) == before;
-            if goes_on {
+            continues = ended.load(Ordering::SeqCst) == before;
+            if continues {
                 break;
             }
         }
-        assert!(goes_on, "work ends though its lease is renewed");
+        assert!(continues, "work ends though its lease is renewed");
         cancel.cancel();
         role.await.unwrap();
     }
