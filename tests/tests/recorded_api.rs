@@ -39,6 +39,8 @@ const DIFFERENCES: &[(&str, &str, &str)] = &[
     ("021-shell-script-get", ".result_size", "the address has another length"),
     ("037-python-raise-get", ".result.stderr", "tracebacks begin in the author's code"),
     ("037-python-raise-get", ".result_size", "tracebacks begin in the author's code"),
+    ("054-http-refused-post", ".action.parameters.body.anyOf", "the body may be a mapping"),
+    ("055-http-refused-get", ".action.parameters.body.anyOf", "the body may be a mapping"),
     ("055-http-refused-get", ".result.error", "the words of another HTTP library"),
     ("055-http-refused-get", ".result.traceback", "there is no Python in the HTTP runner"),
     ("055-http-refused-get", ".result_size", "the words of another HTTP library"),

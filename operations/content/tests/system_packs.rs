@@ -336,8 +336,10 @@ async fn packs_that_ran_on_stackstorm_register_unchanged() {
         let expected = match kind.as_str() {
             // The recorded pack had one more action, which an earlier test had created.
             "actions" => continue,
-            // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api` and `approval`.
-            "runners" => count.as_u64().unwrap() + 3,
+            // StackStorm 3.9 doesn't have `mistral-v2`, `mistral-api`, `approval`, `wait` and `signal`.
+            "runners" => count.as_u64().unwrap() + 5,
+            // Nor `action.window` and `action.approval`.
+            "policy_types" => count.as_u64().unwrap() + 2,
             _ => count.as_u64().unwrap(),
         };
         assert_eq!(counts[kind], expected, "{kind}: {counts}");

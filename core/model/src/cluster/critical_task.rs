@@ -39,7 +39,7 @@ mod tests {
             return;
         }
         assert_eq!(poll(async {}), Poll::Ready(()));
-        let name = "critical_task::tests::a_panic_ends_the_process";
+        let name = "cluster::critical_task::tests::a_panic_ends_the_process";
         let ended = Command::new(std::env::current_exe().unwrap()).args(["--exact", name]).env(INNER, "1").output();
         assert_eq!(ended.unwrap().status.signal(), Some(6), "SIGABRT");
     }

@@ -61,6 +61,10 @@ fn fields(collection: &str, number: u64, value: &Value, random: &mut Random) -> 
         name if name == model::WebhookSettings::COLLECTION.name => {
             json!({"url": fields["name"], "sender": "github", "secret_keys": [fields["key"]]})
         }
+        name if name == model::WebhookRejections::COLLECTION.name => json!({"latest": []}),
+        name if name == model::execution::wait::KeptSignal::COLLECTION.name => {
+            json!({"address": id(1), "senders": [], "signal": {"data": value, "sent_at": time}})
+        }
         name if name == model::PackOverrides::COLLECTION.name => json!({"values": {"rules": {}}}),
         name if name == model::AppliedManifest::COLLECTION.name => json!({"resources": []}),
         name if name == model::ApplyRun::COLLECTION.name => {
