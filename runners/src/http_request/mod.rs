@@ -53,7 +53,7 @@ impl From<CallError> for AttemptError {
 #[async_trait]
 impl Runner for HttpRequest {
     async fn run(&self, run: &mut Attempt<'_>) -> Result<AttemptOutcome, AttemptError> {
-        let call = request::Call::from(&run.parameters, &run.action)?;
+        let call = request::Call::from(&run.parameters, run.action)?;
         tokio::select! {
             answered = exchange(call, &run.host.http, run.host.options.output_limit) => match answered {
                 Err(CallError::Timeout(text)) => Ok(AttemptOutcome::new(Status::Timeout, json!({"error": text}))),

@@ -108,7 +108,7 @@ impl Workflows {
             return Ok(has_missed);
         }
         if outbox.iter().all(|entry| is_timer(&entry.launch)) {
-            self.reconcile_status(execution, &head).await?;
+            Box::pin(self.reconcile_status(execution, &head)).await?;
         }
         Ok(false)
     }

@@ -34,7 +34,7 @@ impl<'a> LostRunners<'a> {
     pub(super) async fn sweep(&mut self, live: &LiveSessions, page: u64, checks: &mut WorkflowChecks) -> Result<()> {
         self.backoff.prune(Instant::now());
         self.leases.begin_round();
-        self.claims.refresh(&self.services).await?;
+        self.claims.refresh(self.services).await?;
         let unheld = live().map(|live| self.claims.select(|_, claim| !is_held(claim, &live))).unwrap_or_default();
         let mut queries =
             Vec::from_iter(unheld.chunks(page as usize).map(|ids| Query::filter(Condition::IdIn(ids.into()))));
