@@ -123,11 +123,12 @@ fn secrets_are_asked_between_other_questions() {
 }
 
 #[test]
-fn rule_create_tells_persons_what_is_missing_or_exists() {
+fn rule_create_tells_what_is_missing_or_exists() {
     let home = tempfile::tempdir().unwrap();
+    let warnings = "x-squall-warnings: [\"disabled\", \"no action\"]\r\n";
     let created = json!({"ref": "p.r", "enabled": false, "action": {"ref": "core.locl"}});
     let server = Server::start(move |request, before| match (request.line.as_str(), before) {
-        ("POST /v1/rules", 0 | 2) => Reply::Answer(201, "", created.to_string()),
+        ("POST /v1/rules", 0 | 2) => Reply::Answer(201, warnings, created.to_string()),
         ("POST /v1/rules", _) => Reply::Answer(409, "", String::new()),
         _ => Reply::Answer(404, "", String::new()),
     });
@@ -138,15 +139,15 @@ fn rule_create_tells_persons_what_is_missing_or_exists() {
         command.args(["rule", "create"]).arg(&file);
         command
     };
-    for expected in [&["st2 rule enable p.r", "there is no action core.locl"][..], &["st2 rule update p.r "]] {
+    for expected in [&["Warning: disabled", "Warning: no action"][..], &["st2 rule update p.r "]] {
         let terminal = Terminal::start(&mut create());
         for text in expected {
             until(text, || terminal.screen().contains(text).then_some(()));
         }
     }
-    // programs get what StackStorm's client prints
+    // Scripts get the node's warnings too, and still succeed.
     let printed = text(&create().output().unwrap());
-    assert!(printed.contains("--- stderr\n--- exit Some(0)"), "{printed}");
+    assert!(printed.contains("--- stderr\nWarning: disabled\nWarning: no action\n--- exit Some(0)"), "{printed}");
 }
 
 #[test]
