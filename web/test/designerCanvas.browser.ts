@@ -350,8 +350,8 @@ tasks:
     action: core.noop
 finally: [report, spare]
 `;
-  await createWorkflow(api, "acme.rollout", "orquesta", text);
-  const { context, page, faults } = await visit(browser, "/workflows/acme.rollout", signedIn);
+  await createWorkflow(api, "acme.patching", "orquesta", text);
+  const { context, page, faults } = await visit(browser, "/workflows/acme.patching", signedIn);
   const enter = async (name: string, value: string): Promise<void> => {
     await page.getByLabel(name, { exact: true }).fill(value);
     await page.keyboard.press("Enter");
@@ -377,7 +377,7 @@ finally: [report, spare]
   await untilSaved(page);
   await checkAccessibility(page);
   await picture(page, "designer-settings");
-  expect(parse(await definitionOf(api, "acme.rollout"))).toMatchObject({
+  expect(parse(await definitionOf(api, "acme.patching"))).toMatchObject({
     timeout: "2h",
     on_failure: ["undo"],
     finally: ["tell"],
@@ -387,7 +387,7 @@ finally: [report, spare]
     },
   });
 
-  await page.goto(`${api.base}/executions/${(await start(api, "acme.rollout", {})).id}`);
+  await page.goto(`${api.base}/executions/${(await start(api, "acme.patching", {})).id}`);
   await page.getByText("Task hold is waiting for the signal “rollout”.").waitFor();
   await picture(page, "execution-wait");
   await run(api, "core.signal", { name: "rollout" });
