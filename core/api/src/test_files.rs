@@ -25,7 +25,7 @@ pub struct WorkflowTest {
     pub inputs: Option<Object>,
     pub context: Option<TestContext>,
     pub datastore: Option<TestDatastore>,
-    /// The pack's configuration, for defaults that read `config_context`.
+    /// The pack's configuration, for `config()` and for defaults that read `config_context`.
     pub config: Option<Object>,
     /// Time at which the test starts; by default 2030-01-01T00:00:00Z.
     pub now: Option<String>,

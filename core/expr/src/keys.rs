@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use indexmap::IndexSet;
-use model::{Scope, Timestamp};
+use model::{Object, Scope, Timestamp};
 use parking_lot::Mutex;
 
 /// A datastore key that a template asks for.
@@ -26,6 +26,16 @@ pub enum KeyLookup {
     /// The user for whom the template is rendered may not read the key; the text says so.
     Refused(String),
     /// Not fetched yet. Rendering then fails.
+    Unknown,
+}
+
+/// The configuration of a workflow's pack.
+#[derive(Debug, Clone, Copy)]
+pub enum ConfigLookup<'a> {
+    Values(&'a Object),
+    /// The reason why it isn't available.
+    Refused(&'a str),
+    /// Not fetched yet. The evaluation then fails.
     Unknown,
 }
 
@@ -53,6 +63,10 @@ pub trait KeySource: Debug + Send + Sync {
     /// Returns the value of `callback_url(signal)`, which is fetched like a key.
     fn callback_url(&self, _signal: &str) -> KeyLookup {
         KeyLookup::Refused("callback_url() only has a value while a workflow runs.".to_owned())
+    }
+    /// Returns the value of `config()`, which is fetched like a key.
+    fn pack_config(&self) -> ConfigLookup<'_> {
+        ConfigLookup::Refused("config() only has a value while a workflow runs.")
     }
     /// Returns the time of a simulated datastore, which expressions then read instead of the system's clock.
     fn simulated_time(&self) -> Option<Timestamp> {

@@ -18,10 +18,14 @@ pub mod jsonpath;
 mod keys;
 pub mod params;
 pub mod placeholder;
+mod variables;
 pub mod workflow;
 mod yaql;
 
 pub use error::RenderError;
 pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_text, template_names};
-pub use keys::{DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
+pub use keys::{
+    ConfigLookup, DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets,
+};
 pub use pycompat::TextCache;
+pub use variables::{Data, Variables};

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use api::test_files::TestDatastore;
-use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
+use expr::{ConfigLookup, DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Object, Scope, Timestamp};
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use crate::secret_references::with_placeholders;
 use crate::{Result, TestedPack};
 
 /// The user for whom workflows and rules run: the default system user.
@@ -28,17 +29,31 @@ pub(crate) fn template_variables(pack: &TestedPack, config: Option<&Object>, act
     Object::from_iter([("action_context".to_owned(), action_context), ("config_context".to_owned(), config.into())])
 }
 
+/// Returns the configuration as a workflow sees it: with defaults, and with placeholders for external secrets.
+pub(crate) fn workflow_config(pack: &TestedPack, config: Option<&Object>) -> Object {
+    let mut config = config.cloned().unwrap_or_default();
+    domain::rendering::pack_config::fill_defaults(&mut config, &with_placeholders(pack.config_schema.clone()));
+    config
+}
+
 /// The datastore of a test.
 #[derive(Debug)]
 pub(crate) struct TestKeys<'a> {
     values: Option<&'a TestDatastore>,
+    /// The value of `config()` in a workflow.
+    config: Object,
     missing: Mutex<BTreeSet<(Scope, String)>>,
     now: Mutex<Option<Timestamp>>,
 }
 
 impl<'a> TestKeys<'a> {
     pub fn new(values: Option<&'a TestDatastore>) -> Self {
-        Self { values, missing: Mutex::default(), now: Mutex::default() }
+        Self { values, config: Object::new(), missing: Mutex::default(), now: Mutex::default() }
+    }
+
+    /// Returns the datastore and the configuration of a workflow's test.
+    pub fn for_workflow(pack: &TestedPack, values: Option<&'a TestDatastore>, config: Option<&Object>) -> Self {
+        Self { config: workflow_config(pack, config), ..Self::new(values) }
     }
 
     /// Sets the value of `now()` in expressions.
@@ -84,6 +99,10 @@ impl KeySource for TestKeys<'_> {
 
     fn callback_url(&self, signal: &str) -> KeyLookup {
         KeyLookup::Value { value: format!("https://squall.example/callbacks/{signal}"), secret: false }
+    }
+
+    fn pack_config(&self) -> ConfigLookup<'_> {
+        ConfigLookup::Values(&self.config)
     }
 
     fn simulated_time(&self) -> Option<Timestamp> {

@@ -1,9 +1,8 @@
 //! Beginning of workflows of `action-chain`.
 
 use domain::executions::rights;
-use domain::executions::secrets::store_texts;
-use domain::rendering::pack_config::{config_secrets, limited_config_context, pack_config_with};
-use model::{Object, texts};
+use domain::rendering::workflow_config::workflow_config;
+use model::texts;
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
 
@@ -58,22 +57,11 @@ async fn begin(run: &mut Attempt<'_>, definition: Definition, authors: &[String]
         parameters: std::mem::take(&mut run.parameters.action),
         context: execution.context.to_object(),
         parent: parent.to_object(),
-        config: config(run, authors).await?,
+        config: workflow_config(run.services, execution, authors).await?,
         has_limited_authors: !authors.is_empty(),
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),
         skip_notify: texts(run.parameters.runner.get("skip_notify")),
         notify: execution.notify.clone(),
         untrusted: untrusted_variables(run, ["__context", "action_context"]),
     })
-}
-
-async fn config(run: &Attempt<'_>, authors: &[String]) -> Result<Object, AttemptError> {
-    if !authors.is_empty() {
-        return Ok(limited_config_context(run.services, &run.action.pack, run.user(), authors).await?);
-    }
-    let config = pack_config_with(run.services, &run.action.pack, run.user(), run.external_secrets).await?;
-    // The chain's templates may put its secrets into parameters and results.
-    let secrets = config_secrets(run.services, &run.action.pack, &config).await?;
-    store_texts(run.services, run.execution.id, &secrets).await?;
-    Ok(config)
 }

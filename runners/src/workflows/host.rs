@@ -14,7 +14,9 @@ use domain::{DomainError, Services, rendering};
 use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::{CancelMode, PauseOrigin};
-use model::{Execution, ExecutionContext, GuardOutcome, Id, Object, Status, Timestamp, Versioned, WorkflowRevisions};
+use model::{
+    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, Status, Timestamp, Versioned, WorkflowRevisions,
+};
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
 use workflow::engine::{
@@ -27,7 +29,7 @@ use workflow_state::limits::MAX_PAGE;
 use super::control::{control_request, skips_cleanup};
 use super::interim_result::InterimResult;
 use super::launch::admit_task;
-use super::nesting::trim_result;
+use super::nesting::trimmed;
 use super::parents::{Parent, Parents};
 use super::{domain_error, reconcile};
 
@@ -51,11 +53,22 @@ impl NodeHost {
         self.services.store.read::<Execution>(id).await.map_err(failed)
     }
 
-    /// Returns the authors of a workflow whom roles limit.
-    async fn limited_authors(&self, execution: Option<Id>) -> Result<Vec<String>, HostError> {
-        let Some(id) = execution.filter(|_| self.services.rbac.is_on()) else { return Ok(Vec::new()) };
-        let authors = self.execution(id).await?.map(|execution| execution.doc.authors).unwrap_or_default();
-        rights::limited(&self.services, &authors).await.map_err(failed)
+    /// With RBAC, returns the team or user for whom a workflow reads keys, and its authors whom roles limit.
+    async fn limits(&self, execution: Option<Id>) -> Result<(Option<String>, Vec<String>), HostError> {
+        let Some(id) = execution.filter(|_| self.services.rbac.is_on()) else { return Ok((None, Vec::new())) };
+        let Some(execution) = self.execution(id).await? else {
+            // Nobody has this name, and so no key is readable.
+            return Ok((Some(String::new()), Vec::new()));
+        };
+        let authors = rights::limited(&self.services, &execution.authors).await.map_err(failed)?;
+        let user = execution.datastore_user().unwrap_or(&self.services.settings.system_user);
+        Ok((Some(execution.context.team_principal().unwrap_or_else(|| user.to_owned())), authors))
+    }
+
+    async fn config(&self, execution: &Execution) -> Result<Object, DomainError> {
+        self.services.require(domain::Feature::WORKFLOW_CONFIG)?;
+        let authors = rights::limited(&self.services, &execution.authors).await?;
+        rendering::workflow_config::workflow_config(&self.services, execution, &authors).await
     }
 
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
@@ -254,10 +267,9 @@ impl NodeHost {
     }
 
     /// Completes a workflow's execution, again with its new revision if its runner releases it meanwhile.
-    async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: &Value) -> Result<(), HostError> {
+    async fn end(&self, mut execution: Versioned<Execution>, status: Status, result: Json) -> Result<(), HostError> {
         let plan = Plan::of_execution(&self.services, &execution).await;
-        let mut result = result.clone();
-        trim_result(&mut result);
+        let result = trimmed(result);
         let secrets = plan.as_ref().map(|plan| plan.secrets_in_result(&result)).unwrap_or_default();
         let (status, result) = match plan {
             Ok(plan) => plan.validate_output(&self.services, status, result),
@@ -322,6 +334,11 @@ fn cancels_parent(execution: &Execution) -> bool {
     execution.status == Status::Canceling && execution.is_mistral() && is_mistral_task
 }
 
+/// Returns the execution that a workflow's initial context names.
+fn execution_id(context: &Object) -> Option<Id> {
+    context.get("st2")?["action_execution_id"].as_str()?.parse().ok()
+}
+
 fn shown(status: workflow::orquesta::Status) -> Option<Status> {
     Status::parse(&status.to_string())
 }
@@ -376,7 +393,7 @@ impl WorkflowHost for NodeHost {
                 self.notify_parent(&execution, report.at).await?;
             }
             let execution = if report.is_untrusted { self.distrust_result(execution).await? } else { execution };
-            return self.end(execution, status, report.result.as_ref().unwrap_or(&Value::Null)).await;
+            return self.end(execution, status, report.result.clone().unwrap_or_default()).await;
         }
         let before = execution.status;
         if report.first && matches!(before, Status::Pausing | Status::Canceling) {
@@ -405,6 +422,7 @@ impl WorkflowHost for NodeHost {
 
     async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError> {
         let mode = self.cancel_mode(workflow, request).await?;
+        self.services.direct_starts.settle().await.map_err(failed)?;
         for id in &request.executions {
             let done = match (self.execution(*id).await?, request.operation) {
                 (Some(execution), _) if execution.status.is_completed() => Ok(()),
@@ -425,25 +443,34 @@ impl WorkflowHost for NodeHost {
         Ok(())
     }
 
-    async fn result(&self, execution: Id) -> Result<Value, HostError> {
+    async fn result(&self, execution: Id) -> Result<Json, HostError> {
         match self.execution(execution).await? {
-            Some(execution) => match view::result(&self.services, &execution).await {
+            Some(execution) => match view::shared_result(&self.services, &execution).await {
                 Err(DomainError::Store(StoreError::Corrupt { reason, .. })) => {
-                    Ok(json!({"error": format!("The result is lost: {reason}")}))
+                    Ok(json!({"error": format!("The result is lost: {reason}")}).into())
                 }
                 result => result.map_err(failed),
             },
-            None => Ok(Value::Null),
+            None => Ok(Json::default()),
         }
     }
 
     async fn callback_url(&self, context: &Object, signal: &str) -> Result<KeyLookup, HostError> {
-        let execution = context.get("st2").and_then(|st2| st2["action_execution_id"].as_str()?.parse().ok());
-        let Some(execution) = execution else { return Ok(KeyLookup::Absent) };
+        let Some(execution) = execution_id(context) else { return Ok(KeyLookup::Absent) };
         match executions::waits::callbacks::url(&self.services, execution, signal).await {
             Ok(value) => Ok(KeyLookup::Value { value, secret: false }),
             Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
             Err(error) => Ok(KeyLookup::Refused(error.to_string())),
+        }
+    }
+
+    async fn pack_config(&self, context: &Object) -> Result<Result<Object, String>, HostError> {
+        let gone = || Ok(Err("The workflow's execution no longer exists.".to_owned()));
+        let Some(id) = execution_id(context) else { return gone() };
+        let Some(execution) = self.execution(id).await? else { return gone() };
+        match self.config(&execution).await {
+            Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
+            config => Ok(config.map_err(|error| error.to_string())),
         }
     }
 
@@ -456,9 +483,9 @@ impl WorkflowHost for NodeHost {
         let nothing = Object::new();
         let st2 = context.get("st2").and_then(Value::as_object).unwrap_or(&nothing);
         let users = ExecutionContext::from_trusted(st2.clone());
-        let user = users.datastore_user().unwrap_or(&self.services.settings.system_user);
-        let execution = st2.get("action_execution_id").and_then(Value::as_str).and_then(|id| id.parse().ok());
-        let authors = self.limited_authors(execution).await?;
+        let execution = execution_id(context);
+        let (user, authors) = self.limits(execution).await?;
+        let user = user.as_deref().or(users.datastore_user()).unwrap_or(&self.services.settings.system_user);
         let (mut answers, mut secrets) = (DatastoreValues::new(), SecretTexts::default());
         for key in keys {
             let reader = DatastoreCaller { user, trusted: false };

@@ -110,7 +110,11 @@ async fn check_actions(api: &Api) -> Result<()> {
     let python = run(api, "shop.python", json!({"text": text})).await?;
     let expected = json!(["********", FIRST.to_uppercase(), "WALNUT-USER", 5433, FILE_REFERENCE, text]);
     assert_eq!(python["result"]["result"], expected, "{python}");
-    for (action, place) in [("shop.shell", "/result/stdout"), ("shop.chain", "/result/published/stdout")] {
+    for (action, place) in [
+        ("shop.shell", "/result/stdout"),
+        ("shop.chain", "/result/published/stdout"),
+        ("shop.configured", "/result/output/stdout"),
+    ] {
         let execution = run(api, action, json!({})).await?;
         assert_eq!(execution.pointer(place), Some(&json!(shown(FIRST))), "{execution}");
     }

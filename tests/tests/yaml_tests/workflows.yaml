@@ -123,3 +123,12 @@ inputs: {regions: [us, EU]}
 expected_task_pools: {visit: [eu]}
 #> + - us
 #> Invalid pool "EU"
+---
+workflow: actions/workflows/configured.yaml
+config: {url: staging}
+expected_task_inputs: {report: {message: eu}}
+expected_output: {url: staging, port: 80}
+---
+workflow: actions/workflows/configured.yaml
+expected_workflow_status: succeeded
+#> configuration has no key

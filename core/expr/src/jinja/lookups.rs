@@ -5,11 +5,12 @@
 use std::collections::HashMap;
 
 use minijinja::Error;
+use model::Json;
 use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::error::{RawEvalError, failed};
-use crate::keys::{KeyLookup, KeyRequest, KeySource};
+use crate::keys::{ConfigLookup, KeyLookup, KeyRequest, KeySource};
 
 /// Data that a template, or a function of workflows, looks up.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -20,6 +21,8 @@ pub(crate) enum Lookup {
     Plaintext(String),
     /// URL that sends the signal of this name.
     CallbackUrl(String),
+    /// A value of the pack's configuration, or all of them.
+    Config(Option<String>),
     /// Status of a task in a route.
     TaskStatus(String, Option<u32>),
     /// Record of a task in a route, as `task()` shows it.
@@ -30,11 +33,11 @@ pub(crate) enum Lookup {
     MistralFunction(&'static str, Vec<Value>),
 }
 
-pub(crate) type Answer = Result<Value, RawEvalError>;
+pub(crate) type Answer = Result<Json, RawEvalError>;
 
 impl Lookup {
     /// Answers a look-up in the datastore. Fails with [`RawEvalError::Unfetched`] if the key isn't fetched yet.
-    pub(crate) fn in_datastore(&self, keys: &dyn KeySource) -> Answer {
+    pub(crate) fn in_datastore(&self, keys: &dyn KeySource) -> Result<Value, RawEvalError> {
         let plaintext = |secret: &str| {
             let plaintext = keys.decrypt(secret);
             plaintext.map(Value::String).map_err(|error| RawEvalError::new("ValueError", error.to_string()))
@@ -53,6 +56,15 @@ impl Lookup {
                 KeyLookup::Absent => Ok(Value::Null),
                 KeyLookup::Refused(reason) => Err(RawEvalError::new("ValueError", reason)),
                 KeyLookup::Unknown => Err(RawEvalError::Unfetched),
+            },
+            Self::Config(key) => match (keys.pack_config(), key) {
+                (ConfigLookup::Values(values), None) => Ok(values.clone().into()),
+                (ConfigLookup::Values(values), Some(key)) => values.get(key).cloned().ok_or_else(|| {
+                    let text = format!("The pack's configuration has no key \"{key}\" that this workflow may read.");
+                    RawEvalError::new("ExpressionEvaluationException", text)
+                }),
+                (ConfigLookup::Refused(reason), _) => Err(RawEvalError::new("ValueError", reason.to_owned())),
+                (ConfigLookup::Unknown, _) => Err(RawEvalError::Unfetched),
             },
             Self::Outcome | Self::TaskStatus(..) | Self::TaskRecord(..) | Self::MistralFunction(..) => Ok(Value::Null),
         }
@@ -104,7 +116,7 @@ impl Lookups {
         let mut is_unfetched = false;
         for lookup in open {
             let answer = answer(&lookup);
-            is_unfetched |= answer == Err(RawEvalError::Unfetched);
+            is_unfetched |= matches!(answer, Err(RawEvalError::Unfetched));
             table.answers.insert(lookup, Some(answer));
         }
         if is_unfetched {
@@ -120,7 +132,7 @@ impl Lookups {
         let answer = self.find(Lookup::Key { request: request.clone(), decrypt: false });
         let mut table = self.0.lock();
         table.last_key = Some(request);
-        match answer {
+        match answer.map(|answer| answer.map(Json::into_value)) {
             Some(Ok(Value::String(text))) => return text,
             Some(Err(error)) => table.failure = Some(error),
             _ => {}
@@ -133,7 +145,12 @@ impl Lookups {
     pub(crate) fn decrypt(&self, secret: &str) -> Result<String, Error> {
         if !secret.is_empty() {
             let plaintext = self.find(Lookup::Plaintext(secret.to_owned())).transpose()?;
-            return Ok(plaintext.as_ref().and_then(Value::as_str).unwrap_or_default().to_owned());
+            return Ok(plaintext
+                .as_ref()
+                .and_then(Json::as_parsed)
+                .and_then(Value::as_str)
+                .unwrap_or_default()
+                .to_owned());
         }
         let table = self.0.lock();
         if !table.open.is_empty() {

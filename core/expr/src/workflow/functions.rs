@@ -15,8 +15,10 @@ use crate::error::{RawEvalError, parse_json, raised};
 use crate::jinja::arguments::{Args, bind, bind_to, not_none, required};
 use crate::jinja::limits::charge;
 use crate::jinja::lookups::{Lookup, Lookups};
+use crate::jinja::unparsed::data_to_jinja;
 use crate::jinja::values::{copy_to_jinja, defined, from_jinja, text, to_jinja};
 use crate::placeholder;
+use crate::variables::Data;
 
 /// Filters that are functions too, with the name of the parameter that such a filter applies to.
 const FILTERS: [(&str, &str); 3] = [
@@ -108,7 +110,10 @@ fn zip(lists: Rest<Jinja>, kwargs: Kwargs) -> Result<Jinja, Error> {
 /// other look-ups, or to work without end.
 fn find(lookups: &Lookups, lookup: Lookup) -> Result<Jinja, Error> {
     let answer = lookups.find(lookup).ok_or_else(|| raised("RuntimeError", "not answered yet"))?;
-    copy_to_jinja(&answer?)
+    match Data::from(&answer?) {
+        Data::Parsed(value) => copy_to_jinja(value),
+        unparsed => Ok(data_to_jinja(unparsed)),
+    }
 }
 
 fn optional_text(value: Option<&Jinja>) -> Option<String> {
@@ -137,7 +142,7 @@ pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, looku
             })
         }
         "ctx" => context(scope, template),
-        "result" => constant(scope.result().map(|result| template.variable(to_jinja(result)))),
+        "result" => constant(scope.result().map(|result| template.variable(data_to_jinja(result)))),
         "succeeded" => constant(scope.current_is(|status| status == "succeeded").map(Jinja::from)),
         "failed" => constant(scope.current_is(is_failure).map(Jinja::from)),
         "completed" => constant(scope.current_is(is_completed).map(Jinja::from)),
@@ -167,6 +172,11 @@ pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, looku
             let name = required(name, "name")?;
             defined(&name)?;
             find(&lookups, Lookup::CallbackUrl(text(&name)))
+        }),
+        "config" => Jinja::from_function(move |args: Args| {
+            let [key] = bind(["key"], args.0)?;
+            key.as_ref().map(defined).transpose()?;
+            find(&lookups, Lookup::Config(key.as_ref().map(text)))
         }),
         "st2kv" => Jinja::from_function(move |args: Args| key(&lookups, args)),
         _ => return None,
@@ -210,7 +220,7 @@ fn constant(value: Result<Jinja, RawEvalError>) -> Jinja {
 fn variables(scope: &Scope<'_>, template: &Template) -> Jinja {
     let is_read = |name: &String| template.only.as_ref().is_none_or(|only| only.contains(name));
     let wanted = scope.visible().filter(|(name, _)| is_read(name));
-    template.variable(Jinja::from_pairs(wanted.map(|(name, value)| (name.as_str(), to_jinja(value)))))
+    template.variable(Jinja::from_pairs(wanted.map(|(name, value)| (name.as_str(), data_to_jinja(value)))))
 }
 
 fn context(scope: &Scope<'_>, template: &Template) -> Jinja {

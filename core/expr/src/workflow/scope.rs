@@ -2,13 +2,14 @@
 
 use std::fmt;
 
-use model::{Object, Scope as KeyScope};
+use model::{Json, Scope as KeyScope};
 use serde_json::Value;
 
 use super::UntrustedData;
 use crate::error::RawEvalError;
 use crate::jinja::lookups::{Answer, Lookup};
 use crate::keys::{KeyRequest, KeySource};
+use crate::variables::{Data, Variables};
 
 /// Data that an expression can read.
 #[derive(Debug, Clone, Copy)]
@@ -22,31 +23,13 @@ pub struct Scope<'a> {
     pub keys: &'a dyn KeySource,
 }
 
-/// The variables of a context.
-pub trait Variables: fmt::Debug {
-    fn get(&self, name: &str) -> Option<&Value>;
-
-    /// Returns the variables in the order in which they were first set.
-    fn iter(&self) -> Box<dyn Iterator<Item = (&String, &Value)> + '_>;
-}
-
-impl Variables for Object {
-    fn get(&self, name: &str) -> Option<&Value> {
-        Self::get(self, name)
-    }
-
-    fn iter(&self) -> Box<dyn Iterator<Item = (&String, &Value)> + '_> {
-        Box::new(Self::iter(self))
-    }
-}
-
 /// The task that an expression belongs to.
 #[derive(Debug, Clone, Copy)]
 pub struct CurrentTask<'a> {
     pub id: &'a str,
     pub route: u32,
     /// Present once the task has completed.
-    pub result: Option<&'a Value>,
+    pub result: Option<&'a Json>,
 }
 
 /// Dialect of a workflow's expressions.
@@ -103,7 +86,7 @@ pub trait Tasks: fmt::Debug {
     fn status(&self, task: &str, route: u32) -> Option<String>;
 
     /// Returns the record of the task's latest execution, as `task()` shows it.
-    fn record(&self, task: &str, route: u32) -> Option<Value>;
+    fn record(&self, task: &str, route: u32) -> Option<Json>;
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -114,7 +97,7 @@ impl Tasks for NoTasks {
         None
     }
 
-    fn record(&self, _: &str, _: u32) -> Option<Value> {
+    fn record(&self, _: &str, _: u32) -> Option<Json> {
         None
     }
 }
@@ -122,13 +105,13 @@ impl Tasks for NoTasks {
 /// The functions of workflows, such as `ctx()`.
 impl<'a> Scope<'a> {
     /// Evaluates `ctx(name)`.
-    pub(crate) fn variable(&self, name: &str) -> Result<&'a Value, RawEvalError> {
+    pub(crate) fn variable(&self, name: &str) -> Result<Data<'a>, RawEvalError> {
         let found = self.ctx.get(name).filter(|_| !name.starts_with("__"));
         found.ok_or_else(|| undefined_variable(name))
     }
 
     /// Evaluates `ctx()`.
-    pub(crate) fn visible(&self) -> impl Iterator<Item = (&'a String, &'a Value)> {
+    pub(crate) fn visible(&self) -> impl Iterator<Item = (&'a String, Data<'a>)> {
         self.ctx.iter().filter(|(name, _)| !name.starts_with("__"))
     }
 
@@ -153,8 +136,8 @@ impl<'a> Scope<'a> {
     }
 
     /// Evaluates `result()`.
-    pub(crate) fn result(&self) -> Result<&'a Value, RawEvalError> {
-        Ok(self.current()?.result.unwrap_or(&Value::Null))
+    pub(crate) fn result(&self) -> Result<Data<'a>, RawEvalError> {
+        Ok(self.current()?.result.map_or(Data::Parsed(&Value::Null), Data::from))
     }
 
     /// Evaluates `succeeded()`, `failed()` and `completed()` from the current task's status.
@@ -189,15 +172,17 @@ impl<'a> Scope<'a> {
                     RawEvalError::new("ExpressionEvaluationException", text)
                 })
             }
-            Lookup::Outcome => self.tasks.outcome().ok_or_else(|| {
+            Lookup::Outcome => self.tasks.outcome().map(Json::from).ok_or_else(|| {
                 let text = "outcome() has a value only while the tasks of on_failure and finally run.";
                 RawEvalError::new("ExpressionEvaluationException", text)
             }),
             Lookup::MistralFunction(name, arguments) => {
                 let found = self.tasks.mistral_function(name, arguments);
-                found.map_err(|reason| RawEvalError::new("ValueError", reason))
+                found.map(Json::from).map_err(|reason| RawEvalError::new("ValueError", reason))
             }
-            Lookup::Key { .. } | Lookup::Plaintext(_) | Lookup::CallbackUrl(_) => lookup.in_datastore(self.keys),
+            Lookup::Key { .. } | Lookup::Plaintext(_) | Lookup::CallbackUrl(_) | Lookup::Config(_) => {
+                lookup.in_datastore(self.keys).map(Json::from)
+            }
         }
     }
 }

@@ -1,10 +1,11 @@
 //! Rendering of templates, with datastore keys that are fetched as needed.
 
 pub mod pack_config;
+pub mod workflow_config;
 
 use budget::Budget;
-use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets};
-use model::{Object, Scope};
+use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, Variables, ViewedSecrets};
+use model::Scope;
 use parking_lot::Mutex;
 
 use crate::datastore::{self, DatastoreCaller};
@@ -43,7 +44,7 @@ impl KeySource for Fetched<'_> {
 pub async fn render_with_keys<R: Send>(
     services: &Services,
     user: &str,
-    vars: &Object,
+    vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<R> {
     let caller = DatastoreCaller { user, trusted: false };
@@ -55,7 +56,7 @@ pub async fn render_with_keys<R: Send>(
 pub async fn render_as<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
-    vars: &Object,
+    vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     // Templates of rules are rendered for the system user, whatever its roles are.
@@ -76,7 +77,7 @@ pub async fn render_limited<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
     authors: &[String],
-    vars: &Object,
+    vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     render_in_rounds(services, reader, authors, vars, |context| with_viewed_secrets(context, &render).0).await
@@ -87,7 +88,7 @@ pub async fn render_for<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
     authors: &[String],
-    vars: &Object,
+    vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     match authors {
@@ -133,7 +134,7 @@ async fn render_in_rounds<R: Send>(
     services: &Services,
     reader: DatastoreCaller<'_>,
     authors: &[String],
-    vars: &Object,
+    vars: &dyn Variables,
     render: impl Fn(&Context<'_>) -> R + Send + Sync,
 ) -> Result<(R, SecretTexts)> {
     let mut fetched =

@@ -5,6 +5,7 @@ use model::schema::{MASK, item_schema, mask, property_schemas};
 use model::{ConfigSchema, FormerSecrets, Object};
 use serde_json::{Value, json};
 
+use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
 use crate::secrets::external_secrets::{
     FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
@@ -50,17 +51,30 @@ fn select_references(values: &Object, schemas: &Object) -> Object {
     values
 }
 
-/// Like [`limited_config_context`] if there are authors whom roles limit, and like [`config_context`] otherwise.
+/// Returns `true` if the templates of these authors, whom roles limit, get a pack's secrets: only those of its team do.
+pub(crate) async fn reads_secrets(services: &Services, pack: &str, authors: &[String]) -> Result<bool> {
+    let team = principal_of_pack(services, pack).await?;
+    Ok(authors.iter().all(|author| Some(author) == team.as_ref()))
+}
+
+/// Like [`config_context`] if the authors may read the pack's secrets, and like [`limited_config_context`] otherwise.
 pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
-    match authors {
-        [] => config_context(services, pack, user, &SecretValues::default()).await,
-        _ => limited_config_context(services, pack, user, authors).await,
+    match reads_secrets(services, pack, authors).await? {
+        true => config_context(services, pack, user, &SecretValues::default()).await,
+        false => limited_config_context(services, pack, user, authors).await,
     }
 }
 
 /// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
 /// and without those from keys that `user` or one of `authors` may not view.
 pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
+    let mut config = Value::Object(masked_config(services, pack, user, authors).await?);
+    remove_masked(&mut config);
+    Ok(if let Value::Object(config) = config { config } else { Object::new() })
+}
+
+/// Like [`limited_config_context`], with masks in place of the values that it leaves out.
+pub async fn masked_config(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
     let secrets = &SecretValues::default();
     let at = Place { services, pack, user, authors: Some(authors), secrets, needs_all_secrets: false };
     let config = render_config(at).await?;
@@ -68,9 +82,7 @@ pub async fn limited_config_context(services: &Services, pack: &str, user: &str,
         // A mounted configuration is stored before its pack, and any of its values may be a secret.
         return Ok(Object::new());
     }
-    let mut config = Value::Object(masked(services, pack, &config).await?);
-    remove_masked(&mut config);
-    Ok(if let Value::Object(config) = config { config } else { Object::new() })
+    masked(services, pack, &config).await
 }
 
 /// Removes masked members, so that a template that reads one fails instead of passing the mask on.
@@ -239,22 +251,23 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
         ))
     };
     let vars = Object::new();
+    let team = principal_of_pack(at.services, at.pack).await?;
     let reader = DatastoreCaller { user: at.user, trusted: at.authors.is_none() };
     let render = |context: &expr::Context<'_>| expr::render_text(template, context);
     if let Some(authors) = at.authors {
-        let (rendered, _) = rendering::render_limited(at.services, reader, authors, &vars, render).await?;
+        let authors = [authors, team.as_slice()].concat();
+        let (rendered, _) = rendering::render_limited(at.services, reader, &authors, &vars, render).await?;
         return Ok(rendered.map_or(MASK.into(), |text| if text.is_empty() { Value::Null } else { text.into() }));
     }
-    let (rendered, _) = rendering::render_as(at.services, reader, &vars, render).await?;
-    let text = rendered.map_err(|error| failed(error.to_string()))?;
-    if text.is_empty() {
-        return Ok(Value::Null);
-    }
-    if schema.get("secret") != Some(&Value::Bool(true)) {
-        return Ok(text.into());
-    }
-    let crypto = at.services.crypto.as_ref().ok_or_else(|| failed("no crypto key is configured".to_owned()))?;
-    crypto.decrypt(&text).map(Value::from).map_err(|error| failed(error.to_string()))
+    let reader = team.as_deref().map_or(reader, |user| DatastoreCaller { user, trusted: false });
+    let is_secret = schema.get("secret") == Some(&Value::Bool(true));
+    // The context decrypts for a team only what it has read from that team's keys.
+    let render_value = |context: &expr::Context<'_>| match render(context).map_err(|error| error.to_string())? {
+        text if text.is_empty() => Ok(Value::Null),
+        text if is_secret => context.keys.decrypt(&text).map(Value::from).map_err(|error| error.to_string()),
+        text => Ok(text.into()),
+    };
+    rendering::render_as(at.services, reader, &vars, render_value).await?.0.map_err(failed)
 }
 
 /// Returns the schema of a property, merged from all that apply to it.

@@ -37,8 +37,13 @@ impl Feature {
     pub const WORKFLOW_EXTENSIONS: Self =
         Self { name: "Cleanup, timeouts, batches and polling in workflows", since: 8 };
     pub const CLAIM_INDEX: Self = Self { name: "The index of claims", since: 8 };
+    pub const WORKFLOW_CONFIG: Self = Self { name: "config() in workflows", since: 8 };
     pub const WAITS: Self = Self { name: "Waits, signals and callbacks", since: 8 };
     pub const JSON_BODIES: Self = Self { name: "A mapping or list as the body of core.http", since: 8 };
+    pub const FORMS: Self = Self { name: "The title of an action, and the format and choices of parameters", since: 8 };
+    pub const PACKED_KEYS: Self = Self { name: "The packed state of keys", since: 8 };
+    pub const FILES: Self = Self { name: "File parameters and output files", since: 8 };
     pub const STRICT_APPLY: Self = Self { name: "st2 apply --strict", since: 8 };
+    pub const TEAMS: Self = Self { name: "Teams", since: 8 };
     pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
 }

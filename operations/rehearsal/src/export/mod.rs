@@ -11,6 +11,7 @@ use std::sync::Arc;
 use api::test_files::{TestDatastore, WORKFLOW_TESTS};
 use api::workflow_tests::ExportedTest;
 use domain::datastore::{self, DatastoreCaller};
+use domain::rendering::pack_config::masked_config;
 use domain::{DomainError, Result, Services};
 use expr::{KeyLookup, KeyRequest};
 use model::schema::MASK;
@@ -34,7 +35,12 @@ pub async fn export(
     execution: &Execution,
     key_reader: Option<&str>,
 ) -> Result<ExportedTest> {
-    let recording = Arc::new(Recording::read(services, &workflow, execution).await?);
+    let mut recording = Recording::read(services, &workflow, execution).await?;
+    if let Some(user) = key_reader.filter(|_| workflow.definition.contains("config(")) {
+        let config = masked_config(services, workflow.pack.name(), user, &[]).await?;
+        recording.test.config = recording.masker.mask(config.into()).as_object().cloned();
+    }
+    let recording = Arc::new(recording);
     let (pack, name) = (workflow.pack.name().to_owned(), workflow.plan.action.name.replace('/', "_"));
     let (workflow, mut keys, mut hidden) = (Arc::new(workflow), TestDatastore::default(), Vec::new());
     for _ in 0..MAX_REPLAYS {

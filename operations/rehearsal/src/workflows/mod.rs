@@ -55,7 +55,7 @@ impl TestedWorkflow {
         {
             return Ok(expectations::check_inspection(expected, &self.faults));
         }
-        let keys = TestKeys::new(test.datastore.as_ref());
+        let keys = TestKeys::for_workflow(pack, test.datastore.as_ref(), test.config.as_ref());
         let rehearsal = self.rehearse(pack, test, &keys)?;
         self.coverage.add(&rehearsal.conductor);
         for name in test.expected_task_inputs.iter().flat_map(|inputs| inputs.keys()) {

@@ -1,7 +1,6 @@
 //! The context and inputs with which a workflow starts.
 
 use api::test_files::WorkflowTest;
-use domain::rendering::pack_config::fill_defaults;
 use expr::params::render_final;
 use expr::{Context, KeySource};
 use model::resource::to_object;
@@ -10,7 +9,7 @@ use serde_json::{Value, json};
 use workflow::orquesta::{Identity, merge};
 
 use super::TestedWorkflow;
-use crate::environment::{USER, template_variables};
+use crate::environment::{USER, template_variables, workflow_config};
 use crate::secret_references::with_placeholders;
 use crate::test_file::suggestion;
 use crate::{Result, TestedPack};
@@ -54,8 +53,7 @@ pub(super) fn inputs(
     for schema in schemas.values_mut().filter_map(Value::as_object_mut) {
         schema.remove("immutable");
     }
-    let mut config = test.config.clone().unwrap_or_default();
-    fill_defaults(&mut config, &with_placeholders(pack.config_schema.clone()));
+    let config = workflow_config(pack, test.config.as_ref());
     let vars = template_variables(pack, Some(&config), context["parent"].clone());
     let completed = render_final([&schemas, &Object::new()], &inputs, &Context { vars: &vars, keys });
     let advice = "If a default reads the configuration or a key, add that to \"config\" or \"datastore\".";

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
-use expr::{DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource};
+use expr::{ConfigLookup, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource};
 use futures::future::BoxFuture;
 use model::resource::Object;
-use model::{GuardOutcome, Id, Timestamp};
+use model::{GuardOutcome, Id, Json, Timestamp};
 use parking_lot::Mutex;
-use serde_json::Value;
 
 use super::error::MAX_KEYS;
 use super::{ChildExecutionRequest, ControlRequest, EngineError, Result, StatusReport};
@@ -41,7 +41,7 @@ pub trait WorkflowHost: Send + Sync + Debug {
     async fn forward(&self, workflow: Id, request: &ControlRequest) -> Result<(), HostError>;
 
     /// Returns the result of an execution whose message doesn't contain it.
-    async fn result(&self, execution: Id) -> Result<Value, HostError>;
+    async fn result(&self, execution: Id) -> Result<Json, HostError>;
 
     /// Fetches datastore keys for the user that is named in `context`, the workflow's initial context.
     async fn fetch_keys(&self, context: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError>;
@@ -49,6 +49,11 @@ pub trait WorkflowHost: Send + Sync + Debug {
     /// Returns the URL that sends a signal to the workflow with this initial context.
     async fn callback_url(&self, _context: &Object, _signal: &str) -> Result<KeyLookup, HostError> {
         Ok(KeyLookup::Absent)
+    }
+
+    /// Returns the pack's configuration for the workflow with this initial context, or the reason why there is none.
+    async fn pack_config(&self, _context: &Object) -> Result<Result<Object, String>, HostError> {
+        Ok(Ok(Object::new()))
     }
 
     /// Decrypts a secret value of the datastore.
@@ -91,6 +96,8 @@ pub struct StepKeys<'a> {
     /// By the name of their signal.
     callback_urls: HashMap<String, KeyLookup>,
     missing_callbacks: Mutex<BTreeSet<String>>,
+    config: Option<Result<Object, String>>,
+    is_config_missing: AtomicBool,
     /// Number of keys that were fetched.
     count: usize,
 }
@@ -102,6 +109,8 @@ impl<'a> StepKeys<'a> {
             keys: FetchedKeys::default(),
             callback_urls: HashMap::new(),
             missing_callbacks: Mutex::default(),
+            config: None,
+            is_config_missing: AtomicBool::new(false),
             count: 0,
         }
     }
@@ -111,13 +120,17 @@ impl<'a> StepKeys<'a> {
     pub async fn fetch_missing(&mut self, context: impl FnOnce() -> Object) -> Result<bool> {
         let missing = self.keys.take_missing();
         let signals = std::mem::take(self.missing_callbacks.get_mut());
-        if missing.is_empty() && signals.is_empty() {
+        let is_config_missing = std::mem::take(self.is_config_missing.get_mut());
+        if missing.is_empty() && signals.is_empty() && !is_config_missing {
             return Ok(false);
         }
         if self.count + missing.len() + signals.len() > MAX_KEYS {
             return Err(EngineError::TooManyKeys);
         }
         let context = context();
+        if is_config_missing {
+            self.config = Some(self.host.pack_config(&context).await?);
+        }
         for signal in signals {
             let url = self.host.callback_url(&context, &signal).await?;
             self.callback_urls.insert(signal, url);
@@ -143,6 +156,17 @@ impl KeySource for StepKeys<'_> {
             self.missing_callbacks.lock().insert(signal.to_owned());
             KeyLookup::Unknown
         })
+    }
+
+    fn pack_config(&self) -> ConfigLookup<'_> {
+        match &self.config {
+            Some(Ok(values)) => ConfigLookup::Values(values),
+            Some(Err(reason)) => ConfigLookup::Refused(reason),
+            None => {
+                self.is_config_missing.store(true, Ordering::Relaxed);
+                ConfigLookup::Unknown
+            }
+        }
     }
 
     fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {

@@ -40,10 +40,14 @@ pub(super) const TABLE: &[Entry] = &[
             return fail("TypeError", "Decrypt parameter is not typeof bool.");
         };
         let default = c.take_given(2).map(|value| to_json(c, value)).transpose()?;
-        c.evaluator.copy(&c.evaluator.scope.key(&key, decrypt, default)?)
+        c.evaluator.copy(&model::Json::from(c.evaluator.scope.key(&key, decrypt, default)?))
     }),
     ("function callback_url name:string", |c| {
         let lookup = Lookup::CallbackUrl(python_str::to_str(&c.take(0)));
+        c.evaluator.copy(&c.evaluator.scope.answer(&lookup)?)
+    }),
+    ("function config key:any?=none", |c| {
+        let lookup = Lookup::Config(c.take_given(0).map(|key| python_str::to_str(&key)));
         c.evaluator.copy(&c.evaluator.scope.answer(&lookup)?)
     }),
     ("function json value:any?", |c| match c.take(0) {

@@ -59,6 +59,8 @@ json_struct! {
         /// The user whose datastore keys templates read, where that isn't `api_user`: a chat bot may name the author of a
         /// command without being permitted to read the author's keys.
         key_user: String = "key_user",
+        /// The team whose rights apply instead of the user's: that of the action, else of the workflow or rule above it.
+        acting_team: String = "acting_team",
         /// The execution's task in an Orquesta workflow.
         orquesta: Arc<TaskLink> = "orquesta",
         /// The execution's task in a Mistral workflow, and the Mistral workflow that it runs.
@@ -67,6 +69,8 @@ json_struct! {
         chain: Box<ChainTask> = "chain",
         /// The workflow that the execution has started or continued.
         workflow_execution: Id = "workflow_execution",
+        /// The action for whose parameter the execution lists the choices.
+        choices_for: String = "choices_for",
         rerun: Box<RerunLink> = "re-run",
         policies: Box<PolicyStates> = "policies",
     }
@@ -200,6 +204,11 @@ impl ExecutionContext {
     /// Returns this context, then those of the workflows above it.
     pub fn levels(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |context| context.parent.as_deref())
+    }
+
+    /// Returns the user name of the team that the execution acts as.
+    pub fn team_principal(&self) -> Option<String> {
+        self.server.acting_team.as_deref().map(|team| format!("{}{team}", crate::access::team::TEAM_PREFIX))
     }
 
     /// Returns the user whose datastore keys templates read: `key_user`, else `api_user`, else `user`.

@@ -23,9 +23,8 @@ pub fn check(text: &str, context: &str, place: &Place, findings: &mut Findings) 
     }
     for name in variables(text).into_iter().filter(|name| name != context) {
         let advice = match name.as_str() {
-            "config_context" | "action_context" => {
-                "Read it in the default of one of the action's parameters.".to_owned()
-            }
+            "config_context" | "config" => "Read the pack's configuration with config('KEY').".to_owned(),
+            "action_context" => "Read it in the default of one of the action's parameters.".to_owned(),
             "st2kv" => "Read a key with st2kv('system.NAME').".to_owned(),
             "ctx" | "item" | "result" | "succeeded" | "failed" | "completed" if context != "_" => {
                 format!("Write {name}().")

@@ -27,7 +27,8 @@ pub fn read(document: &Value, file: &Place, findings: &mut Findings) -> Option<W
             assignments.extend(task.items.iter().cloned());
         }
     }
-    let workflow = Workflow { notation: Notation::Context, inputs: Vec::new(), assignments, calls };
+    let config_reads = super::config_keys::find(document, file);
+    let workflow = Workflow { notation: Notation::Context, inputs: Vec::new(), assignments, calls, config_reads };
     workflow.report(mistral::inspect(document), &tasks, file, findings);
     code::each_template(document, file, &mut |text, place| {
         if !place.path.ends_with("description") {

@@ -3,6 +3,7 @@
 
 mod after_fail;
 mod chain;
+mod config_keys;
 mod inquiries;
 mod jinja_names;
 mod mistral;
@@ -41,6 +42,7 @@ pub struct Workflow {
     /// Variables, with each value that is assigned to them.
     pub assignments: Vec<(String, Value)>,
     pub calls: Vec<Call>,
+    config_reads: Vec<config_keys::ConfigRead>,
 }
 
 /// Reads and inspects the definitions that the pack's actions run. Returns them by file. Blocks.
@@ -102,6 +104,7 @@ pub fn check(source: &PackSource, workflows: &BTreeMap<String, Workflow>, known:
                     .chain(parameters.iter().copied());
                 jinja_names::check_chain(workflow, &Vec::from_iter(all), findings);
             }
+            config_keys::check(&workflow.config_reads, &source.files.dir.name, known, findings);
             for call in &workflow.calls {
                 call.check(workflow.notation == Notation::Context, known, findings);
                 if workflow.notation == Notation::Plain {

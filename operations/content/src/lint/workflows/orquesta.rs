@@ -81,7 +81,9 @@ fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut 
     let pair = |assignment: &Assignment| (assignment.name.clone(), assignment.value.clone());
     let published = definition.tasks.values().flat_map(|task| &task.next).flat_map(|next| &next.publish);
     let assignments = definition.inputs.iter().chain(&definition.vars).chain(published).map(pair).collect();
-    Workflow { notation: Notation::Context, inputs: definition.inputs.iter().map(pair).collect(), assignments, calls }
+    let (inputs, config_reads) =
+        (definition.inputs.iter().map(pair).collect(), super::config_keys::find(written, file));
+    Workflow { notation: Notation::Context, inputs, assignments, calls, config_reads }
 }
 
 fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findings) {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use expr::params::{FinalParameters, ParamError, has_template};
-use model::{Execution, Id, Object, WorkflowLanguage, has_text};
+use model::{Execution, Id, Object, has_text};
 use pycompat::shell;
 use secret_source::{ResolveError, SecretReference};
 use serde_json::Value;
@@ -65,7 +65,7 @@ impl AttemptSecrets {
             return Err(DomainError::Forbidden(Denial::SecretInDefaults { author: author.clone() }).into());
         }
         references.extend(deferred.config_references()?);
-        if reads_config || execution.workflow_language() == Some(WorkflowLanguage::ActionChain) {
+        if reads_config {
             references.extend(config_references(services, pack).await?);
         }
         if !references.is_empty() {
@@ -184,6 +184,27 @@ impl AttemptSecrets {
         }
         Ok(())
     }
+}
+
+/// Returns the placeholders of a running workflow for these references, and stores those that it lacks.
+pub(crate) async fn placeholders_for(
+    services: &Services,
+    workflow: Id,
+    pack: &str,
+    references: &References,
+) -> Result<SecretValues> {
+    let mut assigned = AttemptSecrets::default();
+    if !references.is_empty() {
+        services.require(Feature::SECRET_REFERENCES)?;
+        let assign = |execution: &mut Execution, _| {
+            let known = ExecutionSecrets::open(services, execution)?.placeholders;
+            assigned = AttemptSecrets::default();
+            assigned.assign_placeholders(pack, references.clone(), &known);
+            secrets::add_placeholders(services, execution, &assigned.placeholders)
+        };
+        Box::pin(update(services, workflow, assign)).await?;
+    }
+    Ok(assigned.values)
 }
 
 /// A placeholder for the tests of workflows. Its secret is the mask.

@@ -12,6 +12,7 @@ mod usage;
 mod values;
 mod wait;
 
+pub(crate) use attempt::placeholders_for;
 pub use attempt::{AttemptSecrets, FetchError, TestPlaceholder};
 pub(crate) use deferred::DeferredDefaults;
 pub(crate) use placeholder::contains_placeholder;
