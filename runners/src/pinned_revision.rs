@@ -90,7 +90,7 @@ impl Attempt<'_> {
             Some(revision) => Box::pin(self.pinned_virtualenv(revision, pack_directory)).await?,
             None => None,
         };
-        self.host.python.interpreter(self.services, pack, pack_directory, environment).await
+        self.host.python.interpreter(self.services, pack, pack_directory, environment, self.team_user().await?).await
     }
 
     /// Returns the virtualenv of a revision with other requirements or settings than the active one. It is built again if

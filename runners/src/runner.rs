@@ -5,17 +5,19 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use domain::Services;
-use domain::access::token_permissions;
+use domain::access::{acting, token_permissions};
 use domain::executions::draft;
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
 use expr::params::FinalParameters;
-use model::{Action, Execution, Object, Status, Versioned};
+use model::{Action, Execution, Json, Object, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use crate::attempt_files::AttemptFiles;
 use crate::host::Host;
 use crate::live_output::LiveOutput;
+use crate::process::SystemUser;
 use crate::shell::execute::text;
 use crate::shell::outcome;
 use crate::stop::StopReceiver;
@@ -69,11 +71,12 @@ pub struct Attempt<'a> {
     pub execution: &'a Arc<Versioned<Execution>>,
     pub action: &'a Action,
     pub parameters: FinalParameters,
+    pub files: AttemptFiles,
     pub stop: StopReceiver,
     pub live: LiveOutput,
     /// Texts to mask in the output and the result. A runner adds secrets that aren't among the parameters.
     pub secrets: Arc<Mutex<SecretTexts>>,
-    /// The external secrets that the pack's configuration refers to, if the runner needs Python or runs an action chain.
+    /// The external secrets that the pack's configuration refers to, if the runner needs Python.
     pub external_secrets: &'a SecretValues,
 }
 
@@ -82,7 +85,7 @@ pub struct AttemptOutcome {
     /// A completed status; or `running` if the work continues without the runner and completes the execution later; or
     /// `pending` if the execution is an inquiry that waits for a response.
     pub status: Status,
-    pub result: Value,
+    pub result: Json,
     /// Values to add to the execution's context.
     pub context: Object,
     /// By which the runner finds work in an outside system again that completes the execution; the status is `running`.
@@ -90,8 +93,8 @@ pub struct AttemptOutcome {
 }
 
 impl AttemptOutcome {
-    pub fn new(status: Status, result: Value) -> Self {
-        Self { status, result, context: Object::new(), external: None }
+    pub fn new(status: Status, result: impl Into<Json>) -> Self {
+        Self { status, result: result.into(), context: Object::new(), external: None }
     }
 
     /// Leaves the execution to an outside system, where `reference` finds the work. It must not contain secrets, because it
@@ -128,6 +131,17 @@ impl Attempt<'_> {
         self.execution.user().unwrap_or(&self.services.settings.system_user)
     }
 
+    /// Returns the user whose rights the action has: its team, if it acts as one.
+    pub fn principal(&self) -> String {
+        self.execution.context.team_principal().unwrap_or_else(|| self.user().to_owned())
+    }
+
+    /// Returns the operating-system user of the action's team, if it has one.
+    pub async fn team_user(&self) -> Result<Option<SystemUser>, AttemptError> {
+        let name = acting::os_user_of_execution(self.services, &self.execution.context).await?;
+        Ok(SystemUser::of_team(name, self.host.options.isolate).await?)
+    }
+
     /// Returns the variables `ST2_ACTION_…`, with which the action can call the API. As in StackStorm, there is no
     /// token if the execution's context names no user.
     pub async fn environment(&self, debug: bool) -> Result<Vec<(String, String)>, AttemptError> {
@@ -138,13 +152,14 @@ impl Attempt<'_> {
             ("ST2_ACTION_API_URL".to_owned(), self.host.options.api.url.clone()),
             ("ST2_ACTION_DEBUG".to_owned(), debug.to_owned()),
         ];
-        if let Some(user) = self.execution.user() {
+        if self.execution.user().is_some() {
             let (now, ttl) = (self.services.now(), self.host.options.api.token_ttl);
             let permissions =
                 token_permissions::of_execution(self.services, &self.action.pack, &self.execution.context).await?;
-            let token = self.host.tokens.issue(self.execution.id, user, permissions, now, ttl);
+            let token = self.host.tokens.issue(self.execution.id, &self.principal(), permissions, now, ttl);
             variables.push(("ST2_ACTION_AUTH_TOKEN".to_owned(), token));
         }
+        variables.extend(self.files.variable());
         Ok(variables)
     }
 

@@ -35,7 +35,7 @@ static HAS_OWN_GROUPS: LazyLock<bool> =
     LazyLock::new(|| std::fs::read_to_string("/proc/self/gid_map").is_ok_and(|map| is_mapped(&map, &OWN_GROUPS)));
 
 /// User of this machine, in the form that `sdk/python/squall_host/child.py` reads.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize)]
 pub struct SystemUser {
     pub name: String,
     pub home: String,
@@ -54,6 +54,12 @@ pub enum UserError {
     Unknown { name: String },
     #[error("user \"{name}\" of this node: {error}")]
     LookupFailed { name: String, error: nix::Error },
+    #[error("the team's code must run as user \"{name}\" (os_user), which needs a node that runs as root")]
+    NotRoot { name: String },
+    #[error("the team's os_user \"{name}\" is the node's own user, who can read all of its secrets")]
+    OwnUser { name: String },
+    #[error("the look-up of a user was interrupted: {0}")]
+    Interrupted(#[from] tokio::task::JoinError),
 }
 
 impl SystemUser {
@@ -73,6 +79,16 @@ impl SystemUser {
             groups: groups.into_iter().map(nix::unistd::Gid::as_raw).collect(),
             is_isolating: isolate && *HAS_OWN_GROUPS,
         })
+    }
+
+    /// Looks up the user that a team names, if any. Fails if the node can't change to it: no other user takes its place.
+    pub async fn of_team(name: Option<String>, isolate: bool) -> Result<Option<Self>, UserError> {
+        let Some(name) = name else { return Ok(None) };
+        match tokio::task::spawn_blocking(move || Self::find(&name, isolate)).await?? {
+            user if user.is_own() => Err(UserError::OwnUser { name: user.name }),
+            user if !geteuid().is_root() => Err(UserError::NotRoot { name: user.name }),
+            user => Ok(Some(user)),
+        }
     }
 
     /// Returns `true` if the node runs as this user.

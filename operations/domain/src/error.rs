@@ -69,6 +69,15 @@ pub enum Denial {
     ChangedTaskWithSecret,
     #[error("Task \"{task}\" may return secrets, so only administrators can evaluate expressions (show_secrets=true).")]
     SecretResults { task: String },
+    #[error("Only the maintainers of team \"{team}\" can set \"{parameter}\" for action \"{action}\".")]
+    TeamParameter { team: String, action: String, parameter: String },
+    #[error(
+        "This execution acts as team \"{team}\". Its operators can re-run it unchanged, and its maintainers with other \
+         parameters."
+    )]
+    TeamRerun { team: String },
+    #[error("To set \"{parameter}\" for action \"{action}\", a team needs that action in its \"uses\".")]
+    RunnerParameter { action: String, parameter: String },
 }
 
 /// A resource that doesn't exist.

@@ -189,7 +189,8 @@ impl SensorConnection {
         if !now.stamps.contains(&self.spec.stamp) {
             return;
         }
-        for (change, trigger) in state.heard.changes(&now.triggers, &self.spec.row.trigger_types) {
+        let served: Vec<_> = now.triggers.iter().filter(|trigger| self.spec.can_serve(trigger)).cloned().collect();
+        for (change, trigger) in state.heard.changes(&served, &self.spec.row.trigger_types) {
             state.out.push_notification(&json!({"type": "trigger", "change": change, "trigger": trigger.to_api()}));
         }
     }

@@ -11,6 +11,7 @@ use store::{Fence, StoreError};
 use tokio::sync::watch;
 
 use super::protocol::DispatchCall;
+use super::specs::Spec;
 
 /// Delay before the second attempt while the store is unavailable. It doubles up to [`MAX_BACKOFF`].
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
@@ -29,6 +30,7 @@ pub enum DispatchError {
 #[derive(Debug, Clone)]
 pub struct Dispatcher {
     pub services: Arc<Services>,
+    pub spec: Arc<Spec>,
     pub fence: Fence,
     /// Time from which nothing more is stored.
     pub until: watch::Receiver<Instant>,
@@ -48,7 +50,7 @@ impl Accepted {
         let instance = Id::fresh(now);
         let event = NewTriggerInstance {
             trigger: String::new(),
-            payload: call.payload,
+            payload: call.payload.unwrap_or_default(),
             occurrence_time: now,
             id: Some(instance),
             trace_context: call.trace_context,
@@ -82,7 +84,19 @@ impl Dispatcher {
 
     async fn commit(&self, accepted: &[Accepted]) -> Result<Result<(), DomainError>, DispatchError> {
         let events: Vec<NewTriggerInstance> = accepted.iter().map(|one| one.event.clone()).collect();
-        Ok(self.retry(|| dispatch_all(&self.services, events.clone())).await?.map(drop))
+        self.retry(|| self.dispatch(events.clone())).await
+    }
+
+    async fn dispatch(&self, events: Vec<NewTriggerInstance>) -> Result<(), DomainError> {
+        if let Some(team) = &self.spec.team {
+            for NewTriggerInstance { trigger, .. } in &events {
+                if self.services.catalog.trigger(trigger).await?.is_some_and(|found| !self.spec.can_serve(&found)) {
+                    let text = format!("Trigger \"{trigger}\" doesn't belong to the sensor's team \"{}\".", team.name);
+                    return Err(DomainError::Invalid(text));
+                }
+            }
+        }
+        dispatch_all(&self.services, events).await.map(drop)
     }
 
     /// Returns the ref of the trigger that the sensor names, or a text that the dispatch rejects.

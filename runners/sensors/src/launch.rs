@@ -26,7 +26,7 @@ use super::specs::Spec;
 use super::writable_view::{VIEWS, WritableView};
 use super::{SensorOptions, protocol};
 
-/// User of the sensors' API tokens, the same as in StackStorm.
+/// User of the sensors' API tokens, the same as in StackStorm, unless they belong to a team.
 const USER: &str = "sensor_service";
 /// Timeout for a Python interpreter to read its request.
 const HAND_OVER: Duration = Duration::from_secs(20);
@@ -63,7 +63,8 @@ impl Launcher {
 
     pub fn token(&self, services: &Services, spec: &Spec) -> String {
         let (now, ttl) = (services.now(), self.options.api.token_ttl);
-        self.tokens.issue(spec.row.id, USER, spec.permissions.clone(), now, ttl)
+        let team = spec.team.as_ref().map(model::Team::principal);
+        self.tokens.issue(spec.row.id, team.as_deref().unwrap_or(USER), spec.permissions.clone(), now, ttl)
     }
 
     /// Starts the process. The caller adds `lease_until` to the first message, as the lease may be renewed meanwhile.
@@ -94,18 +95,20 @@ impl Launcher {
         }
         let (beside, virtualenv) = (file.clone(), services.settings.base_path.join("virtualenvs").join(&row.pack));
         let files = tokio::task::spawn_blocking(move || Files::beside(&beside, &virtualenv)).await.unwrap_or_default();
+        let os_user = spec.team.as_ref().and_then(|team| team.os_user.clone());
+        let team_user = SystemUser::of_team(os_user, self.options.python.isolate).await?;
         let mut view = None;
         let (started, command) = if is_python {
-            let user = self.python.user_for_run()?;
+            let interpreter = self.python.interpreter(services, &row.pack, &pack_directory, None, team_user).await?;
+            let user = self.python.user_for_run(&interpreter)?;
             if let Some(user) = user.clone() {
                 view = writable_view(services, spec, pack_directory.clone(), file.clone(), user).await;
             }
-            let interpreter = self.python.interpreter(services, &row.pack, &pack_directory, None).await?;
             let options = &self.options.python;
             // The SDK adds the directory of the sensor's file at the end.
             let path = interpreter.import_path(options, &row.pack, &pack_directory);
             let mut env = self.variables(services, &token);
-            env.extend(self.python.user()?.into_iter().flat_map(SystemUser::variables));
+            env.extend(user.iter().flat_map(SystemUser::variables));
             interpreter.set_search_paths(&mut env, &self.environment, &path, &options.sdk_path);
             // Read by `sdk/python/squall_host/sensor.py`.
             let request = json!({
@@ -119,7 +122,7 @@ impl Launcher {
             let command = format!("{} {}", interpreter.executable.display(), file.display());
             (self.start_python(&interpreter, &request, user).await?, command)
         } else {
-            (self.start_other(services, &file, &token)?, file.display().to_string())
+            (self.start_other(services, &file, &token, team_user.as_ref())?, file.display().to_string())
         };
         Ok(Launched { started, start, command, files, secrets, external_secrets, view })
     }
@@ -143,13 +146,19 @@ impl Launcher {
         }
     }
 
-    fn start_other(&self, services: &Services, file: &Path, token: &str) -> Result<Started, AttemptError> {
+    fn start_other(
+        &self,
+        services: &Services,
+        file: &Path,
+        token: &str,
+        team_user: Option<&SystemUser>,
+    ) -> Result<Started, AttemptError> {
         let mut environment = self.environment.clone();
         environment.extend(self.variables(services, token));
         environment.insert("SQUALL_SENSOR_FD".to_owned(), CONTROL_FD.to_string());
         let program = file.to_string_lossy().into_owned();
         let mut command = Command { args: vec![program.clone()], program, environment, ..Command::default() };
-        let user = self.python.user()?;
+        let user = if team_user.is_some() { team_user } else { self.python.user()? };
         if let Some(user) = user {
             command = command.run_as(user.for_run());
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use domain::Services;
 use domain::access::token_permissions;
-use model::{Config, ConfigSchema, Id, Key, Pack, Resource, SensorType, Trigger, Versioned};
+use model::{Config, ConfigSchema, Id, Key, Pack, Resource, SensorType, Team, Teams, Trigger, Versioned};
 use serde_json::json;
 use store::{Condition, Query, StoreError, StoreExt};
 use tokio::sync::watch;
@@ -21,7 +21,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Sensor of the system packs that only serves triggers which rules create. It has no process while there are none.
 const FILE_WATCH: &str = "linux.FileWatchSensor";
 
-const WATCHED: [&str; 5] = [
+const WATCHED: [&str; 6] = [
+    Team::COLLECTION.name,
     SensorType::COLLECTION.name,
     Config::COLLECTION.name,
     ConfigSchema::COLLECTION.name,
@@ -39,8 +40,17 @@ pub struct Spec {
     pub file: PathBuf,
     /// Permissions of the sensor's token, if the pack limits them.
     pub permissions: Option<Vec<String>>,
+    /// The team that the sensor acts as.
+    pub team: Option<Team>,
     /// Hash of everything that affects the process, except for the code and what differs between nodes.
     pub stamp: Id,
+}
+
+impl Spec {
+    /// Returns `true` if the sensor may hear of a trigger and dispatch it. A team's sensor has only its team's types.
+    pub fn can_serve(&self, trigger: &Trigger) -> bool {
+        self.team.as_ref().is_none_or(|team| team.has_pack(trigger.type_ref.split('.').next().unwrap_or_default()))
+    }
 }
 
 /// Enabled sensors by ref that have something to do, as of the last read.
@@ -144,16 +154,23 @@ async fn read_specs(services: &Services, only: Option<&str>) -> Result<BTreeMap<
     });
     let configs = by_pack(store.find_all::<Config>(&of_packs("pack")).await?, |config| (config.pack, config.values));
     let schemas = by_pack(store.find_all::<ConfigSchema>(&of_packs("pack")).await?, |s| (s.pack, s.attributes));
+    // From the store, because the cache may learn of a change later than this reader.
+    let teams = if services.rbac.is_on() { store.find_all::<Team>(&Query::all()).await? } else { Vec::new() };
+    let teams: Teams = teams.into_iter().map(|team| team.doc).collect();
     let specs = rows.into_iter().map(|Versioned { doc: row, .. }| {
         let (pack_path, permissions, pool) = found.get(&row.pack).cloned().unwrap_or_default();
         let file = file_of(&row, pack_path.as_deref());
-        let seen = json!({
+        let mut seen = json!({
             "id": row.id, "file": file, "entry_point": row.entry_point, "trigger_types": row.trigger_types,
             "poll_interval": row.poll_interval, "config": configs.get(&row.pack), "schema": schemas.get(&row.pack),
             "permissions": permissions, "restarted_at": row.restarted_at, "pool": row.pool.clone().or(pool),
         });
+        let team = teams.of_pack(&row.pack).cloned();
+        if let Some(team) = &team {
+            seen["team"] = json!([team.name, team.os_user, team.packs, team.keys, team.pools]);
+        }
         let stamp = Id::of_content(seen.to_string().as_bytes());
-        (row.reference.clone(), Arc::new(Spec { row, pack_path, file, permissions, stamp }))
+        (row.reference.clone(), Arc::new(Spec { row, pack_path, file, permissions, team, stamp }))
     });
     Ok(specs.collect())
 }

@@ -315,7 +315,7 @@ impl SensorSupervisor {
         let services = self.shared.services.clone();
         let connection = SensorConnection {
             launcher: self.shared.launcher.clone(),
-            dispatcher: Dispatcher { services, fence: self.fence(), until: self.until.subscribe() },
+            dispatcher: Dispatcher { services, spec: spec.clone(), fence: self.fence(), until: self.until.subscribe() },
             spec: spec.clone(),
             triggers: self.shared.triggers.clone(),
             output: self.shared.output.clone(),
@@ -458,7 +458,7 @@ impl SensorSupervisor {
         payload["timestamp"] = (now.as_micros() / 1_000_000).into();
         let event = NewTriggerInstance {
             trigger: trigger.to_owned(),
-            payload,
+            payload: payload.into(),
             occurrence_time: now,
             id: None,
             trace_context: None,

@@ -88,14 +88,19 @@ impl PythonHost {
         self.user.as_ref().map(Option::as_ref).map_err(AttemptError::from)
     }
 
+    /// Like [`user`](Self::user), for the processes of one interpreter.
+    pub fn user_of<'a>(&'a self, interpreter: &'a Interpreter) -> Result<Option<&'a SystemUser>, AttemptError> {
+        interpreter.team_user.as_ref().map_or_else(|| self.user(), |user| Ok(Some(user)))
+    }
+
     /// Returns the ids for one process, unless it runs as the node's own user.
-    pub fn user_for_run(&self) -> Result<Option<SystemUser>, AttemptError> {
-        Ok(self.user()?.map(SystemUser::for_run))
+    pub fn user_for_run(&self, interpreter: &Interpreter) -> Result<Option<SystemUser>, AttemptError> {
+        Ok(self.user_of(interpreter)?.map(SystemUser::for_run))
     }
 
     /// Returns the ids that a process of this interpreter has to take on, unless it has them from its start.
     pub fn user_to_become(&self, interpreter: &Interpreter) -> Result<Option<SystemUser>, AttemptError> {
-        Ok(self.user()?.filter(|_| interpreter.virtualenv.is_none()).map(SystemUser::for_run))
+        Ok(self.user_of(interpreter)?.filter(|_| interpreter.virtualenv.is_none()).map(SystemUser::for_run))
     }
 
     /// Returns `true` if processes have this variable without being told.
@@ -121,12 +126,16 @@ impl PythonHost {
         pack: &str,
         pack_directory: &Path,
         environment: Option<model::Id>,
+        team_user: Option<SystemUser>,
     ) -> Result<Interpreter, AttemptError> {
         let virtualenv =
             interpreter::virtualenv(&services.settings.base_path, pack, pack_directory, environment).await?;
         let interpreter = match virtualenv {
-            Some(interpreter) => Interpreter { pack: self.user()?.map(|_| pack.to_owned()), ..interpreter },
-            None => Interpreter::plain(self.own().await?),
+            Some(interpreter) => {
+                let is_switching = team_user.is_some() || self.user()?.is_some();
+                Interpreter { pack: is_switching.then(|| pack.to_owned()), team_user, ..interpreter }
+            }
+            None => Interpreter { team_user, ..Interpreter::plain(self.own().await?) },
         };
         // System packs don't need the base packages, but may share an interpreter with packs that do.
         if !interpreter::is_system(pack) {
@@ -156,12 +165,12 @@ impl PythonHost {
             return Ok(started);
         }
         metrics::counter!("squall_python_starts_total", "kind" => "fresh").increment(1);
-        self.start_fresh(interpreter, self.user_for_run()?)
+        self.start_fresh(interpreter, self.user_for_run(interpreter)?)
     }
 
     /// Starts an interpreter. `user` comes from [`user_for_run`](Self::user_for_run).
     pub fn start_fresh(&self, interpreter: &Interpreter, user: Option<SystemUser>) -> Result<Started, AttemptError> {
-        Started::spawn(self.command(interpreter, "once", user), self.user()?).map_err(|error| {
+        Started::spawn(self.command(interpreter, "once", user), self.user_of(interpreter)?).map_err(|error| {
             AttemptError(format!(
                 "the Python interpreter {} can't be started: {error}",
                 interpreter.executable.display()
@@ -173,7 +182,7 @@ impl PythonHost {
     async fn start_warm(&self, interpreter: &Interpreter) -> Result<Option<Started>, AttemptError> {
         for _ in 0..2 {
             let Some(zygote) = self.zygote(interpreter).await? else { return Ok(None) };
-            let (pipes, control, theirs) = channels(self.user()?)?;
+            let (pipes, control, theirs) = channels(self.user_of(interpreter)?)?;
             match zygote.fork(theirs).await {
                 Ok(process) => return Ok(Some(Started { process: Box::new(process), pipes, control })),
                 Err(error) => {
@@ -203,7 +212,9 @@ impl PythonHost {
             return Ok(None);
         }
         self.make_room(interpreter);
-        match Zygote::start(self.command(interpreter, "zygote", self.user_for_run()?), &self.options.preload).await {
+        match Zygote::start(self.command(interpreter, "zygote", self.user_for_run(interpreter)?), &self.options.preload)
+            .await
+        {
             Ok((zygote, reaper)) => {
                 let mut reapers = self.reapers.lock();
                 while reapers.try_join_next().is_some() {}

@@ -11,6 +11,7 @@ use content::install::python::requirements;
 use content::install::python::virtualenv::{OWN_BASE_PACKAGES, has_settings};
 
 use crate::host::PythonOptions;
+use crate::process::SystemUser;
 use crate::process::spawn::{Environment, own_environment};
 use crate::runner::AttemptError;
 
@@ -30,6 +31,8 @@ pub struct Interpreter {
     pub base_packages: Option<PathBuf>,
     /// Only pack that uses the processes, if they don't run as the node's own user.
     pub pack: Option<String>,
+    /// User of the team that the processes run for, in place of the usual one.
+    pub team_user: Option<SystemUser>,
 }
 
 impl Interpreter {

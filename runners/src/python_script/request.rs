@@ -11,6 +11,14 @@ use crate::process::spawn::Environment;
 use crate::runner::{Attempt, AttemptError};
 use crate::shell::execute::{text, user_environment};
 
+#[derive(serde::Serialize)]
+struct Request<'a> {
+    /// Borrowed, because they may be large.
+    parameters: &'a model::Object,
+    #[serde(flatten)]
+    settings: Value,
+}
+
 /// Builds the request as JSON.
 pub async fn build(
     run: &Attempt<'_>,
@@ -19,7 +27,7 @@ pub async fn build(
 ) -> Result<Vec<u8>, AttemptError> {
     let pack = &run.action.pack;
     let file = run.entry_file(pack_directory)?;
-    let config = pack_config::pack_config_with(run.services, pack, run.user(), run.external_secrets).await?;
+    let config = pack_config::pack_config_with(run.services, pack, &run.principal(), run.external_secrets).await?;
     let secrets = pack_config::config_secrets(run.services, pack, &config).await?;
     run.secrets.lock().extend(&secrets);
     let options = &run.host.options.python;
@@ -34,7 +42,7 @@ pub async fn build(
     }
     // Added to the environment with which the interpreter was started.
     let mut given: Environment = crate::sdk::settings(&run.services.settings).into_iter().collect();
-    given.extend(run.host.python.user()?.into_iter().flat_map(SystemUser::variables));
+    given.extend(run.host.python.user_of(interpreter)?.into_iter().flat_map(SystemUser::variables));
     user_environment(&run.parameters.runner, &mut given)?;
     given.retain(|name, _| !name.eq_ignore_ascii_case("PYTHONPATH"));
     let debug = run.parameters.runner.get("debug") == Some(&Value::Bool(true));
@@ -46,11 +54,10 @@ pub async fn build(
     let sdk = &run.host.options.python.sdk_path;
     interpreter.set_search_paths(&mut given, &run.host.environment, &path, sdk);
     given.retain(|name, value| !run.host.python.has_variable(name, value));
-    let request = json!({
+    let settings = json!({
         "file_path": file,
         "pack": pack,
         "user": run.user(),
-        "parameters": run.parameters.action,
         "config": config,
         "log_level": log_level,
         "env": given,
@@ -59,5 +66,5 @@ pub async fn build(
         "become": run.host.python.user_to_become(interpreter)?,
         "packages": run.host.python.awaited_packages(pack, interpreter),
     });
-    Ok(request.to_string().into_bytes())
+    Ok(serde_json::to_vec(&Request { parameters: &run.parameters.action, settings })?)
 }

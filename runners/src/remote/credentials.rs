@@ -61,9 +61,7 @@ impl Credential {
         }
         let passphrase = text(parameters, "passphrase");
         let key = match text(parameters, "private_key") {
-            Some(key) if key.to_ascii_lowercase().contains("private key-----") => {
-                decode(key.to_owned(), passphrase.map(str::to_owned)).await?
-            }
+            Some(key) if is_key_text(key) => decode(key.to_owned(), passphrase.map(str::to_owned)).await?,
             Some(file) => load(&expand_home(file), passphrase).await?,
             None if passphrase.is_some() => return Err(CredentialError::PassphraseWithoutKey),
             None => return Ok(None),
@@ -80,6 +78,11 @@ impl Credential {
         let agent = options.agent.clone().map(Self::Agent);
         agent.ok_or(CredentialError::Missing)
     }
+}
+
+/// Returns `true` if the parameter `private_key` is a key, and not the path of one.
+pub fn is_key_text(value: &str) -> bool {
+    value.to_ascii_lowercase().contains("private key-----")
 }
 
 async fn load(file: &Path, passphrase: Option<&str>) -> Result<Arc<PrivateKey>, CredentialError> {

@@ -65,6 +65,7 @@ impl Runner for RemoteShell {
                 (script_line(run, &upload.script()), Some(upload))
             }
         };
+        check_key_file(run).await?;
         let hosts = plan::hosts(parameters, &run.host.options.ssh, &run.execution.id.to_string()).await?;
         let mut environment = Environment::new();
         user_environment(parameters, &mut environment)?;
@@ -81,6 +82,21 @@ impl Runner for RemoteShell {
         let task = HostTask { command, upload, timeout, parallel: is_parallel(run.action) };
         Ok(on_hosts(run, hosts, task).await)
     }
+}
+
+/// Fails if a team names a key file: the node would read it with its own rights, whoever owns it.
+async fn check_key_file(run: &Attempt<'_>) -> Result<(), AttemptError> {
+    let is_file = text(&run.parameters.runner, "private_key").is_some_and(|key| !credentials::is_key_text(key));
+    if is_file
+        && run.execution.context.server.acting_team.is_present()
+        && (run.execution.parameters.contains_key("private_key")
+            || run.services.rbac.teams().await?.of_pack(&run.action.pack).is_some())
+    {
+        return Err(AttemptError::new(
+            "A team can't name a key file of the node. Pass the key itself in private_key, from a secret key or setting.",
+        ));
+    }
+    Ok(())
 }
 
 /// Reads the action's script, to be copied into a directory of this execution.

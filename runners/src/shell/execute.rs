@@ -10,6 +10,7 @@ use tokio::sync::watch;
 
 use super::args::{quote, script_arguments};
 use super::outcome;
+use crate::attempt_files::FileOwner;
 use crate::blocking_read;
 use crate::process::spawn::Environment;
 use crate::process::{AttemptCgroup, Command, Limits, Pipes, supervise};
@@ -26,17 +27,20 @@ pub async fn execute(run: &mut Attempt<'_>, command: &str, debug: bool) -> Resul
     let sudo = parameters.get("sudo").and_then(Value::as_bool).unwrap_or(false);
     let password = parameters.get("sudo_password").and_then(Value::as_str);
     let timeout = parameters.get("timeout").and_then(Value::as_u64).unwrap_or(DEFAULT_TIMEOUT);
+    let of_team = run.team_user().await?.map(|user| run.host.users.for_team(user));
+    let users = of_team.as_ref().unwrap_or(&run.host.users);
     if !sudo {
-        run.host.users.check()?;
+        users.check()?;
     }
-    let line = run.host.users.line(command, sudo, password);
+    let line = users.line(command, sudo, password);
     let mut given = Environment::new();
     user_environment(parameters, &mut given)?;
     let mut environment = run.host.environment.clone();
-    run.host.users.add_variables(given, sudo, &mut environment);
+    users.add_variables(given, sudo, &mut environment);
+    run.prepare_files(FileOwner::new(line.user.as_ref(), line.uses_sudo)).await?;
     environment.extend(run.environment(debug).await?);
     let group = run.host.group(run.execution.id.to_string()).await?;
-    let cwd = match text(parameters, "cwd") {
+    let cwd = match text(&run.parameters.runner, "cwd") {
         Some(cwd) => Some(run.directory(cwd).await),
         None => None,
     };

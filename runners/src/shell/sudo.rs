@@ -39,11 +39,12 @@ pub struct Line {
     pub stdin: Option<String>,
     /// User of the shell, if it isn't the node's own.
     pub user: Option<SystemUser>,
+    pub uses_sudo: bool,
 }
 
 impl Line {
     const fn new(shell: &'static str, command: String) -> Self {
-        Self { shell, command, stdin: None, user: None }
+        Self { shell, command, stdin: None, user: None, uses_sudo: false }
     }
 }
 
@@ -78,6 +79,11 @@ impl RunAs {
             is_required: required,
             missing,
         }
+    }
+
+    /// Returns the users for a team's actions. With `sudo`, they get only what `sudoers` grants that user.
+    pub fn for_team(&self, user: SystemUser) -> Self {
+        Self { switch_to: Some(user), is_required: true, missing: None, ..self.clone() }
     }
 
     /// Fails if the system user is required but missing.
@@ -119,7 +125,7 @@ impl RunAs {
         let (ask, before) = if password.is_some() { ("-S ", NO_INPUT) } else { ("", "") };
         let program = self.sudo.unwrap_or("sudo");
         let command = format!("{program} {ask}-E{as_user} -- bash -c {}", quote(&format!("{before}{command}")));
-        Line { stdin: password.map(|password| format!("{password}\n\n")), ..Line::new(SH, command) }
+        Line { stdin: password.map(|password| format!("{password}\n\n")), uses_sudo: true, ..Line::new(SH, command) }
     }
 }
 

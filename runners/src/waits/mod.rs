@@ -30,7 +30,7 @@ impl Runner for SignalRunner {
         // An empty id is an error: it must not turn into a signal for any run.
         let execution = parameters.get("execution").and_then(Value::as_str).map(str::parse::<Id>).transpose();
         let execution = execution.map_err(|_| AttemptError::new("\"execution\" must be the id of an execution."))?;
-        let mut senders = vec![run.user().to_owned()];
+        let mut senders = vec![run.principal()];
         if let Some(parent) = run.execution.parent
             && let Some(workflow) = run.services.store.read::<Execution>(parent).await?
         {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use budget::{Budget, LimitExceeded};
 use domain::DomainError;
-use domain::rules::matching::with_payload;
+use domain::rules::matching::{Audience, with_payload};
 use expr::FetchedKeys;
 use expr::criteria::{Element, MatchError, MatchInput, MatchOutcome};
 use model::{RuleEnforcement, Timestamp, TriggerInstance, Versioned};
@@ -35,9 +35,13 @@ pub(super) async fn select<'a>(
     records: &mut Vec<RuleEnforcement>,
 ) -> Result<Result<Vec<Match<'a>>, MatchError>> {
     let (mut matched, mut has_match) = (Vec::new(), false);
+    let audience = Audience::of_event(&engine.services, instance).await?;
     for backstops in [false, true] {
         for (index, decided) in decide_all(engine, rules, instance, backstops).await? {
             let rule = &rules.rules[index];
+            if !audience.includes(&rule.rule) {
+                continue;
+            }
             if !rule.rule.flow.is_empty() {
                 let select = |input: &MatchInput<'_>| rule.selector.select(&rule.rule.reference, &rule.criteria, input);
                 let elements = with_payload(&engine.services, &rule.rule, &instance.payload, select).await?;

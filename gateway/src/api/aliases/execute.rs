@@ -6,6 +6,7 @@ use std::sync::Arc;
 use api::aliases::{AliasExecution, AliasExecutions, ExecuteAlias, MatchAndExecuteAlias};
 use api::list::SecretsQuery;
 use auth::Permission;
+use domain::access::acting::principal_of_pack;
 use domain::chat::aliases::{self, ChatCommand, Pattern};
 use domain::datastore::DatastoreCaller;
 use domain::executions::{self, Call, untrusted};
@@ -126,7 +127,18 @@ async fn run(
         source_channel: Field::new(chat.source_channel.as_str()),
         ..ExecutionContext::of_user(&user)
     };
-    let untrusted = UntrustedText { parameters: from_chat(alias, &given), in_context: true, in_result: false };
+    let mut untrusted = UntrustedText { parameters: from_chat(alias, &given), in_context: true, in_result: false };
+    let teams = services.rbac.teams().await?;
+    if let Some(team) = teams.of_pack(&alias.pack) {
+        // The team has written the alias, which must not borrow the rights of whoever types the command.
+        if teams.of_ref(&alias.action_ref).is_none_or(|owner| owner.name != team.name) {
+            return Err(ApiError::bad_request(format!(
+                "Alias \"{}\" can run only actions of team \"{}\". Call \"{}\" from one of its workflows.",
+                alias.reference, team.name, alias.action_ref
+            )));
+        }
+        untrusted.parameters.extend(alias.immutable_parameters.keys().cloned());
+    }
     let (parameters, secrets) = with_fixed(ctx, alias, given, &context).await?;
     settle_user(ctx, &user, &mut context).await?;
     let parameters = match services.catalog.action(&alias.action_ref).await? {
@@ -172,16 +184,27 @@ async fn with_fixed(
         return Err(ApiError::bad_request(fault));
     }
     let template = Value::Object(alias.immutable_parameters.clone());
-    let (fixed, secrets) = render(ctx, &template, &context.to_object()).await?;
+    let (fixed, secrets) = render(ctx, alias, &template, &context.to_object()).await?;
     if let Value::Object(fixed) = fixed {
         given.extend(fixed);
     }
     Ok((given, secrets))
 }
 
-/// Renders a template that can read the datastore as the caller; 400 if the template fails.
-async fn render(ctx: &RequestContext, template: &Value, vars: &Object) -> Result<(Value, SecretTexts)> {
-    let reader = DatastoreCaller { user: &ctx.identity.user, trusted: false };
+/// Returns the user whose keys an alias's templates read: its team, or else the caller.
+async fn key_reader(ctx: &RequestContext, alias: &ActionAlias) -> Result<String> {
+    Ok(principal_of_pack(ctx.services(), &alias.pack).await?.unwrap_or_else(|| ctx.identity.user.clone()))
+}
+
+/// Renders a template of an alias; 400 if the template fails.
+async fn render(
+    ctx: &RequestContext,
+    alias: &ActionAlias,
+    template: &Value,
+    vars: &Object,
+) -> Result<(Value, SecretTexts)> {
+    let user = key_reader(ctx, alias).await?;
+    let reader = DatastoreCaller { user: &user, trusted: false };
     let (rendered, secrets) =
         rendering::render_as(ctx.services(), reader, vars, |context| expr::render(template, context)).await?;
     Ok((rendered.map_err(ApiError::bad_request)?, secrets))
@@ -203,15 +226,14 @@ async fn acknowledge(
         format!("Cannot render \"{field}\" in field \"ack\" for alias. {error}")
     };
     if let Some(format) = alias.ack.get("format").and_then(Value::as_str) {
-        let vars = to_object(&ack);
-        let rendered = rendering::render_with_keys(ctx.services(), &ctx.identity.user, &vars, |context| {
-            expr::render_text(format, context)
-        });
+        let (vars, user) = (to_object(&ack), key_reader(ctx, alias).await?);
+        let rendered =
+            rendering::render_with_keys(ctx.services(), &user, &vars, |context| expr::render_text(format, context));
         let rendered = rendered.await.map_err(ApiError::from).and_then(|text| text.map_err(ApiError::bad_request));
         ack.message = Some(rendered.unwrap_or_else(|error| fault("format", error)));
     }
     if let Some(extra) = alias.ack.get("extra").filter(|extra| !extra.is_null()) {
-        let rendered = render(ctx, extra, &to_object(&ack)).await;
+        let rendered = render(ctx, alias, extra, &to_object(&ack)).await;
         ack.extra = Some(rendered.map_or_else(|error| fault("extra", error).into(), |(extra, _)| extra));
     }
     Ok(ack)

@@ -6,6 +6,7 @@ mod commits;
 mod host;
 mod references;
 mod secrets;
+mod teams;
 mod upgrade;
 
 use std::fmt;
@@ -85,6 +86,10 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             "If the node has a configuration file, pass --config FILE instead of --data-dir.",
         )),
     }
+    let users = |config: &config::Config| {
+        [Some(config.system.user.clone()), config.runners.python_user.clone(), config.sensors.user.clone()]
+    };
+    let shared_users: Vec<String> = config.iter().flat_map(users).flatten().collect();
     let key_file = config.and_then(|config| config.keyvalue.encryption_key_path);
     let key_file = key_file.unwrap_or_else(|| DataDir { root: dir.clone() }.key_file());
     findings.extend(match LocalAccess::find(&dir, TOKEN_TTL) {
@@ -93,6 +98,7 @@ pub async fn run(node: &LocalNode) -> Result<()> {
             let mut findings = cluster::check(&api).await;
             findings.push(secrets::check(&api, &key_file).await);
             findings.extend(references::check(&api).await);
+            findings.extend(teams::check(&api, &shared_users).await);
             findings.extend(upgrade::check(&api).await);
             findings
         }

@@ -44,6 +44,15 @@ pub struct InstallContext {
     pub progress: Progress,
 }
 
+impl InstallContext {
+    /// Returns the context for running a pack's packages, if its team has an operating-system user.
+    pub(crate) async fn for_team_of(&self, pack: &str) -> domain::Result<Option<Self>> {
+        let name = domain::access::acting::os_user_of_pack(&self.services, pack).await?;
+        let user = SystemUser::of_team(name, self.user.as_ref().is_some_and(SystemUser::is_isolating)).await;
+        Ok(user.map_err(domain::DomainError::invalid)?.map(|user| Self { user: Some(user), ..self.clone() }))
+    }
+}
+
 /// Reports progress line by line. A reader that is too slow misses lines, but never delays the work.
 #[derive(Debug, Clone, Default)]
 pub struct Progress(Option<tokio::sync::mpsc::Sender<String>>);

@@ -1,7 +1,7 @@
 //! Authors of the actions, files and policies that users save through the API while RBAC is enabled.
 //!
 //! A record belongs to a content in a place. So it outlasts registrations, applies again when a former revision returns,
-//! and doesn't apply to another content that an administrator installs.
+//! and doesn't apply to another content that an administrator installs. The author of a team's actions is the team.
 
 use std::path::Path;
 
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use store::{Batch, StoreExt};
 
 use super::rights::{is_limited, limited};
+use crate::access::acting::principal_of_pack;
 use crate::secrets::external_secrets::has_reference;
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{Result, Services};
@@ -96,6 +97,9 @@ impl SavedContent {
 
 /// Returns the authors of a workflow's action and of the file with its definition.
 pub async fn authors(services: &Services, action: &Action, file: SavedContent) -> Result<Vec<String>> {
+    if let Some(team) = principal_of_pack(services, &action.pack).await? {
+        return Ok(vec![team]);
+    }
     let (of_action, of_file) =
         futures::try_join!(SavedContent::from_action(action).author(services), file.author(services))?;
     let mut authors: Vec<String> = of_action.into_iter().chain(of_file).collect();
@@ -109,6 +113,10 @@ pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Ac
     if !services.rbac.is_on() || !defaults.any(|default| has_template(default) || has_reference(default)) {
         return Ok(Vec::new());
     }
+    if principal_of_pack(services, &action.pack).await?.is_some() {
+        // They are rendered as the team.
+        return Ok(Vec::new());
+    }
     limited(services, SavedContent::from_action(action).author(services).await?.as_slice()).await
 }
 
@@ -116,6 +124,9 @@ pub(crate) async fn limited_authors_of_defaults(services: &Services, action: &Ac
 pub(crate) async fn author_of_action(services: &Services, action: &Action) -> Result<Vec<String>> {
     if !services.rbac.is_on() {
         return Ok(Vec::new());
+    }
+    if let Some(team) = principal_of_pack(services, &action.pack).await? {
+        return Ok(vec![team]);
     }
     Ok(Vec::from_iter(SavedContent::from_action(action).author(services).await?))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Execution, Id, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
+use model::{Execution, Id, Json, JsonMap, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
@@ -42,7 +42,7 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
     let result = match preview(services, execution).await? {
         Some(preview) => preview,
         None if execution.result.is_none() => Value::Null,
-        None => view::shown_result(services, execution, false).await?,
+        None => view::shown_result(services, execution, false).await?.into_value(),
     };
     let payload = json!({
         "execution_id": execution.id,
@@ -94,7 +94,7 @@ pub(super) async fn failure_trigger(services: &Services, execution: &Execution) 
 
 async fn cause_and_result(services: &Services, execution: &Execution) -> Result<(String, Value)> {
     let result = match execution.result_size {
-        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?,
+        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?.into_value(),
         _ => Value::Null,
     };
     let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
@@ -139,7 +139,7 @@ pub(super) async fn notifications(services: &Services, execution: &Execution) ->
         return Ok(Vec::new());
     };
     let mut instances = Vec::new();
-    let mut known_result = None;
+    let mut known_result: Option<Json> = None;
     for (names, word) in sections(execution.status) {
         let section = names.iter().find_map(|name| notify.get(*name)).and_then(Value::as_object);
         let Some(section) = section.filter(|section| !section.is_empty()) else { continue };
@@ -150,7 +150,7 @@ pub(super) async fn notifications(services: &Services, execution: &Execution) ->
             }
             known_result = Some(view::shown_result(services, execution, false).await?);
         }
-        let result = known_result.as_ref().unwrap_or(&Value::Null);
+        let result = &known_result.clone().unwrap_or_default();
         let payload = notification(services, execution, section, word, result).await?;
         for route in routes(section) {
             let mut payload = payload.clone();
@@ -192,7 +192,7 @@ async fn notification(
     execution: &Execution,
     section: &Object,
     word: &str,
-    result: &Value,
+    result: &Json,
 ) -> Result<Value> {
     let vars = variables(services, execution, result).await?;
     let message = match section.get("message").and_then(Value::as_str).filter(|message| !message.is_empty()) {
@@ -232,20 +232,21 @@ async fn notification(
 
 /// Returns the variables of a notification's templates. Secrets are masked beforehand: a caller may have written the
 /// template, which could transform them.
-async fn variables(services: &Services, execution: &Execution, result: &Value) -> Result<Object> {
+async fn variables(services: &Services, execution: &Execution, result: &Json) -> Result<JsonMap> {
     let parameters = view::parameters_by_name(services, execution).await?;
-    let mut vars = Object::new();
-    vars.insert("action_parameters".to_owned(), Value::Object(parameters));
-    vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
+    let mut vars = JsonMap::new();
+    vars.insert("action_parameters".to_owned(), parameters.into());
+    vars.insert("action_context".to_owned(), execution.context.to_object().into());
     vars.insert("action_results".to_owned(), result.clone());
-    let whole = Value::Object(vars.clone());
+    let whole = Json::from(vars.clone());
     vars.insert("__context".to_owned(), whole);
     Ok(vars)
 }
 
 /// Renders a template. One that fails is used unrendered: a flawed notification is better than none.
-async fn rendered(services: &Services, execution: &Execution, vars: &Object, template: &str) -> Result<String> {
-    let user = execution.user().unwrap_or(&services.settings.system_user);
+async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, template: &str) -> Result<String> {
+    let team = execution.context.team_principal();
+    let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
     let (reader, authors) =
         (DatastoreCaller { user, trusted: false }, limited(services, &execution.notify_authors).await?);
     let error = match render_for(services, reader, &authors, vars, |context| expr::render_text(template, context)).await

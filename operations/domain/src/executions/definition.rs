@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use expr::params::{FinalParameters, GivenParameters, ParamError, needs_context, render_final};
-use model::{Action, Execution, Object, Status};
+use model::{Action, Execution, Json, Object, Status};
 use serde_json::{Value, json};
 
 use super::authorship::limited_authors_of_defaults;
@@ -58,16 +58,21 @@ impl Plan {
         Ok(self.render(services, execution, &schemas, &given, &SecretValues::default()).await?.0)
     }
 
-    /// Like [`final_parameters`](Self::final_parameters), with external secrets. Also returns what defaults have decrypted.
+    /// Like [`final_parameters`](Self::final_parameters), with external secrets, and with `paths` in place of the
+    /// parameters that name files. Also returns what defaults have decrypted.
     pub async fn attempt_parameters(
         &self,
         services: &Services,
         execution: &Execution,
         external: &AttemptSecrets,
+        paths: &Object,
     ) -> Result<(FinalParameters, SecretTexts)> {
         let (mut schemas, mut given) =
             (Cow::Borrowed(&self.action.parameters), secrets::parameters(services, execution)?);
         external.insert(&mut schemas, &mut given)?;
+        if !paths.is_empty() {
+            given.to_mut().extend(paths.clone());
+        }
         let (rendered, decrypted) = self.render(services, execution, &schemas, &given, external.values()).await?;
         let mut parameters = rendered.map_err(|error| external.explain(&error))?;
         external.complete(&mut parameters)?;
@@ -86,7 +91,8 @@ impl Plan {
         if runner.is_empty() && action.is_empty() && given.is_empty() {
             return Ok((Ok(FinalParameters::default()), SecretTexts::default()));
         }
-        let user = execution.user().unwrap_or(&services.settings.system_user);
+        let team = execution.context.team_principal();
+        let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
         let authors = limited_authors_of_defaults(services, &self.action).await?;
         let config = match self.wants_config {
             true if authors.is_empty() => Box::pin(config_context(services, &self.action.pack, user, external)).await?,
@@ -98,7 +104,7 @@ impl Plan {
             vars.insert("action_context".to_owned(), Value::Object(execution.context.to_object()));
         }
         vars.insert("config_context".to_owned(), Value::Object(config));
-        let key_user = execution.datastore_user().unwrap_or(user);
+        let key_user = team.as_deref().or(execution.datastore_user()).unwrap_or(user);
         let render = |context: &expr::Context<'_>| render_final([action, runner], given, context);
         let reader = DatastoreCaller { user: key_user, trusted: false };
         Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await
@@ -121,22 +127,31 @@ impl Plan {
     }
 
     /// Returns the values in a result that the action's `output_schema` marks as secret.
-    pub fn secrets_in_result(&self, result: &Value) -> SecretTexts {
+    pub fn secrets_in_result(&self, result: &Json) -> SecretTexts {
         let (runner, schema) = (&self.runner, &self.action.output_schema);
         mask::marked_texts(&runner.name, runner.output_key.as_deref(), Some(schema), result)
     }
 
     /// Returns the outcome unchanged, or a failure if the result doesn't match the output schemas and the node
-    /// validates them.
-    pub fn validate_output(&self, services: &Services, status: Status, result: Value) -> (Status, Value) {
+    /// validates them. A result also fails if it is too large to be validated, or to find what the schema marks as secret.
+    pub fn validate_output(&self, services: &Services, status: Status, result: Json) -> (Status, Json) {
         let (action, runner) = (&self.action, &self.runner);
         let checks = services.settings.validate_output_schema && status == Status::Succeeded;
-        if !checks || runner.output_schema.is_empty() {
+        let checks = checks && !runner.output_schema.is_empty();
+        if result.is_large()
+            && (checks || mask::can_mark(&Value::Object(action.output_schema.clone())))
+            && result.parsed_footprint() > budget::limits().work_memory
+        {
+            let error = format!("the result is too large for an output schema: {}", budget::LimitExceeded::Memory);
+            return (Status::Failed, json!({"error": error, "traceback": ""}).into());
+        }
+        if !checks {
             return (status, result);
         }
-        let whole = model::schema::validate(&Value::Object(runner.output_schema.clone()), &result);
+        let value = result.value();
+        let whole = model::schema::validate(&Value::Object(runner.output_schema.clone()), &value);
         let fits = whole.and_then(|()| {
-            let part = runner.output_key.as_ref().and_then(|key| result.get(key));
+            let part = runner.output_key.as_ref().and_then(|key| value.get(key));
             match part {
                 // A schema without `type` is in the old form, a map of properties, which is not validated.
                 Some(part) if action.output_schema.contains_key("type") => {
@@ -145,11 +160,12 @@ impl Plan {
                 _ => Ok(()),
             }
         });
+        drop(value);
         match fits {
             Ok(()) => (status, result),
             Err(error) => {
                 let message = "Error validating output. See error output for more details.";
-                (Status::Failed, json!({"error": error.to_string(), "message": message}))
+                (Status::Failed, json!({"error": error.to_string(), "message": message}).into())
             }
         }
     }

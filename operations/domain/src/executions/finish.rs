@@ -1,15 +1,13 @@
 //! Storing the outcome of an attempt.
 
-use model::{Claim, Execution, Object, ResultValue, RunnerInfo, Status, Versioned, WorkflowLanguage};
+use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
 use serde_json::{Value, json};
 
 use super::StoredExecution;
-use super::claim::begin_attempt;
 use super::completion_triggers::reports_failure;
-use super::hold::require_startable;
 use super::post_run::needs_post_run;
 use super::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
-use super::update::{advance, require_attempt, set_result, update_known};
+use super::update::{advance, require_attempt, update_known};
 use crate::executions::results::{StoredResult, store_result};
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};
@@ -18,7 +16,7 @@ use crate::{DomainError, Result, Services};
 pub struct Outcome {
     /// A completed status.
     pub status: Status,
-    pub result: Value,
+    pub result: Json,
     /// Merged into the execution's context.
     pub context: Object,
 }
@@ -67,36 +65,14 @@ pub async fn finish_masking(
     finished
 }
 
-/// Claims an execution and stores the outcome of the attempt, a small result, in one compare-and-set. This is only for
-/// runners that start nothing: after an error, the attempt can be repeated. Fails like [`claim`](super::claim()).
-pub async fn claim_and_finish(
-    services: &Services,
-    execution: &Versioned<Execution>,
-    claim: Claim,
-    runner_info: RunnerInfo,
-    (status, result): (Status, Value),
-) -> Result<StoredExecution> {
-    require_startable(services, execution).await?;
-    let needs_post_run =
-        needs_post_run(services, execution).await? || reports_failure(services, execution, status).await?;
-    update_known(services, execution, |execution, now| {
-        begin_attempt(execution, &claim, &runner_info, now)?;
-        advance(execution, status, now)?;
-        set_result(execution, result.clone());
-        execution.postrun_pending = needs_post_run;
-        Ok(())
-    })
-    .await
-}
-
 /// Returns the result, and the secrets that it contains. The parent gets to know them first, because the result may
 /// become part of its own, or of the parameters of other tasks.
 async fn find_secrets(
     services: &Services,
     execution: &Execution,
-    result: Value,
+    result: Json,
     secrets: &SecretTexts,
-) -> Result<(Value, SecretTexts)> {
+) -> Result<(Json, SecretTexts)> {
     let mut secrets = secrets.clone();
     // If the execution's own secrets can't be read, its result is hidden as a whole.
     secrets.extend(&ExecutionSecrets::open(services, execution).unwrap_or_default().texts);
@@ -109,10 +85,19 @@ async fn find_secrets(
     };
     let found = tokio::task::spawn_blocking(find).await;
     let (result, found) = found.map_err(|error| DomainError::Internal(error.to_string()))?;
+    if !found.is_empty() && is_task_of_other_team(execution) {
+        // That team's expressions could transform a secret, and so get around its masking.
+        return Ok((crate::secrets::masking::Masker::new(&found).mask_json(result), found));
+    }
     if let Some(parent) = execution.parent {
         store_texts(services, parent, &found).await?;
     }
     Ok((result, found))
+}
+
+fn is_task_of_other_team(execution: &Execution) -> bool {
+    let above = execution.context.parent.get().and_then(|parent| parent.server.acting_team.as_deref());
+    above.is_some() && above != execution.context.server.acting_team.as_deref()
 }
 
 /// Like [`store_result`], but a result above the size limit fails the execution, with a message that names the limit.
@@ -121,7 +106,7 @@ async fn store_outcome(
     services: &Services,
     execution: &Execution,
     status: Status,
-    result: Value,
+    result: Json,
 ) -> Result<(Status, StoredResult)> {
     Ok(match store_result(services, execution, result).await? {
         Ok(stored) => (status, stored),
@@ -138,7 +123,7 @@ pub async fn adopt(
     schemas: [Option<&Object>; 2],
     result: Value,
 ) -> Result<Execution> {
-    execution.result = store_outcome(services, &execution, execution.status, result).await?.1.value;
+    execution.result = store_outcome(services, &execution, execution.status, result.into()).await?.1.value;
     protect(services, &mut execution, schemas, &SecretTexts::default())?;
     Ok(execution)
 }

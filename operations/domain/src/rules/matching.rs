@@ -1,14 +1,39 @@
 //! Matching of a rule with a trigger instance. The rules engine and dry runs ([`crate::rules::trials`]) share these steps.
 
+use std::sync::Arc;
+
 use expr::Context;
 use expr::criteria::MatchInput;
-use model::{Object, Rule, TriggerInstance};
+use model::{Json, JsonMap, Object, Rule, Teams, Trigger, TriggerInstance};
 use serde_json::Value;
 
+use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
 use crate::executions::{AdmittedExecution, RuleFiring, admit, rights};
 use crate::rendering::render_for;
+use crate::triggers::ownership::owner_of;
 use crate::{DomainError, Result, Services};
+
+/// The rules that receive an event: those without a team, and those of the teams that it reaches.
+#[derive(Debug)]
+pub struct Audience<'a> {
+    teams: Arc<Teams>,
+    trigger: Option<Arc<Trigger>>,
+    instance: &'a TriggerInstance,
+}
+
+impl<'a> Audience<'a> {
+    pub async fn of_event(services: &Services, instance: &'a TriggerInstance) -> Result<Self> {
+        let teams = services.rbac.teams().await?;
+        let trigger = if teams.is_empty() { None } else { services.catalog.trigger(&instance.trigger).await? };
+        Ok(Self { teams, trigger, instance })
+    }
+
+    pub fn includes(&self, rule: &Rule) -> bool {
+        let Some(team) = self.teams.of_pack(&rule.pack) else { return true };
+        self.trigger.as_ref().is_some_and(|trigger| owner_of(&self.teams, trigger, self.instance).reaches(&team.name))
+    }
+}
 
 /// Returns the user who saved a rule through the API. Rules of packs name none, or the system user.
 pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
@@ -16,24 +41,25 @@ pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
     user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
 }
 
-/// Calls `evaluate` with a payload; if the rule's criteria need datastore keys, fetches those that its owner may view and
-/// calls it again.
+/// Calls `evaluate` with a payload; if the rule's criteria need datastore keys, fetches those that its team or owner may
+/// view and calls it again.
 pub async fn with_payload<R: Send>(
     services: &Services,
     rule: &Rule,
-    payload: &Value,
+    payload: &Json,
     evaluate: impl Fn(&MatchInput<'_>) -> R + Send + Sync,
 ) -> Result<R> {
     let (user, now, variables) = (&services.settings.system_user, services.now(), Object::new());
     let evaluate = move |context: &Context<'_>| evaluate(&MatchInput::new(payload, context.keys, now));
-    let authors = rights::limited(services, owner(services, rule).as_slice()).await?;
-    let reader = DatastoreCaller { user, trusted: false };
+    let team = principal_of_pack(services, &rule.pack).await?;
+    let authors = rights::limited(services, team.clone().or_else(|| owner(services, rule)).as_slice()).await?;
+    let reader = DatastoreCaller { user: team.as_deref().unwrap_or(user), trusted: false };
     render_for(services, reader, &authors, &variables, evaluate).await.map(|(evaluated, _)| evaluated)
 }
 
 /// Returns the request for the execution that a rule starts for a trigger instance, without id and cause.
 pub fn execution_request(services: &Services, rule: &Rule, instance: &TriggerInstance) -> RuleFiring {
-    RuleFiring::new(services, rule, instance, Object::from_iter([("trigger".to_owned(), instance.payload.clone())]))
+    RuleFiring::new(services, rule, instance, JsonMap::from([("trigger".to_owned(), instance.payload.clone())]))
 }
 
 /// Prepares the execution of a rule that matched, or says why there is none. Fails only with errors of the store.

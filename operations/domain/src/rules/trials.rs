@@ -9,7 +9,7 @@ use model::{Object, Rule, TriggerInstance};
 
 use crate::executions::mask::ExecutionMask;
 use crate::executions::{AdmittedExecution, RuleFiring};
-use crate::rules::matching::{execution_request, prepare_execution, with_payload};
+use crate::rules::matching::{Audience, execution_request, prepare_execution, with_payload};
 use crate::triggers::mask_credentials;
 use crate::{Result, Services};
 
@@ -60,9 +60,12 @@ pub struct Trial {
 /// Tries all rules of a trigger together, as the rules engine considers them. Returns a trial for each.
 pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &TriggerInstance) -> Result<Vec<Trial>> {
     let (mut outcomes, mut selected) = (Vec::new(), Vec::new());
+    let audience = Audience::of_event(services, instance).await?;
     for tried in rules {
-        let (outcome, elements) =
-            with_payload(services, &tried.rule, &instance.payload, |input| tried.matches(input)).await?;
+        let (outcome, elements) = match audience.includes(&tried.rule) {
+            true => with_payload(services, &tried.rule, &instance.payload, |input| tried.matches(input)).await?,
+            false => (Ok(MatchOutcome { matched: false, failures: Vec::new() }), Vec::new()),
+        };
         outcomes.push(outcome);
         selected.push(elements);
         // A trigger can have thousands of rules, and nobody waits for a dry run but its user.
@@ -74,11 +77,15 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
     if services.settings.mask_secrets {
         mask_credentials(&mut shown);
     }
+    let parsed = shown.value();
     let mut trials = Vec::with_capacity(rules.len());
     let (brakes, at) = (services.catalog.brakes().await?, instance.occurrence_time);
     for ((tried, outcome), mut elements) in rules.iter().zip(&outcomes).zip(selected) {
         let brake = brakes.find(&tried.rule, "", at).filter(|brake| brake.since() <= at);
         let (result, reason, parameters) = match (decided.without_action(tried, outcome), brake) {
+            _ if !audience.includes(&tried.rule) => {
+                (TrialResult::Refuses, Some("The event doesn't belong to the rule's team.".to_owned()), None)
+            }
             (Some((result, reason)), _) => {
                 // Elements with errors are recorded even if none matches.
                 elements.retain(|_| result == TrialResult::Refuses && !decided.leaves_out(tried));
@@ -90,9 +97,9 @@ pub async fn try_rules(services: &Services, rules: &[TriedRule], instance: &Trig
         };
         // Of a list, the first element that concerns the rule is explained, or else its first one.
         let item = tried.selector.item(&shown, elements.first().and_then(|element| element.item).unwrap_or(0));
-        let explain = |input: &MatchInput<'_>| match item {
-            Some(item) => tried.criteria.explain(&input.with_item(item), &shown),
-            None => tried.criteria.explain(input, &shown),
+        let explain = |input: &MatchInput<'_>| match &item {
+            Some(item) => tried.criteria.explain(&input.with_item(item), &parsed),
+            None => tried.criteria.explain(input, &parsed),
         };
         // Criteria with an unknown operator can't be explained: the reason names it.
         let criteria = with_payload(services, &tried.rule, &instance.payload, explain).await?.unwrap_or_default();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::resource::Object;
-use model::{Id, Timestamp};
+use model::{Id, Json, JsonMap, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workflow_state::WorkflowChanges;
@@ -141,13 +141,14 @@ impl OrquestaInstance {
     }
 
     /// Records why an execution hasn't done its work, before its final status is applied.
-    fn take_obstacle(&mut self, source: Id, obstacle: Obstacle, result: &Value) {
+    fn take_obstacle(&mut self, source: Id, obstacle: Obstacle, result: Option<&Json>) {
         let Some(ActiveExecution { task, route, item, is_late, .. }) = self.running.get(&source) else { return };
         if let Some(item) = item.filter(|_| obstacle != Obstacle::NotApprovedAfterStart) {
             self.conductor.record_unstarted_item(task, *route, item);
         }
         if obstacle == Obstacle::NotStarted {
             // The result of an execution that a policy has canceled.
+            let result = result.and_then(Json::as_parsed).unwrap_or(&Value::Null);
             if let (Some(policy), Some(message)) = (result.get("policy"), result["message"].as_str()) {
                 let entry = ErrorEntry::new(message).of_task(&task.as_str().into(), Some(*route));
                 self.conductor.log(ErrorEntry { data: Some(json!({ "policy": policy })), ..entry });
@@ -157,7 +158,7 @@ impl OrquestaInstance {
         }
     }
 
-    fn take_status(&mut self, source: Id, status: Status, result: Option<Value>, env: Env<'_>) {
+    fn take_status(&mut self, source: Id, status: Status, result: Option<Json>, env: Env<'_>) {
         let Some(running) = self.record_status(source, status) else { return };
         self.effects.note(
             "execution",
@@ -179,7 +180,7 @@ impl OrquestaInstance {
             let is_answer = item.is_none() && waits == Some(Status::Pending);
             let _ = self.conductor.request_status(if is_answer { Status::Resuming } else { Status::Running });
         }
-        self.event(&task, route, TaskEvent::new(item, status, result.map(Arc::new)), env);
+        self.event(&task, route, TaskEvent::new(item, status, result), env);
         if item.is_some() {
             self.mark_late_items(&task, route);
         }
@@ -359,7 +360,7 @@ impl OrquestaInstance {
                     self.event(&request.id, request.route, TaskEvent::new(None, Status::Running, None), env);
                 }
                 if nothing_runs {
-                    let result = request.items_count.map(|_| Arc::new(json!([])));
+                    let result = request.items_count.map(|_| Json::from(json!([])));
                     at_once.push((request.id, request.route, result));
                 } else {
                     self.launch(request, env);
@@ -487,21 +488,22 @@ impl OrquestaInstance {
         self.effects.forward(ControlOperation::Cancel, pending.map(|(id, _)| *id));
     }
 
-    fn result(&self) -> Value {
-        let mut result = json!({"output": self.conductor.state().output});
+    fn result(&self) -> Json {
+        let output = self.conductor.state().output.clone().map(Json::from).unwrap_or_default();
+        let mut result = Json::from(JsonMap::from([("output".to_owned(), output)]));
         if self.conductor.has_failure() {
-            result["errors"] = json!(self.conductor.state().errors);
+            result.insert("errors", self.conductor.state().errors.iter().map(ErrorEntry::to_json).collect::<Json>());
         } else if self.is_canceled() {
             let names_policy = |error: &&ErrorEntry| error.data.as_ref().is_some_and(|data| data["policy"].is_string());
             if let Some(reason) = self.conductor.state().errors.iter().find(names_policy) {
-                result["errors"] = json!([reason]);
+                result.insert("errors", json!([reason]));
             }
         }
         result
     }
 
     /// Returns the result that shows a failure or timeout while a pause keeps the workflow from ending with it.
-    fn interim_result(&self) -> Option<Value> {
+    fn interim_result(&self) -> Option<Json> {
         let status = self.conductor.main_status();
         (self.is_pause_requested && status.is_abended()).then(|| {
             ErrorEntry::new(format!("The main tasks ended with the status {status}. A pause holds the cleanup."))
@@ -534,12 +536,15 @@ impl WorkflowInstance for OrquestaInstance {
     fn context(&self) -> Object {
         let contexts = self.conductor.state().contexts.values();
         let st2 = contexts.first().and_then(|initial| initial.get("st2"));
-        Object::from_iter(st2.map(|st2| ("st2".to_owned(), st2.clone())))
+        let mut st2 = st2.and_then(|st2| st2.bounded_value().ok()?.as_object().cloned()).unwrap_or_default();
+        // The workflow's `input` and `vars` can overwrite the variable, and the execution decides its rights.
+        st2.insert("action_execution_id".to_owned(), json!(self.effects.execution));
+        Object::from_iter([("st2".to_owned(), st2.into())])
     }
 
     fn has_untrusted_result(&self) -> bool {
         let state = self.conductor.state();
-        let mut outputs = state.output.iter().flat_map(Object::keys);
+        let mut outputs = state.output.iter().flat_map(JsonMap::keys);
         // Errors quote results and values.
         self.conductor.has_failure() && !state.untrusted.is_empty()
             || outputs.any(|name| state.untrusted.variables.contains(name))
@@ -554,9 +559,9 @@ impl WorkflowInstance for OrquestaInstance {
         let (was_canceled, is_control_request) = (self.is_canceled(), matches!(body, MessageBody::Control { .. }));
         match &body {
             MessageBody::Status { obstacle: Some(obstacle), result, .. } => {
-                self.take_obstacle(source, *obstacle, result.as_ref().unwrap_or(&Value::Null));
+                self.take_obstacle(source, *obstacle, result.as_ref());
             }
-            MessageBody::Refused { .. } => self.take_obstacle(source, Obstacle::NotStarted, &Value::Null),
+            MessageBody::Refused { .. } => self.take_obstacle(source, Obstacle::NotStarted, None),
             _ => {}
         }
         match body {

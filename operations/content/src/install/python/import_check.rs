@@ -50,6 +50,8 @@ pub async fn warnings(context: &InstallContext, dir: PackDir, environment: Optio
 }
 
 async fn check(context: &InstallContext, dir: PackDir, environment: Id) -> io::Result<Vec<FailedImport>> {
+    let of_team = context.for_team_of(&dir.name).await.map_err(io::Error::other)?;
+    let context = of_team.as_ref().unwrap_or(context);
     let (settings, root) = (&context.services.settings, std::path::absolute(&dir.path)?);
     let files = entry_points(&PackRegistration::read(&context.services, dir, None).await.map_err(io::Error::other)?);
     if files.is_empty() {

@@ -115,7 +115,11 @@ pub async fn build(context: &InstallContext, order: BuildRequest<'_>) -> Result<
     }
     let base: &[String] = if settings.python.is_some() { &context.services.settings.base_requirements } else { &[] };
     let pack_directory = own.is_some().then_some(order.pack_directory);
-    let text = format!("{DEFAULT_REQUIREMENT}\0{}", own.unwrap_or_default());
+    let of_team = context.for_team_of(order.pack).await?;
+    // Its builder can put anything into a virtualenv, so no other user shares it.
+    let builder = of_team.as_ref().and_then(|context| context.user.as_ref()).map(|user| format!("# {}\n", user.name));
+    let text = format!("{}{DEFAULT_REQUIREMENT}\0{}", builder.unwrap_or_default(), own.unwrap_or_default());
+    let context = of_team.as_ref().unwrap_or(context);
     let subject = Subject::Pack { pack: order.pack, requester: order.requester };
     let wanted = Requirements { subject, settings, pack_directory, packages: &packages, base, text: &text };
     Box::pin(make(context, &wanted, order.anew, order.timeout)).await.map(Some)

@@ -1,11 +1,12 @@
 //! The choice of the pool of an execution or a sensor.
 
 use expr::params::has_template;
-use model::{Object, PoolName, SensorType};
+use model::{Json, JsonMap, Object, PoolName, SensorType};
 use serde_json::Value;
 
 use super::template::PoolTemplate;
 use super::{parse, require_known, require_support};
+use crate::access::acting::principal_of_pack;
 use crate::executions::admission::{ExecutionRequest, Origin, ParameterSource};
 use crate::executions::authorship::author_of_action;
 use crate::executions::mask;
@@ -45,7 +46,7 @@ pub(crate) async fn choose(
     plan: &Plan,
     request: &ExecutionRequest,
     parameters: &Object,
-    vars: Object,
+    vars: JsonMap,
 ) -> Result<PoolName> {
     let setting = match request.pool.named.as_ref().or(plan.action.pool.as_ref()) {
         _ if request.origin == Origin::Retry => return Ok(request.pool.inherited.clone()),
@@ -56,22 +57,26 @@ pub(crate) async fn choose(
         return Ok(PoolName::default());
     }
     // Boxed, so that other requests don't carry its large future.
-    Box::pin(Choice { services, plan, request }.resolve(setting, parameters, vars)).await
+    let team = request.context.team_principal();
+    Box::pin(Choice { services, plan, request, team: team.as_deref() }.resolve(setting, parameters, vars)).await
 }
 
 struct Choice<'a> {
     services: &'a Services,
     plan: &'a Plan,
     request: &'a ExecutionRequest,
+    /// The team that the execution acts as.
+    team: Option<&'a str>,
 }
 
 impl Choice<'_> {
-    async fn resolve(self, setting: Option<String>, parameters: &Object, vars: Object) -> Result<PoolName> {
-        let Self { services, plan, request } = self;
+    async fn resolve(self, setting: Option<String>, parameters: &Object, vars: JsonMap) -> Result<PoolName> {
+        let Self { services, plan, request, .. } = self;
         let mut authors = author_of_action(services, &plan.action).await?;
-        if let ParameterSource::Authors(of_request) = &request.source {
+        if let (ParameterSource::Authors(of_request), None) = (&request.source, self.deciding_team()) {
             authors.extend_from_slice(of_request);
         }
+        authors.extend(self.team.map(str::to_owned));
         let authors = rights::limited(services, &authors).await?;
         // A workflow has evaluated the pool of its task, and the outcome stays text.
         let is_evaluated = request.pool.named.is_some() && request.parent.is_some();
@@ -81,8 +86,11 @@ impl Choice<'_> {
                 template.render(services, self.variables(parameters, vars)).await?
             }
             Some(name) => parse(&Masker::new(&request.secrets).mask_text(name))?,
-            None => request.pool.inherited.clone(),
+            None => self.inherited().await?,
         };
+        if pool.is_default() && request.pool.named.is_some() {
+            self.require_free_choice().await?;
+        }
         if !pool.is_default() {
             require_support(services, true)?;
             require_known(services, &pool).await?;
@@ -91,12 +99,46 @@ impl Choice<'_> {
         Ok(pool)
     }
 
+    /// Returns the team whose rights alone apply, because the request names no pool.
+    fn deciding_team(&self) -> Option<&str> {
+        self.team.filter(|_| self.request.pool.named.is_none())
+    }
+
     fn user(&self) -> &str {
-        self.request.context.user.as_deref().unwrap_or(&self.services.settings.system_user)
+        self.deciding_team().unwrap_or_else(|| self.request.requester(self.services))
+    }
+
+    /// Returns the inherited pool. A team's action doesn't follow another workflow to nodes that the team may not use.
+    async fn inherited(&self) -> Result<PoolName> {
+        let (request, pool) = (self.request, &self.request.pool.inherited);
+        if let (Rbac::On(rights), Some(team)) = (&self.services.rbac, self.team)
+            && request.parent.is_some()
+            && request.requesting_team.as_deref() != Some(team)
+            && !rights.can_use_pool(team, pool).await?
+        {
+            return Ok(PoolName::default());
+        }
+        Ok(pool.clone())
+    }
+
+    /// Fails if the request takes a team's action out of its pool, unless it comes from the team or a maintainer.
+    async fn require_free_choice(&self) -> Result<()> {
+        let (action, team) = (&self.plan.action, self.request.context.server.acting_team.get());
+        let (Rbac::On(rights), Some(team)) = (&self.services.rbac, team) else { return Ok(()) };
+        let has_pool = action.pool.is_some() || self.services.catalog.pack_pool(&action.pack).await?.is_some();
+        if !has_pool || self.team == Some(self.user()) || rights.can_modify(self.user(), &action.reference).await? {
+            return Ok(());
+        }
+        Err(Denial::TeamParameter {
+            team: team.clone(),
+            action: action.reference.clone(),
+            parameter: "pool".to_owned(),
+        }
+        .into())
     }
 
     /// Returns the parameters with their defaults and with secrets masked, the context, and the request's own variables.
-    fn variables(&self, parameters: &Object, own: Object) -> Object {
+    fn variables(&self, parameters: &Object, own: JsonMap) -> JsonMap {
         let Self { plan, request, .. } = self;
         let defaults = plan.parameters.iter().filter_map(|(name, schema)| Some((name, schema.get("default")?)));
         let values = defaults.filter(|(_, default)| !has_template(default)).chain(parameters);
@@ -106,6 +148,7 @@ impl Choice<'_> {
         let masker = Masker::new(&request.secrets);
         vars.values_mut().for_each(|value| *value = masker.mask(value.take()));
         vars.insert("action_context".to_owned(), Value::Object(request.context.to_object()));
+        let mut vars = Json::fields_of(vars);
         vars.extend(own);
         vars
     }
@@ -131,6 +174,15 @@ impl Choice<'_> {
 pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<PoolName> {
     let of_pack = services.catalog.pack_pool(&sensor.pack).await?;
     let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
-    let template = PoolTemplate { text, pack: &sensor.pack, user: &services.settings.system_user, authors: &[] };
-    Box::pin(template.render(services, Object::new())).await
+    let team = principal_of_pack(services, &sensor.pack).await?;
+    let user = team.as_deref().unwrap_or(&services.settings.system_user);
+    let template = PoolTemplate { text, pack: &sensor.pack, user, authors: &[] };
+    let pool = Box::pin(template.render(services, JsonMap::new())).await?;
+    if let (Rbac::On(rights), Some(user)) = (&services.rbac, team)
+        && !pool.is_default()
+        && !rights.can_use_pool(&user, &pool).await?
+    {
+        return Err(Denial::Pool { user, pool }.into());
+    }
+    Ok(pool)
 }

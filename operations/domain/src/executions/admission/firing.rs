@@ -4,22 +4,28 @@ use std::sync::Arc;
 
 use model::execution::UntrustedText;
 use model::execution::context::{Field, ResourceLink};
-use model::{ExecutionContext, Id, Object, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy};
+use model::{ExecutionContext, Id, JsonMap, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy};
 use serde_json::json;
 
 use super::{ExecutionRequest, Origin, ParameterSource, Work};
-use crate::Services;
+use crate::access::acting::principal_of_pack;
 use crate::access::token_permissions::PERMISSIONS;
 use crate::cluster::pools::PoolRequest;
+use crate::executions::rights::require_execute;
 use crate::rules::matching::owner;
+use crate::{Result, Services};
 
 /// A rule's request for its action. The rule's owner wrote the parameters, and the event is untrusted.
 #[derive(Debug, Clone)]
-pub struct RuleFiring(ExecutionRequest);
+pub struct RuleFiring {
+    request: ExecutionRequest,
+    /// The rule's pack.
+    pack: String,
+}
 
 impl RuleFiring {
     /// Describes a firing whose templates see `vars`. A trial admits it as it is.
-    pub fn new(services: &Services, rule: &Rule, instance: &TriggerInstance, vars: Object) -> Self {
+    pub fn new(services: &Services, rule: &Rule, instance: &TriggerInstance, vars: JsonMap) -> Self {
         // The trace that the instance was sent with, else its own.
         let trace = json!({"id_": instance.trace_id(), "trace_tag": instance.trace_tag()});
         let context = ExecutionContext {
@@ -30,7 +36,7 @@ impl RuleFiring {
             // The system user, not the rule's owner.
             ..ExecutionContext::of_user(&services.settings.system_user)
         };
-        Self(ExecutionRequest {
+        let request = ExecutionRequest {
             origin: Origin::Rule,
             source: ParameterSource::Authors(owner(services, rule).into_iter().collect()),
             action: rule.action.reference.clone(),
@@ -41,25 +47,35 @@ impl RuleFiring {
             untrusted: UntrustedText { in_context: true, ..UntrustedText::default() },
             vars,
             ..ExecutionRequest::default()
-        })
+        };
+        Self { request, pack: rule.pack.clone() }
     }
 
     /// Lets the execution start a trace, because no event has.
     pub fn start_trace(&mut self) {
-        self.0.context.trace_context = Field::default();
+        self.request.context.trace_context = Field::default();
     }
 
     /// Adds the execution's derived id, its cause with the flow-control key, and the snapshots that the cause refers to.
     pub fn with_cause(self, id: Id, cause: TriggeredBy, snapshots: Vec<Arc<ResourceSnapshot>>) -> Self {
-        Self(ExecutionRequest { id: Some(id), cause: Some(Arc::new(cause)), snapshots, ..self.0 })
+        Self {
+            request: ExecutionRequest { id: Some(id), cause: Some(Arc::new(cause)), snapshots, ..self.request },
+            ..self
+        }
     }
 
     pub fn action(&self) -> &str {
-        &self.0.action
+        &self.request.action
     }
 
-    pub(super) fn into_request(self) -> ExecutionRequest {
-        self.0
+    /// A team's rule runs as the team, whoever has saved it.
+    pub(super) async fn into_request(mut self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
+        if let Some(team) = principal_of_pack(services, &self.pack).await? {
+            require_execute(services, &team, &self.request.action).await?;
+            self.request.context.user.set(team.as_str());
+            self.request.source = ParameterSource::Authors(vec![team]);
+        }
+        Ok(self.request)
     }
 }
 

@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 
 use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
-use model::Object;
-use serde_json::Value;
+use model::{JsonMap, Object};
 
 use super::request::{ExecutionRequest, Origin};
 use crate::datastore::DatastoreCaller;
@@ -38,7 +37,10 @@ struct Rendering<'a> {
     action_schemas: &'a Object,
     request: &'a ExecutionRequest,
     user: &'a str,
+    /// Reads keys for the given parameters.
     reader: DatastoreCaller<'a>,
+    /// The team that the execution acts as, which reads keys for the defaults.
+    team: Option<&'a str>,
     wants_config: bool,
 }
 
@@ -53,8 +55,9 @@ pub(super) async fn live_parameters(
     request: &mut ExecutionRequest,
 ) -> Result<Result<Object, ParamError>> {
     let mut vars = std::mem::take(&mut request.vars);
-    let user = request.context.user.as_deref().unwrap_or(&services.settings.system_user);
-    let reader = DatastoreCaller { user: request.context.datastore_user().unwrap_or(user), trusted: false };
+    let (user, team) = (request.requester(services), request.context.team_principal());
+    let key_user = request.requesting_team.as_deref().or(request.context.datastore_user());
+    let reader = DatastoreCaller { user: key_user.unwrap_or(user), trusted: false };
     let (is_limited, authors) = match &request.source {
         ParameterSource::Caller => (rights::is_limited(services, user).await?, Vec::new()),
         ParameterSource::Authors(authors) => {
@@ -62,6 +65,8 @@ pub(super) async fn live_parameters(
             (!authors.is_empty(), authors)
         }
     };
+    // A team's defaults don't get the rights of an administrator, nor another writer's templates those of the team.
+    let is_limited = is_limited || team != request.requesting_team;
     let has_marks = !services.settings.evaluate_untrusted_text;
     let own_variables: Vec<String> = vars.keys().filter(|_| has_marks).cloned().collect();
     let mut untrusted = request.untrusted.clone();
@@ -71,7 +76,8 @@ pub(super) async fn live_parameters(
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
     let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
     let action_schemas = &*deferred.other_schemas(plan);
-    let rendering = Rendering { services, plan, action_schemas, request, user, reader, wants_config };
+    let rendering =
+        Rendering { services, plan, action_schemas, request, user, reader, team: team.as_deref(), wants_config };
     let given = GivenParameters {
         values: &request.parameters,
         is_rendered: matches!(request.origin, Origin::ChainNode { .. }),
@@ -80,7 +86,7 @@ pub(super) async fn live_parameters(
         untrusted_variables: &untrusted_variables,
     };
     if needs_context(rendering.schemas(), given) {
-        vars.insert(ACTION_CONTEXT.to_owned(), Value::Object(request.context.to_object()));
+        vars.insert(ACTION_CONTEXT.to_owned(), request.context.to_object().into());
     }
     let mut secrets = SecretTexts::default();
     let live = match is_limited {
@@ -93,7 +99,7 @@ pub(super) async fn live_parameters(
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
         if request.origin == Origin::Rule {
-            vars.remove(CONFIG_CONTEXT);
+            vars.shift_remove(CONFIG_CONTEXT);
             request.warning = super::null_texts::describe(&request.parameters, &live.values, &vars);
         }
         // The parent workflow has marked none of them, so it doesn't expect an untrusted result.
@@ -122,7 +128,7 @@ impl Rendering<'_> {
         &self,
         given: GivenParameters<'_>,
         authors: &[String],
-        vars: &mut Object,
+        vars: &mut JsonMap,
         secrets: &mut SecretTexts,
     ) -> Result<Result<LiveParameters, ParamError>> {
         let mut values = Cow::Borrowed(given.values);
@@ -142,20 +148,25 @@ impl Rendering<'_> {
         &self,
         given: GivenParameters<'_>,
         authors: &[String],
-        vars: &mut Object,
+        vars: &mut JsonMap,
         secrets: &mut SecretTexts,
     ) -> Result<Result<Object, ParamError>> {
+        let pack = &self.plan.action.pack;
         let config = match self.wants_config {
-            true => limited_config_context(self.services, &self.plan.action.pack, self.user, authors).await?,
+            true if !authors.is_empty() => config_for(self.services, pack, self.user, authors).await?,
+            true => limited_config_context(self.services, pack, self.user, authors).await?,
             false => Object::new(),
         };
-        vars.insert(CONFIG_CONTEXT.to_owned(), Value::Object(config));
+        if !config.is_empty() {
+            secrets.extend(&config_secrets(self.services, pack, &config).await?);
+        }
+        vars.insert(CONFIG_CONTEXT.to_owned(), config.into());
         let visible = self.without_inherited_secrets(given);
         let render = |context: &expr::Context<'_>| {
             render_templates(self.schemas(), GivenParameters { values: &visible, ..given }, context)
         };
         let (rendered, decrypted) =
-            rendering::render_limited(self.services, self.reader, authors, vars, render).await?;
+            rendering::render_limited(self.services, self.reader, authors, &*vars, render).await?;
         secrets.extend(&decrypted);
         Ok(rendered)
     }
@@ -180,19 +191,20 @@ impl Rendering<'_> {
     async fn all(
         &self,
         given: GivenParameters<'_>,
-        vars: &mut Object,
+        vars: &mut JsonMap,
         secrets: &mut SecretTexts,
     ) -> Result<Result<LiveParameters, ParamError>> {
         let (services, pack) = (self.services, &self.plan.action.pack);
         let authors = limited_authors_of_defaults(services, &self.plan.action).await?;
         let mut config = Object::new();
         if self.wants_config {
-            config = config_for(services, pack, self.user, &authors).await?;
+            config = config_for(services, pack, self.team.unwrap_or(self.user), &authors).await?;
             secrets.extend(&config_secrets(services, pack, &config).await?);
         }
-        vars.insert(CONFIG_CONTEXT.to_owned(), Value::Object(config));
+        vars.insert(CONFIG_CONTEXT.to_owned(), config.into());
         let render = |context: &expr::Context<'_>| render_request(self.schemas(), given, context);
-        let (live, decrypted) = Box::pin(rendering::render_for(services, self.reader, &authors, vars, render)).await?;
+        let reader = DatastoreCaller { user: self.team.unwrap_or(self.reader.user), ..self.reader };
+        let (live, decrypted) = Box::pin(rendering::render_for(services, reader, &authors, &*vars, render)).await?;
         secrets.extend(&decrypted);
         Ok(live)
     }

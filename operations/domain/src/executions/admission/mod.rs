@@ -12,17 +12,25 @@
 //! | [`Retry`] by a policy | the original's | as for the original | the original's | the original's | inherited |
 //!
 //! The policies `action.approval` ([`approval_policy`]) and `action.window` ([`window`]) apply to all of them alike.
+//! So do the [choices](super::choices) of parameters, for which a call or a re-run may start the action that lists them.
+//!
+//! Work of a team [acts as that team](acting_team), whoever asks for it.
+//!
+//! Each kind has its own scope of [files](input_files) that it may name.
 //!
 //! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
 
+mod acting_team;
 mod admitted;
 pub mod approval_policy;
 pub(crate) mod awaited_approvals;
 mod call;
 mod coverage;
+pub mod direct_start;
 mod edits;
 mod firing;
 mod history;
+mod input_files;
 mod inquiry_settings;
 mod live_parameters;
 mod null_texts;
@@ -60,19 +68,21 @@ pub enum Work<'a> {
     Retry(Box<Retry<'a>>),
 }
 
-/// Checks, renders and validates work without storing anything. Fails if a right is missing, the action is unknown or
+/// Checks, renders and validates work without storing it. Fails if a right is missing, the action is unknown or
 /// disabled, or a parameter is invalid.
 pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result<AdmittedExecution>> {
     Box::pin(async move {
+        let files = input_files::FileScope::of(&work);
         let request = match work {
             Work::Call(call) => call.into_request(services).await?,
-            Work::Rule(firing) => firing.into_request(),
+            Work::Rule(firing) => firing.into_request(services).await?,
             Work::Task(task) => task.into_request(services).await?,
             Work::Rerun(rerun) => Box::pin(rerun.into_request(services)).await?,
             Work::Retry(retry) => Box::pin(retry.into_request(services)).await?,
         };
         let continuation = request.continuation.clone();
         let mut admitted = prepare::prepare(services, request).await?;
+        files.admit(services, &mut admitted).await?;
         if admitted.failure.is_none() && admitted.execution.continued().is_some() {
             Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
         }

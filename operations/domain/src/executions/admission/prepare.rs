@@ -7,7 +7,6 @@ use std::sync::Arc;
 use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::execution::context::Field;
-use model::schema::validate_parameters;
 use model::time::MAX_DURATION;
 use model::{Execution, Id, Object, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
@@ -16,6 +15,7 @@ use super::live_parameters::live_parameters;
 use super::{AdmittedExecution, ExecutionRequest, Origin, inquiry_settings};
 use crate::cluster::pools;
 use crate::executions::authorship::author_of_action;
+use crate::executions::choices::{self, OnMiss};
 use crate::executions::{approval, draft, secrets, set_error, waits};
 use crate::secrets::external_secrets::DeferredDefaults;
 use crate::secrets::masking::Masker;
@@ -33,6 +33,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         request.context.user = user;
     }
     request.context.pack.set(plan.action.pack.as_str());
+    super::acting_team::assign(services, &plan, &mut request).await?;
     if request.draft.is_some() && !plan.is_workflow() {
         return Err(DomainError::Invalid(format!("Action \"{}\" is not a workflow.", request.action)));
     }
@@ -72,10 +73,11 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     convert_durations(&mut request.parameters, &plan.action, &plan.runner);
     inquiry_settings::remove_empty_literals(&plan, &mut request);
     let uncast = inquiry_settings::uncast_parameter(&plan, &request.parameters);
-    let pool_vars = if request.pool.is_template() { request.vars.clone() } else { Object::new() };
+    let pool_vars = if request.pool.is_template() { request.vars.clone() } else { model::JsonMap::new() };
     let deferred = DeferredDefaults::find(services, &plan, &request.parameters).await?;
     deferred.check_request(&plan, &mut request.parameters, &request.untrusted)?;
     let plan = deferred.relax(plan);
+    let files = super::input_files::set_aside(&plan, &mut request.parameters);
     let rendered = match request.origin {
         Origin::Retry => Ok(std::mem::take(&mut request.parameters)),
         _ => live_parameters(services, &plan, &deferred, &mut request).await?,
@@ -90,6 +92,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
             return Err(DomainError::InvalidField { field: parameter, text: mask(text) });
         }
     };
+    parameters.extend(files);
     // Only their names are needed from here on, and validation makes another copy.
     request.parameters.values_mut().for_each(|given| *given = Value::Null);
     if let Some(cause) = &failure {
@@ -116,7 +119,15 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     // One that has failed needs its pool too, because a policy may retry it.
     let pool = pools::choose(services, &plan, &request, &parameters, pool_vars).await;
     let pool = pool.map_err(|error| change_text(error, |text| mask(failure.clone().unwrap_or(text))))?;
-    build(services, &plan, request, parameters, pool, failure)
+    let on_miss = match request.origin {
+        Origin::Api | Origin::Rerun { .. } => OnMiss::Wait,
+        Origin::Rule | Origin::Task { .. } | Origin::ChainNode { .. } | Origin::Retry => OnMiss::Defer,
+    };
+    let mut admitted = build(services, &plan, request, parameters, pool, failure)?;
+    if admitted.failure.is_none() {
+        choices::admit(services, &plan, &mut admitted.execution, on_miss).await?;
+    }
+    Ok(admitted)
 }
 
 /// Returns the plan of the requested action. Pins the revision of its pack, unless a workflow above it has.
@@ -169,7 +180,7 @@ pub fn check_enabled(plan: &Plan) -> Result<()> {
 
 /// Checks the rendered parameters against the schemas, and that the given ones override nothing immutable.
 pub fn check_parameters(plan: &Plan, live: &Object, given: &Object) -> Result<()> {
-    validate_parameters(&plan.parameters, live, false)?;
+    model::schema::check_parameters(&plan.parameters, live)?;
     let immutable: Vec<&str> = given
         .keys()
         .filter(|name| plan.parameters.get(*name).and_then(|s| s.get("immutable")) == Some(&Value::Bool(true)))
@@ -238,6 +249,7 @@ fn build(
         task_input: request.task_input,
         continuation: request.continuation.filter(|_| plan.is_workflow() || plan.runner.name == approval::RUNNER),
         awaited_approvals: Vec::new(),
+        awaits_choices: false,
         policy_approval: None,
         window_wait: None,
         cancel_mode: model::execution::CancelMode::default(),
@@ -264,5 +276,6 @@ fn build(
     let mut snapshots = vec![action_snapshot, plan.runner_snapshot.clone()];
     snapshots.extend(request.snapshots);
     let failure = failure.map(|text| Masker::new(&request.secrets).mask_text(&text));
-    Ok(AdmittedExecution { execution, snapshots, failure, warning: request.warning, approvals: Vec::new() })
+    let warning = request.warning;
+    Ok(AdmittedExecution { execution, snapshots, failure, warning, approvals: Vec::new(), files: Vec::new() })
 }

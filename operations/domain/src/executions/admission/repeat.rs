@@ -5,7 +5,7 @@ use model::execution::{Continuation, UntrustedText};
 use model::{Execution, ExecutionContext, Id, Object};
 
 use super::history::History;
-use super::{ExecutionRequest, Origin, Requester, Work, edits};
+use super::{ExecutionRequest, Origin, Requester, Work, acting_team, edits};
 use crate::cluster::pools::PoolRequest;
 use crate::executions::secrets::{self, ExecutionSecrets};
 use crate::executions::{draft, rights, untrusted};
@@ -80,6 +80,11 @@ impl Rerun<'_> {
         let mut request = inherit(services, original).await?;
         check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;
         let changed = edits::changed_names(&request.parameters, &parameters);
+        if let Some(user) = requester {
+            acting_team::require_rerun(services, user, original, &changed).await?;
+        }
+        context.server.acting_team = original.context.server.acting_team.clone();
+        request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
         // Schemas limit what a user may pass to an action, so they apply to whoever roles limit.
         let is_validated = !changed.is_empty() && requester.is_some() && services.rbac.is_on();
         let untrusted = &request.untrusted.parameters - &changed;

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
-use model::{Action, ExecutionContext, Id, Object, PinnedRevisions, ResourceSnapshot, TriggeredBy};
+use model::{Action, ExecutionContext, Id, JsonMap, Object, PinnedRevisions, ResourceSnapshot, TriggeredBy};
 use serde_json::Value;
 
 use super::ParameterSource;
+use crate::Services;
 use crate::cluster::pools::PoolRequest;
 use crate::secrets::external_secrets::Placeholder;
 use crate::secrets::masking::SecretTexts;
@@ -39,6 +40,10 @@ pub(crate) struct ExecutionRequest {
     pub source: ParameterSource,
     /// Parameters that come from another execution. Templates of users whom roles limit can't read their secrets.
     pub inherited: BTreeSet<String>,
+    /// For a re-run: parameters that have the original's values.
+    pub unchanged: BTreeSet<String>,
+    /// User name of the team whose rule or workflow asks for the work.
+    pub requesting_team: Option<String>,
     /// For a task: parameters that its definition sets to a constant empty list or null.
     pub empty_literals: BTreeSet<String>,
     /// A likely mistake that the rendering has found.
@@ -67,7 +72,7 @@ pub(crate) struct ExecutionRequest {
     /// Derived id; random if absent. If an execution with this id exists, it is returned, and no other is created.
     pub id: Option<Id>,
     /// Variables for templates in addition to the usual ones (`trigger` in rules). They are untrusted.
-    pub vars: Object,
+    pub vars: JsonMap,
     /// Parts of the request that may contain text from outside. Such parameters aren't rendered.
     pub untrusted: UntrustedText,
     /// The authors' templates in the untrusted parameters.
@@ -86,4 +91,11 @@ pub(crate) struct ExecutionRequest {
     pub pinned: Option<Box<PinnedRevisions>>,
     /// For a task: the action of a former revision, which runs instead of the registered one.
     pub former_action: Option<Arc<Action>>,
+}
+
+impl ExecutionRequest {
+    /// Returns the user or team that asks for the work.
+    pub fn requester<'a>(&'a self, services: &'a Services) -> &'a str {
+        self.requesting_team.as_deref().or(self.context.user.as_deref()).unwrap_or(&services.settings.system_user)
+    }
 }

@@ -90,6 +90,7 @@ impl<'a> Task<'a> {
         if let Some(decision) = window::inherited_override(services, parent, self.action).await? {
             self.context.set_window_override(decision.clone());
         }
+        self.context.server.acting_team = parent.context.server.acting_team.clone();
         let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| self.notify.is_some());
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
         let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, parent)?;

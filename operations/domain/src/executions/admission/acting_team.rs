@@ -1,0 +1,108 @@
+//! The team that an execution acts as, and the limits for those who start it.
+//!
+//! The execution has the team's token and secrets. So only the team's maintainers may decide what it runs.
+
+use std::collections::BTreeSet;
+
+use model::{Execution, Team};
+use serde_json::Value;
+
+use super::{ExecutionRequest, Origin, ParameterSource};
+use crate::services::catalog::Plan;
+use crate::{Denial, Rbac, Result, Services};
+
+/// Parameters of runners that change neither what runs nor where.
+const HARMLESS_PARAMETERS: [&str; 3] = ["timeout", "notify", "skip_notify"];
+/// Parameters of runners whose defaults are an action's code.
+const CODE_PARAMETERS: [&str; 2] = ["cmd", "env"];
+
+/// Sets the team of a request: that of its action, else the one that asks for it.
+pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut ExecutionRequest) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let context = &mut request.context;
+    if !context.server.acting_team.is_present()
+        && let Some(name) = context.user.as_deref().and_then(Team::name_of_principal)
+    {
+        context.server.acting_team.set(name);
+    }
+    if !matches!(request.source, ParameterSource::Caller) {
+        request.requesting_team = context.team_principal();
+    }
+    let teams = rights.teams().await?;
+    let team = teams.of_pack(&plan.action.pack);
+    if let Some(team) = team {
+        context.server.acting_team.set(team.name.as_str());
+        // Whoever may try a draft could also save it as the team's.
+        request.draft_authors = vec![team.principal()];
+    }
+    if teams.is_empty() || request.origin == Origin::Retry {
+        return Ok(());
+    }
+    let user = request.requester(services).to_owned();
+    if let Some(parameter) = reserved_parameter(plan, request) {
+        let writers = match &request.source {
+            ParameterSource::Caller => std::slice::from_ref(&user),
+            ParameterSource::Authors(authors) => authors.as_slice(),
+        };
+        for writer in writers {
+            let (action, parameter) = (request.action.clone(), parameter.to_owned());
+            match team {
+                Some(team) if *writer != team.principal() && !rights.can_modify(writer, &action).await? => {
+                    return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
+                }
+                None if rights.has_only_as_harmless(writer, &action).await? => {
+                    return Err(Denial::RunnerParameter { action, parameter }.into());
+                }
+                _ => {}
+            }
+        }
+    }
+    if team.is_some() && request.notify.is_some() && !request.notify_authors.contains(&user) {
+        // Notifications are rendered as the team.
+        request.notify_authors.push(user);
+    }
+    Ok(())
+}
+
+/// Returns a parameter with which the request's writer could run other code, or run it elsewhere.
+fn reserved_parameter<'a>(plan: &Plan, request: &'a ExecutionRequest) -> Option<&'a str> {
+    let is_reserved = |name: &str, value: &Value| {
+        let default = plan.parameters.get(name).map_or(&Value::Null, |schema| &schema["default"]);
+        let is_open =
+            plan.action.parameters.contains_key(name) && (default.is_null() || !CODE_PARAMETERS.contains(&name));
+        let is_changed = !value.is_null() && value != default && !request.unchanged.contains(name);
+        plan.runner.runner_parameters.contains_key(name)
+            && !HARMLESS_PARAMETERS.contains(&name)
+            && !is_open
+            && is_changed
+    };
+    let parameter = request.parameters.iter().find(|(name, value)| is_reserved(name, value));
+    parameter.map(|(name, _)| name.as_str())
+}
+
+/// Fails unless a user may repeat what a team's workflow or rule has started, which has that team's secrets. Operators may
+/// repeat it as it was, and maintainers with changes.
+pub(super) async fn require_rerun(
+    services: &Services,
+    user: &str,
+    original: &Execution,
+    changed: &BTreeSet<String>,
+) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let teams = rights.teams().await?;
+    let Some(team) = original.context.server.acting_team.as_deref().and_then(|name| teams.get(name)) else {
+        return Ok(());
+    };
+    let is_own_action = teams.of_ref(&original.action).is_some_and(|owner| owner.name == team.name);
+    if user == team.principal() || (is_own_action && (original.parent.is_none() || original.secrets.is_none())) {
+        return Ok(());
+    }
+    for all_actions in team.packs.iter().map(|pack| format!("{pack}.*")) {
+        if rights.can_modify(user, &all_actions).await?
+            || (changed.is_empty() && rights.can_execute(user, &all_actions).await?)
+        {
+            return Ok(());
+        }
+    }
+    Err(Denial::TeamRerun { team: team.name.clone() }.into())
+}
