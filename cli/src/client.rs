@@ -4,9 +4,10 @@
 use std::cell::{Cell, OnceCell, RefCell};
 use std::time::Duration;
 
-use api::{Endpoint, EventStream, Service};
+use api::{Endpoint, EventStream, Raw, Service};
 use api_client::{
-    AnyRequest, ClientError, Credential, Event, Events, IntoRequest, Options, Rejection, Response, ServiceUrls,
+    AnyRequest, ClientError, Credential, Download, Event, Events, IntoRequest, Options, Rejection, Response,
+    ServiceUrls,
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -98,6 +99,29 @@ impl Client {
                 Err(Error::Unreachable(format!("no answer from the stream service at {url}")))
             }
         }
+    }
+
+    /// Sends a file of `size` bytes as the body.
+    pub async fn upload<E: Endpoint<Body = Raw, Response: DeserializeOwned>>(
+        &self,
+        request: impl IntoRequest<Endpoint = E>,
+        file: tokio::fs::File,
+        size: u64,
+    ) -> Result<E::Response> {
+        let (api, request, credential) = (self.api()?, request.into_request(), self.credential());
+        let url = api.url(request.as_any());
+        api.upload(request, file, size, credential.as_ref())
+            .await
+            .map_err(|error| self.explain(error, E::SERVICE, &url))
+    }
+
+    pub async fn download<E: Endpoint<Response = Raw>>(
+        &self,
+        request: impl IntoRequest<Endpoint = E>,
+    ) -> Result<Download> {
+        let (api, request, credential) = (self.api()?, request.into_request(), self.credential());
+        let url = api.url(request.as_any());
+        api.download(request, credential.as_ref()).await.map_err(|error| self.explain(error, E::SERVICE, &url))
     }
 
     fn debug_response(&self, text: &str) {

@@ -18,7 +18,7 @@ use crate::resource_commands::named;
 use crate::resources::EXECUTION;
 use crate::show_execution::{self, show};
 use crate::terminal::print_line;
-use crate::{export_test, run_action, tail};
+use crate::{execution_files, export_test, run_action, tail};
 
 pub fn commands() -> Vec<Command> {
     let ids = |name, help| argument(name, help).value_parser(resource_name).num_args(1..);
@@ -46,6 +46,8 @@ pub fn commands() -> Vec<Command> {
         Command::new("override-window", "Start executions that wait for a window", [reason, many()], override_window),
         Command::new("tail", "Print the output of an execution while it is written", tail_args, tail::run),
         export_test::command(),
+        execution_files::list_command(),
+        execution_files::download_command(),
     ]
 }
 

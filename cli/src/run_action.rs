@@ -15,7 +15,7 @@ use crate::output::{execution, help, value};
 use crate::params::{self, Schemas};
 use crate::terminal::print_line;
 use crate::waiting::{poll, wait_until_settled};
-use crate::{show_execution, tail};
+use crate::{execution_files, show_execution, tail};
 
 pub fn run_command() -> Command {
     Command::new("run", "Run an action", arguments(), async |context: &Context| run(context, true).await)
@@ -29,8 +29,8 @@ pub fn arguments() -> Vec<Arg> {
         option("-u --user", "Run the action as this user (administrators only)"),
         argument("ref-or-id", "Reference (pack.name) or ID of the action").required(false).value_parser(resource_name),
         parameters(
-            "Parameters as key=value, or @key=FILE for a file's content; the first word without \"=\" and all after it \
-             become the parameter cmd",
+            "Parameters as key=value, key=FILE to upload a parameter of type file, or @key=FILE for a file's text; the \
+             first word without \"=\" and all after it become the parameter cmd",
         ),
     ];
     show_execution::options().into_iter().chain(start_options()).chain(arguments).collect()
@@ -80,6 +80,7 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         parameters.insert("env".to_owned(), Value::Object(params::environment()));
     }
     parameters.extend(params::parse(words, &schemas, matches.has("auto-dict"), target == "core.http")?);
+    execution_files::upload(context, &target, &schemas.action, &mut parameters).await?;
     let trace = matches.one("trace-id").map(|id| json!({ "id_": id }));
     let trace = trace.or_else(|| matches.one("trace-tag").map(|tag| json!({ "trace_tag": tag })));
     let execution = NewExecution {
@@ -160,6 +161,7 @@ async fn re_run(context: &Context) -> Result<()> {
     if keep.iter().any(|name| !tasks.contains(name)) {
         return Err(Error::failed("List of tasks to reset does not match the tasks to rerun."));
     }
+    execution_files::upload(context, reference, &schemas.action, &mut parameters).await?;
     let mut options = RerunOptions {
         parameters: Some(parameters),
         delay: context.duration("delay", model::ConfigDuration::millis(1))?,

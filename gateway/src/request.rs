@@ -27,6 +27,7 @@ use crate::auth::{Authentication, Identity, authorization, origin, signatures};
 use crate::http::context::Caller;
 use crate::http::query::{Params, PathParams};
 use crate::http::route::{Callers, Route, RouteAccess, Service};
+use crate::http::streamed_body::StreamedBody;
 use crate::http::{ApiError, Query, Reply, RequestContext, Result, body, etag, idempotency, unsupported};
 use crate::routes;
 use crate::shared::Shared;
@@ -109,7 +110,9 @@ async fn serve(
     };
     let (is_read, is_public) = (route.method == Method::GET, route.spec.access == RouteAccess::Public);
     let mut budget = Budget::default();
-    if !is_read {
+    if route.body.media == api::Media::Raw {
+        ctx.streamed_body = Some(StreamedBody::new(body));
+    } else if !is_read {
         let limits = &shared.options.limits;
         let (limit, setting) = match is_public {
             true => (MAX_PUBLIC_BODY_BYTES.min(limits.max_body_size), "requests that need no login"),
@@ -117,7 +120,8 @@ async fn serve(
         };
         ctx.body = budget.run(body::read(body, limit, setting, limits.body_timeout)).await?;
     }
-    drop(upload);
+    let streamed_body = ctx.streamed_body.clone();
+    let upload = upload.filter(|_| streamed_body.is_some());
     let is_stream = route.service == Service::Stream;
     let anonymous = (is_public || unverified.is_some()).then_some(&*address);
     let slots = (!is_stream).then(|| shared.admission.process(anonymous)).transpose()?;
@@ -145,7 +149,10 @@ async fn serve(
         drop(budget);
         let status = reply.as_ref().map_or_else(|error| error.status, |reply| reply.status);
         gateway.audit.record(&audited, status).await;
-        drop(slots);
+        drop((slots, upload));
+        if let Some(refused) = streamed_body.filter(|_| reply.is_err()) {
+            gateway.changes.spawn(refused.linger());
+        }
         reply.map(|reply| match cookie {
             Some(cookie) => reply.header(SET_COOKIE, &cookie),
             None => reply,
@@ -221,6 +228,7 @@ async fn admit(
         query,
         headers: parts.headers,
         body: Bytes::new(),
+        streamed_body: None,
         identity,
         signed: None,
         derived_id: None,
@@ -251,11 +259,17 @@ async fn authenticate(
 async fn require_access(shared: &Shared, access: RouteAccess, identity: &Identity, params: &Params) -> Result<()> {
     match access {
         RouteAccess::Public | RouteAccess::Login => Ok(()),
-        RouteAccess::Admin if identity.permissions.is_some() => {
+        RouteAccess::Admin | RouteAccess::Maintainer if identity.permissions.is_some() => {
             Err(ApiError::forbidden("The token of this action is limited to some permissions"))
         }
-        RouteAccess::Admin if identity.is_admin() => Ok(()),
-        RouteAccess::Admin => Err(ApiError::forbidden("Administrator access required")),
+        RouteAccess::Admin | RouteAccess::Maintainer if identity.is_admin() => Ok(()),
+        RouteAccess::Maintainer if identity.grants.maintained_teams().next().is_some() => Ok(()),
+        RouteAccess::Admin | RouteAccess::Maintainer => Err(ApiError::forbidden("Administrator access required")),
+        RouteAccess::CheckedByHandler(permission)
+            if permission.is_per_pack() && !identity.grants.can_on_some(permission) =>
+        {
+            authorization::require_global(identity, permission)
+        }
         RouteAccess::CheckedByHandler(permission) => authorization::require_usable(identity, permission),
         RouteAccess::Permission(permission) => {
             authorization::check(&shared.options.services, identity, permission, params).await

@@ -5,10 +5,10 @@ use std::sync::LazyLock;
 use http::Method;
 
 use crate::api::{
-    actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, inquiries,
-    keys, pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules, runner_types,
-    secret_references, sensor_types, service_registry, traces, trigger_instances, triggers, upgrade_review, users,
-    webhooks, workflow_tests, workflows,
+    actions, aliases, apikeys, apply, audit, callbacks, chat, cluster, configs, executions, file_schemas, files,
+    inquiries, keys, pack_setup, packs, policies, pools, purge, rbac, root, rule_enforcements, rule_trials, rules,
+    runner_types, secret_references, sensor_types, service_registry, teams, traces, trigger_instances, triggers,
+    upgrade_review, users, webhooks, workflow_tests, workflows,
 };
 use crate::auth::{session, sign_out, sso, tokens, user_sessions};
 use crate::http::Route;
@@ -33,6 +33,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         users::routes,
         user_sessions::routes,
         rbac::routes,
+        teams::routes,
         service_registry::routes,
         cluster::routes,
         pools::routes,
@@ -56,6 +57,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         trigger_instances::routes,
         webhooks::routes,
         executions::routes,
+        files::routes,
         traces::routes,
         callbacks::routes,
         chat::routes,
@@ -101,7 +103,7 @@ mod tests {
     ];
 
     /// Routes that need a login, but no permission, or only concern the caller's own data.
-    const LOGIN: [&str; 21] = [
+    const LOGIN: [&str; 24] = [
         "DELETE /tokens/{token}",
         "DELETE /users/{name}/tokens",
         "GET /users/{name}/sessions",
@@ -112,6 +114,7 @@ mod tests {
         "POST /tokens/validate",
         "GET /",
         "GET /user",
+        "GET /user/overview",
         "POST /user/may",
         "GET /ruletypes",
         "GET /ruletypes/{id}",
@@ -123,6 +126,8 @@ mod tests {
         "GET /rbac/role_assignments/{id}",
         "GET /cluster/status",
         "GET /cluster/nodes",
+        "GET /teams",
+        "GET /teams/{name}",
     ];
 
     #[test]
@@ -134,7 +139,7 @@ mod tests {
                 RouteAccess::Public => assert!(OPEN.contains(&shown.as_str()), "{shown} is open to everybody"),
                 RouteAccess::Login if LOGIN.contains(&shown.as_str()) => {}
                 RouteAccess::Login => drop(unguarded.insert(shown)),
-                RouteAccess::Admin | RouteAccess::CheckedByHandler(_) => {}
+                RouteAccess::Admin | RouteAccess::Maintainer | RouteAccess::CheckedByHandler(_) => {}
                 RouteAccess::Permission(permission) => {
                     let is_found =
                         route.pattern.contains('{') && IN_PATHS.split(' ').any(|name| name == permission.kind());
@@ -147,7 +152,7 @@ mod tests {
 
     #[test]
     fn routes_for_people_exist() {
-        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 14);
+        assert_eq!(ROUTES.iter().filter(|route| route.spec.callers == Callers::People).count(), 16);
         assert_eq!(ROUTES.iter().filter(|route| is_webhook(route)).count(), 1);
         let sign_ins = ROUTES.iter().filter(|route| route.audit_event() == AuditEvent::SignIn);
         assert_eq!(sign_ins.count(), 3);

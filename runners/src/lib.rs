@@ -8,6 +8,7 @@
 
 pub mod announcement;
 pub mod approval;
+pub mod attempt_files;
 mod blocking_read;
 mod chat_result;
 pub mod host;

@@ -75,13 +75,14 @@ async fn instance(bench: &Bench, status: InstanceStatus, at: Timestamp) -> Id {
     let instance = TriggerInstance {
         id,
         trigger: "t.event".to_owned(),
-        payload: json!({}),
+        payload: json!({}).into(),
         occurrence_time: at,
         status,
         trace_context: None,
         check_at: (!processed).then_some(at),
         failure_reason: None,
         caused_by: None,
+        team: None,
     };
     bench.services.store.insert(&instance).await.unwrap();
     id
@@ -188,6 +189,45 @@ async fn only_what_is_over_and_old_goes() {
 
 async fn is_gone(bench: &Bench, execution: &Execution) -> Option<()> {
     bench.services.store.read::<Execution>(execution.id).await.unwrap().is_none().then_some(())
+}
+
+#[tokio::test]
+async fn files_stay_as_long_as_one_of_their_executions() {
+    use domain::executions::files::{DELETION_DELAY, content, links};
+    use domain::executions::{Call, request};
+    use model::{FileLink, FileRef, StoredFile};
+
+    let bench = Bench::new().await;
+    let clock = TestClock::new(bench.services.now());
+    let bench = bench.with_parts(Parts { clock: Arc::new(clock.clone()), ..bench.parts() });
+    let services = &bench.services;
+    bench.add_action("p.read", json!({"data": {"type": "file"}})).await;
+    let write = async |user| content::write(services, "a", 1, user, &mut &b"a"[..]).await.unwrap();
+    let call = |file: &FileRef| Call::new("ana", "p.read", crate::common::object(json!({"data": file})));
+    let (unused, waiting) = (write(Some("ana")).await, write(Some("ana")).await);
+    let (expiring, shared) = (write(None).await, write(None).await);
+    let old = execution(&bench, Status::Succeeded, 3 * DAY).await;
+    for file in [&expiring, &shared] {
+        links::add_output(services, &old, file).await.unwrap();
+    }
+    for file in [&waiting, &shared] {
+        request(services, call(file)).await.unwrap();
+    }
+    clock.advance(DAY);
+    assert!(request(services, call(&unused)).await.unwrap_err().to_string().contains("has expired"));
+
+    let often = GarbageSettings { key_expiry_interval: Duration::from_millis(10), ..settings() };
+    let role = Role::start(|cancel| run_garbage_collector(services.clone(), often, lease(1), cancel));
+    eventually("the old execution goes", || is_gone(&bench, &old)).await;
+    clock.advance(2 * DELETION_DELAY);
+    let due = Query::filter(Condition::Present("check_at"));
+    eventually("all checks", || async { (bench.store.count_all::<StoredFile>(&due).await == Ok(0)).then_some(()) })
+        .await;
+    role.stop().await;
+    assert_eq!((bench.total::<StoredFile>().await, bench.total::<FileLink>().await), (2, 2));
+    for (file, stays) in [(unused, false), (expiring, false), (waiting, true), (shared, true)] {
+        assert_eq!(content::read_piece(services, file.pieces()[0].0).await.is_ok(), stays);
+    }
 }
 
 /// The clock of a machine that was restored, or has no battery, may leap.

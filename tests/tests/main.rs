@@ -12,6 +12,7 @@ mod command_lines;
 mod crash;
 mod crate_dependencies;
 mod event_to_action;
+mod execution_files;
 mod external_secrets;
 mod former_secrets;
 mod golden_stream;
@@ -48,6 +49,8 @@ mod sign_on;
 #[expect(dead_code, reason = "the tests of the runners use the rest")]
 mod sshd;
 mod stopping;
+mod team_identity;
+mod teams;
 mod telemetry;
 mod web_ui;
 mod webhooks;

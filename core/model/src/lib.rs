@@ -26,6 +26,7 @@ pub mod trigger;
 pub use access::audit::{AuditEntry, AuditEvent, AuditOutcome, AuditedRequest};
 pub use access::credentials::{ApiKey, Presence, ProviderAccess, Token, User};
 pub use access::rbac::{GroupMapping, PermissionGrant, Role, RoleAssignment};
+pub use access::team::{NamePattern, Team, Teams};
 pub use chat::{CHAT_ROUTE, ChatMessage, SecondFactorUse};
 pub use cluster::critical_task::{abort_on_panic, call_or_abort};
 pub use cluster::duty::{Duty, Lease, Session, sensor_fence};
@@ -38,6 +39,7 @@ pub use cluster::safeguard::Safeguard;
 pub use cluster::{Cordon, Revocation, RunnerLease, StoreOwner};
 pub use execution::bulk_operation::{BulkChange, BulkFailure, BulkOperation};
 pub use execution::context::ExecutionContext;
+pub use execution::file::{FileKind, FileLink, FileRef, StoredFile};
 pub use execution::permit::{GrantedPermit, Permit};
 pub use execution::result_value::ResultValue;
 pub use execution::snapshot::ResourceSnapshot;
@@ -59,6 +61,7 @@ pub use pack::{
     Config, ConfigSchema, Pack, PackDeployment, PackNodeStatus, PackRevision, PendingRegistration, Policy, SensorType,
 };
 pub use resource::id::{Id, InvalidId};
+pub use resource::json::{Json, JsonMap};
 pub use resource::unparsed_json::UnparsedJson;
 pub use resource::{Collection, Key, KeyKind, Keys, Object, Resource, Versioned, has_text, texts};
 pub use rule::brake::{RuleBreaker, RuleMute, RuleSuspension};
@@ -97,10 +100,10 @@ collections! {
     RuleKey, RuleMute, RuleBreaker, PackOverrides, ApplyRun, AppliedManifest,
     PackUpload, ResourceOrigin, DroppedAction, FormerSecrets,
     Pack, PackDeployment, PackNodeStatus, PackRevision, ConfigSchema, Config, Policy, SensorType,
-    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, KeyValue, WebhookSettings, WebhookDelivery,
+    User, Token, ApiKey, Role, RoleAssignment, GroupMapping, Team, KeyValue, WebhookSettings, WebhookDelivery,
     WebhookRejections,
     Execution, OutputChunk, Permit, execution::idempotency::IdempotencyRecord, ResourceSnapshot, trigger::timer::TimerCursor, GarbageClock,
     SensorReport, SensorOutput, NodeReport, NodeState, AuditEntry, ChatMessage, SecondFactorUse, BulkOperation,
-    execution::wait::KeptSignal,
+    execution::wait::KeptSignal, FileLink, StoredFile,
     RecoveryAttempt, Authorship, StoreOwner, Revocation, Cordon, RunnerLease, Pool,
 }

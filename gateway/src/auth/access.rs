@@ -4,16 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use auth::rbac::roles_of;
+use auth::rbac::{roles_of, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
 use domain::executions::rights::UserRights;
 use domain::{DomainError, Rbac};
+use model::Teams;
 use store::{Store, StoreError};
 
 /// TTL of cached grants: the delay before this node sees a change of roles of which it wasn't told, such as by
 /// `squall rbac apply` on another host.
 const GRANT_CACHE_TTL: Duration = Duration::from_secs(5);
 const MAX_CACHED_USERS: usize = 10_000;
+const CACHED_TEAM_GENERATIONS: usize = 8;
 
 /// State of RBAC: disabled, or enabled with a directory of roles.
 #[derive(Debug, Clone)]
@@ -28,6 +30,7 @@ pub struct Access {
 struct Directory {
     store: Arc<dyn Store>,
     grants: TtlCache<String, Arc<Grants>>,
+    teams: TtlCache<(), Arc<Teams>>,
 }
 
 impl Access {
@@ -37,7 +40,11 @@ impl Access {
     }
 
     pub fn rbac(store: Arc<dyn Store>, isolation: bool) -> Self {
-        let directory = Directory { store, grants: TtlCache::new(MAX_CACHED_USERS, GRANT_CACHE_TTL) };
+        let directory = Directory {
+            store,
+            grants: TtlCache::new(MAX_CACHED_USERS, GRANT_CACHE_TTL),
+            teams: TtlCache::new(CACHED_TEAM_GENERATIONS, GRANT_CACHE_TTL),
+        };
         Self { directory: Some(Arc::new(directory)), isolation }
     }
 
@@ -60,9 +67,10 @@ impl Access {
         if self.enabled() { Rbac::On(Arc::new(self.clone())) } else { Rbac::Off }
     }
 
-    /// Drops cached grants. Called after roles or assignments changed.
+    /// Drops cached grants. Called after roles, assignments or teams changed.
     pub fn forget(&self) {
         if let Some(directory) = &self.directory {
+            directory.teams.invalidate();
             directory.grants.invalidate();
         }
     }
@@ -86,8 +94,31 @@ impl UserRights for Access {
         Ok(self.grants(user).await?.can_on(Permission::ActionOverrideWindow, &Target::action(action)))
     }
 
+    async fn can_view_execution(
+        &self,
+        services: &domain::Services,
+        user: &str,
+        execution: &model::Execution,
+    ) -> Result<bool, DomainError> {
+        let grants = self.grants(user).await?;
+        let target = super::authorization::find_target(services, execution).await;
+        let target = target.map_err(|error| StoreError::Unavailable(error.fault))?;
+        let is_hidden = self.isolation && !grants.is_admin() && execution.user() != Some(user);
+        Ok(!is_hidden && grants.can_on(Permission::ExecutionView, &target))
+    }
+
     async fn can_use_pool(&self, user: &str, pool: &model::PoolName) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
+    }
+
+    async fn has_only_as_harmless(&self, user: &str, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.has_only_as_harmless(action))
+    }
+
+    async fn teams(&self) -> Result<Arc<Teams>, DomainError> {
+        let Some(directory) = &self.directory else { return Ok(Arc::default()) };
+        let read = async { stored_teams(directory.store.as_ref()).await.map(Arc::new) };
+        Ok(directory.teams.get_or_load((), read).await?)
     }
 
     async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool, DomainError> {

@@ -22,6 +22,7 @@ use crate::auth::signatures::SignedDelivery;
 use crate::http::body;
 use crate::http::query::Params;
 use crate::http::route::{Route, RouteAccess};
+use crate::http::streamed_body::StreamedBody;
 use crate::http::{ApiError, Query, Response, Result, etag};
 use crate::lookup;
 use crate::shared::Shared;
@@ -46,6 +47,8 @@ pub struct RequestContext {
     pub query: Query,
     pub headers: HeaderMap,
     pub body: Bytes,
+    /// Replaces `body` for an endpoint that takes [`api::Raw`] content.
+    pub streamed_body: Option<StreamedBody>,
     pub identity: Identity,
     /// Set if a webhook's signature has replaced the login.
     pub signed: Option<SignedDelivery>,

@@ -21,7 +21,9 @@ pub mod query;
 pub mod reply;
 mod response;
 pub mod route;
+pub mod scope;
 pub mod search;
+pub mod streamed_body;
 pub mod unsupported;
 
 pub use context::RequestContext;

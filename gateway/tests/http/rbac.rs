@@ -139,6 +139,9 @@ async fn user_without_role_is_forbidden() {
         while let (Some(from), Some(to)) = (path.find('{'), path.find('}')) {
             path.replace_range(from..=to, value);
         }
+        if path == "/files" {
+            path.push_str("?name=a&action=acme.noop");
+        }
         let base = match route.service {
             Service::Auth => &server.auth,
             Service::Api => &server.api,
@@ -480,13 +483,14 @@ async fn events_of_others_are_not_shown_to_isolated_users() {
         let instance = TriggerInstance {
             id: Id::fresh(now),
             trigger: trigger.to_owned(),
-            payload: json!({"data": {"result": trigger}}),
+            payload: json!({"data": {"result": trigger}}).into(),
             occurrence_time: now.to_millis_precision(),
             status: InstanceStatus::Processed,
             trace_context: None,
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            team: None,
         };
         server.insert(&instance).await;
         let enforcement: RuleEnforcement = serde_json::from_value(json!({

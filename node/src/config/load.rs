@@ -13,7 +13,7 @@ use super::sources::in_file;
 use super::{Config, ConfigError, Listen, Sources};
 
 /// Prefixes of `SQUALL_…` environment variables that are not configuration.
-const OTHER_VARIABLES: [&str; 3] = ["admin_password", "shared", "test"];
+const OTHER_VARIABLES: [&str; 4] = ["admin_password", "output_dir", "shared", "test"];
 
 /// Loads the configuration: the defaults, overridden by the file and by `SQUALL_<SECTION>__<KEY>`.
 pub fn load(file: Option<&Path>) -> Result<Config, ConfigError> {

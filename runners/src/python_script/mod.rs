@@ -17,6 +17,7 @@ pub use host::PythonHost;
 use serde_json::Value;
 use tokio::sync::watch;
 
+use crate::attempt_files::FileOwner;
 use crate::process::{Limits, supervise};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::out_of_memory;
@@ -37,6 +38,7 @@ impl Runner for PythonScript {
         let interpreter = run.interpreter(&pack_directory).await?;
         let content_directory = run.content_directory(&pack_directory).await?;
         let group = run.host.group(run.execution.id.to_string()).await?;
+        run.prepare_files(FileOwner::new(run.host.python.user_of(&interpreter)?, false)).await?;
         let request = request::build(run, &content_directory, &interpreter).await?;
         let timeout = run.parameters.runner.get("timeout").and_then(Value::as_u64).unwrap_or(DEFAULT_TIMEOUT);
         let limits = Limits {

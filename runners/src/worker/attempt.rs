@@ -1,4 +1,4 @@
-//! Handling of one delivery: claim, render, run, store the outcome.
+//! Handling of one delivery or offer: claim, render, run, store the outcome.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs::memory_for;
+use domain::executions::admission::direct_start::Offer;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
 use domain::secrets::external_secrets::AttemptSecrets;
@@ -13,14 +14,16 @@ use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use domain::{DomainError, Missing};
 use futures::FutureExt;
-use model::{Backoff, Execution, Object, Resource, Status, Versioned};
+use model::{Backoff, Execution, Json, Object, Resource, Status, Versioned};
 use parking_lot::Mutex;
 use serde_json::Value;
+use store::StoreExt;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::Shared;
-use super::claims::{claim, claim_and_finish};
+use super::claims::{claim, claim_and_finish, claim_offer};
 use super::external_secrets::{PrefetchOutcome, prefetch, redact};
+use crate::attempt_files::{self, AttemptFiles};
 use crate::live_output::LiveOutput;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use crate::shell::outcome::failure;
@@ -40,7 +43,8 @@ const PASS_ON_DELAY: Duration = Duration::from_millis(250);
 /// Claims and runs the execution of a delivery. The delivery is acknowledged as soon as the claim is durable, or if
 /// there is nothing to claim; if it is dropped earlier, it is delivered again. `slot` is kept until an attempt has ended,
 /// but not while an outside system is asked.
-pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePermit) {
+pub async fn serve(shared: Arc<Shared>, delivery: Delivery, slot: OwnedSemaphorePermit) {
+    let shared = &*shared;
     let Job::Execution { id, hint, route } = &delivery.job else {
         tracing::error!("the run queue contains a job that is not an execution");
         return delivery.ack();
@@ -142,6 +146,37 @@ pub async fn serve(shared: &Shared, delivery: Delivery, slot: OwnedSemaphorePerm
     }
 }
 
+/// Claims and runs an offered execution, or drops the offer if that would mean a wait.
+pub async fn serve_offer(shared: Arc<Shared>, mut offer: Offer, _slot: OwnedSemaphorePermit) {
+    let (shared, services, execution) = (&*shared, &shared.services, offer.execution());
+    // The requester must not wait for a source of secrets.
+    if !services.settings.pools.contains(&execution.pool) || services.secret_resolver.has_sources() {
+        return;
+    }
+    let Some(session) = shared.sessions.current() else { return };
+    let Ok((registration, stop)) = shared.running.register(execution.id, session.epoch) else { return };
+    let mut claimed = None;
+    // The session may have ended, or a cordon begun, before the registration.
+    if shared.sessions.current().as_ref() == Some(&session) {
+        let fixed = fixed_outcome(shared, execution).await;
+        claimed = claim_offer(shared, &mut offer, &session, fixed, &stop).await;
+    }
+    match claimed {
+        Some(claimed) if claimed.status.is_completed() => {}
+        Some(claimed) => {
+            drop(offer);
+            Box::pin(run_and_finish(shared, &claimed, PrefetchOutcome::Skipped, stop)).await;
+        }
+        None => {
+            drop(registration);
+            // If it was requested before, its job may have come meanwhile and been taken for a repeated delivery.
+            if let Ok(Some(earlier)) = services.store.read::<Execution>(offer.execution().id).await {
+                services.enqueue_execution(Queue::Schedule, Arc::new(earlier)).await;
+            }
+        }
+    }
+}
+
 /// Returns `true` if an execution needs Python, which this node lacks and another one of its pool has. If none has, it
 /// fails here with that reason.
 fn is_for_another_node(shared: &Shared, execution: &Execution) -> bool {
@@ -170,9 +205,10 @@ async fn fixed_outcome(shared: &Shared, execution: &Execution) -> Option<(Status
     let started = tokio::time::Instant::now();
     let plan = Plan::of_execution(&shared.services, execution).await.ok()?;
     plan.final_parameters(&shared.services, execution).await.ok()?.ok()?;
-    let outcome = plan.runner.enabled.then(|| plan.validate_output(&shared.services, Status::Succeeded, result))?;
+    let outcome =
+        plan.runner.enabled.then(|| plan.validate_output(&shared.services, Status::Succeeded, result.into()))?;
     record_start(started);
-    Some(outcome)
+    Some((outcome.0, outcome.1.into_value()))
 }
 
 /// Records how long the preparations of an attempt took.
@@ -221,7 +257,7 @@ async fn run_and_finish(
                 Some(reference) => executions::hand_over(services, claimed, reference).await,
                 None => executions::detach_from_runner(services, claimed).await,
             },
-            Status::Pending => inquiry::mark_pending(services, claimed, outcome.result.clone()).await,
+            Status::Pending => inquiry::mark_pending(services, claimed, outcome.result.to_value()).await,
             _ => executions::finish_masking(services, claimed, outcome.clone(), &secrets).await,
         }
     });
@@ -234,7 +270,7 @@ async fn run_and_finish(
             tracing::error!(%error, "the outcome can't be stored");
             if outcome.status != Status::Running {
                 let result = failure(format!("the result could not be stored: {error}"));
-                let outcome = Outcome { status: Status::Failed, result, context: Object::new() };
+                let outcome = Outcome { status: Status::Failed, result: result.into(), context: Object::new() };
                 if let Err(error) = executions::finish(services, claimed, outcome).await {
                     tracing::error!(%error, "the execution is left to recovery");
                 }
@@ -244,14 +280,12 @@ async fn run_and_finish(
 }
 
 /// Adds the reason to the result of an action that its node has stopped.
-fn explain_shutdown(result: &mut Value, node: &str) {
+fn explain_shutdown(result: &mut Json, node: &str) {
     let why = format!("node {node} stopped before the action ended");
-    match result {
-        Value::Object(result) => {
-            result.entry("error").or_insert(why.into());
-        }
-        Value::Null => *result = failure(why),
-        _ => {}
+    if result.is_null() {
+        *result = failure(why).into();
+    } else if result.get("error").is_none() {
+        result.insert("error", why);
     }
 }
 
@@ -272,7 +306,9 @@ async fn attempt(
         let text = format!("Runner \"{}\" has been disabled by the administrator.", runner.name);
         return Err(AttemptError(text));
     }
-    let parameters = until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external)).await;
+    let (files, paths) = AttemptFiles::fetch(&shared.host, &shared.services, &plan, claimed, &stop).await?;
+    let parameters =
+        until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external, &paths)).await;
     let (parameters, decrypted) = parameters.ok_or_else(lost)??;
     if plan.is_workflow() {
         let store = || Box::pin(executions::secrets::store_texts(&shared.services, claimed.id, &decrypted));
@@ -299,6 +335,7 @@ async fn attempt(
         execution: claimed,
         action,
         parameters,
+        files,
         stop,
         live: LiveOutput::new(&shared.services, claimed, hidden),
         secrets: secrets.clone(),
@@ -313,7 +350,7 @@ async fn attempt(
     let ending = ended?;
     secrets.lock().extend(&plan.secrets_in_result(&ending.result));
     let (status, result) = plan.validate_output(&shared.services, ending.status, ending.result);
-    Ok(AttemptOutcome { status, result, ..ending })
+    Ok(attempt_files::collect(&mut run, AttemptOutcome { status, result, ..ending }).await)
 }
 
 /// Asks an outside system about the work on an execution, or to cancel it.

@@ -16,9 +16,10 @@ use bus::{BusError, Consumer, Event, Queue, SubscriptionItem, Topic};
 use domain::Services;
 use domain::access::action_token::ActionTokens;
 use domain::executions::RunningClaims;
+use domain::executions::admission::direct_start::Offers;
 use futures::FutureExt;
-use futures::future::BoxFuture;
-use model::{Execution, Status, Timestamp};
+use futures::future::{BoxFuture, OptionFuture};
+use model::{Execution, Id, Status, Timestamp};
 use store::StoreExt;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -125,6 +126,7 @@ impl Worker {
     }
 
     async fn work(self, cancel: CancellationToken) -> Result<(), BusError> {
+        crate::attempt_files::remove_leftovers(&self.shared.host, &self.shared.services).await;
         let mut tasks = JoinSet::new();
         let work = async {
             let closed = cancel.run_until_cancelled(self.accept(&mut tasks)).await;
@@ -159,22 +161,24 @@ impl Worker {
         }
     }
 
-    /// Runs the deliveries of a consumer until the bus is closed. Cancel safe.
+    /// Runs the deliveries of a consumer, and offered executions, until the bus is closed. Cancel safe.
     async fn start_attempts(&self, mut consumer: Consumer, slots: &Arc<Semaphore>, tasks: &mut JoinSet<()>) {
-        // The semaphore is never closed, so this ends with the consumer.
-        while let Ok(slot) = slots.clone().acquire_owned().await {
-            let Some(delivery) = consumer.next().await else { return };
-            while tasks.try_join_next().is_some() {}
+        let Shared { services, host, .. } = &*self.shared;
+        let mut offers = host.options.starts_directly.then(|| services.direct_starts.open(slots.clone()));
+        loop {
             let shared = self.shared.clone();
-            let span = tracing::info_span!("execution", id = %delivery.job.id());
-            let attempt = async move {
-                let work = domain::cluster::jobs::beside_other_tasks(Box::pin(attempt::serve(&shared, delivery, slot)));
-                // Its claim, if there is one, is released by `release_stale_claims`.
-                if AssertUnwindSafe(Budget::unit(work)).catch_unwind().await.is_err() {
-                    tracing::error!("the execution's task panicked");
+            // The semaphore is never closed, so this ends with the consumer.
+            let next = async { Some((slots.clone().acquire_owned().await.ok()?, consumer.next().await?)) };
+            tokio::select! {
+                biased;
+                Some(Some((offer, slot))) = OptionFuture::from(offers.as_mut().map(Offers::next)) => {
+                    spawn(tasks, offer.execution().id, attempt::serve_offer(shared, offer, slot));
                 }
-            };
-            tasks.spawn(attempt.instrument(span));
+                next = next => {
+                    let Some((slot, delivery)) = next else { return };
+                    spawn(tasks, delivery.job.id(), attempt::serve(shared, delivery, slot));
+                }
+            }
         }
     }
 
@@ -233,6 +237,19 @@ impl Worker {
             }
         }
     }
+}
+
+/// Starts the task of an attempt, with a budget of its own.
+fn spawn(tasks: &mut JoinSet<()>, id: Id, attempt: impl Future<Output = ()> + Send + 'static) {
+    while tasks.try_join_next().is_some() {}
+    let work = domain::cluster::jobs::beside_other_tasks(Box::pin(attempt));
+    let task = async move {
+        // Its claim, if there is one, is released by `release_stale_claims`.
+        if AssertUnwindSafe(Budget::unit(work)).catch_unwind().await.is_err() {
+            tracing::error!("the execution's task panicked");
+        }
+    };
+    tasks.spawn(task.instrument(tracing::info_span!("execution", %id)));
 }
 
 /// Waits until there is a session to claim under, or none.

@@ -1,4 +1,4 @@
-//! Deletes old executions with their output, results and workflows.
+//! Deletes old executions with their output, results, files and workflows.
 
 use std::collections::HashSet;
 
@@ -183,6 +183,7 @@ impl Collector {
         let of_these = Condition::In("execution_id", ids.iter().map(|id| (*id).into()).collect());
         let outputs = Query::filter(of_these).order(Order::Asc("execution_id")).order(Order::Asc("seq"));
         self.delete_found(OutputChunk::COLLECTION, &outputs).await?;
+        self.unlink_files(&ids).await?;
         let blobs: Vec<Id> = executions.iter().filter_map(|execution| execution.blob).collect();
         for some in blobs.chunks(MAX_CONCURRENT_DELETIONS) {
             let deletions: Vec<_> = some.iter().map(|blob| self.services.store.delete_blob(*blob)).collect();

@@ -9,6 +9,7 @@
 mod clock;
 mod collections;
 mod executions;
+mod files;
 mod inquiries;
 mod purge;
 mod secrets;
@@ -82,6 +83,7 @@ impl Collector {
             Box::pin(self.repeat("keys", || self.expired_keys())),
             Box::pin(self.repeat("named_requests", || self.named_requests())),
             Box::pin(self.repeat("inquiries", || self.inquiries())),
+            Box::pin(self.repeat("files", || self.unlinked_files())),
             Box::pin(self.serve_purges()),
             Box::pin(self.collect()),
             Box::pin(self.protect_secrets()),

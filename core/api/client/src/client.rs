@@ -4,15 +4,18 @@ use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
-use api::{Endpoint, EventStream};
-use reqwest::header::{CONTENT_TYPE, HeaderValue, IF_MATCH};
+use api::{Endpoint, EventStream, Raw};
+use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, IF_MATCH};
 use reqwest::{Certificate, RequestBuilder};
 use serde::de::DeserializeOwned;
 
 use crate::{
-    AnyRequest, ClientError, Credential, Events, IntoRequest, Login, Options, Rejection, Response, ServiceUrls,
-    SetupError, Verify,
+    AnyRequest, ClientError, Credential, Download, Events, IntoRequest, Login, Options, Rejection, Response,
+    ServiceUrls, SetupError, Verify,
 };
+
+/// Deadline of an upload or a download.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub struct Client {
     http: reqwest::Client,
@@ -82,6 +85,29 @@ impl Client {
         credential: Option<&Credential>,
     ) -> Result<Events, ClientError> {
         accepted(self.build(&request.into_any(), credential)?).await.map(Events::new)
+    }
+
+    /// Sends `size` bytes while it reads them, for example from a `tokio::fs::File`.
+    pub async fn upload<E: Endpoint<Body = Raw, Response: DeserializeOwned>>(
+        &self,
+        request: impl IntoRequest<Endpoint = E>,
+        content: impl Into<reqwest::Body>,
+        size: u64,
+        credential: Option<&Credential>,
+    ) -> Result<E::Response, ClientError> {
+        let builder = self.build(&request.into_any(), credential)?.timeout(TRANSFER_TIMEOUT);
+        let builder = builder.header(CONTENT_TYPE, "application/octet-stream").header(CONTENT_LENGTH, size);
+        let text = accepted(builder.body(content)).await?.text().await?;
+        serde_json::from_str(&text).map_err(ClientError::Undecodable)
+    }
+
+    /// Sends a request, and returns when the headers of the response have arrived.
+    pub async fn download<E: Endpoint<Response = Raw>>(
+        &self,
+        request: impl IntoRequest<Endpoint = E>,
+        credential: Option<&Credential>,
+    ) -> Result<Download, ClientError> {
+        accepted(self.build(&request.into_any(), credential)?.timeout(TRANSFER_TIMEOUT)).await.map(Download)
     }
 
     pub fn url(&self, request: &AnyRequest) -> String {

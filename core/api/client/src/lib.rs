@@ -23,4 +23,4 @@ pub use error::{ClientError, Rejection, SetupError};
 pub use events::{Event, Events};
 pub use options::{Credential, Login, Options, ServiceUrls, Verify};
 pub use request::{AnyRequest, IntoRequest, Request};
-pub use response::{Response, Version};
+pub use response::{Download, Response, Version};

@@ -10,6 +10,16 @@ use crate::ClientError;
 #[derive(Debug, Clone)]
 pub struct Version(pub(crate) HeaderValue);
 
+/// A body that is read while it arrives.
+pub struct Download(pub(crate) reqwest::Response);
+
+impl Download {
+    /// Returns the next bytes, or `None` at the end.
+    pub async fn chunk(&mut self) -> Result<Option<Vec<u8>>, ClientError> {
+        Ok(self.0.chunk().await?.map(Vec::from))
+    }
+}
+
 pub struct Response {
     pub(crate) headers: HeaderMap,
     pub(crate) text: String,

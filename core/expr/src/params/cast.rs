@@ -42,6 +42,7 @@ pub fn cast(value: Value, kind: Option<&str>) -> Result<Value, CastError> {
     };
     match (kind, value) {
         (Some("array" | "object"), Value::String(text)) => Ok(literal::parse_any(&text)?),
+        (Some("file"), Value::String(text)) if text.starts_with('{') => Ok(literal::parse_any(&text)?),
         (Some("boolean"), Value::String(text)) => Ok(literal::parse(&capitalized(&text))?),
         (Some("integer" | "number"), Value::Null) => Err(CastError::NullForNumber),
         (Some("integer"), value) => integer(&value),

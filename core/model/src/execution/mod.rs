@@ -3,6 +3,7 @@
 pub mod bulk_operation;
 pub mod context;
 mod continuation;
+pub mod file;
 pub mod idempotency;
 pub mod permit;
 pub(crate) mod result_value;
@@ -213,6 +214,9 @@ pub struct Execution {
     /// Open approvals for which a delayed execution waits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited_approvals: Vec<Id>,
+    /// Set until the scheduler has found the parameters among the choices that an action lists. It can't start before.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub awaits_choices: bool,
     /// The approval that a policy has put in front of the execution.
     pub policy_approval: Option<Id>,
     /// The latest wait for a window, which may be over.
@@ -486,7 +490,7 @@ resource!(Execution: "executions", |execution| {
     index(&["check_at"]).sparse(),
     index(&["postrun"]).sparse(),
     index(&["rule", "start_timestamp"]).covering(&["parent", "status", "elapsed"]),
-    index(&["root_action"]).constant().sparse(),
+    index(&["root_action", "start_timestamp"]).covering(&["parent", "user"]).constant().sparse(),
     index(&["trigger_instance"]).constant().sparse(),
     index(&["workflow_execution"]).constant().sparse(),
     // A task may have thousands of items.

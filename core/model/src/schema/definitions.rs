@@ -11,7 +11,7 @@ use super::validator::violations;
 use crate::resource::Object;
 
 /// Attributes of a runner's parameter that an action may override.
-const OVERRIDABLE: &[&str] = &["default", "description", "enum", "immutable", "required"];
+const OVERRIDABLE: &[&str] = &["choices", "default", "description", "enum", "format", "immutable", "required", "title"];
 
 /// Checks parameter definitions (name → schema): names, attributes, and that positions are unique.
 pub fn check_parameter_schemas(schemas: &Object) -> Result<(), SchemaError> {
@@ -40,7 +40,7 @@ fn check_definition(name: &str, schema: &Value) -> Result<(), SchemaError> {
         // A whole JSON schema begins with `type: object`.
         let advice = match (name, kind.as_str()) {
             ("type", "object") => "list each name directly, without \"type\" and \"properties\" around them".to_owned(),
-            (_, "array" | "boolean" | "integer" | "number" | "object" | "string") => {
+            (_, "array" | "boolean" | "file" | "integer" | "number" | "object" | "string") => {
                 format!("write {name}: {{type: {kind}}}")
             }
             _ => format!("write {name}: {{type: …}}"),
@@ -141,5 +141,12 @@ pub static DEFINITION: LazyLock<Value> = LazyLock::new(|| {
     nested["properties"]["required"] = json!({"type": ["boolean", "array"]});
     nested["additionalProperties"] = Value::Bool(true);
     top["definitions"]["schema"] = nested;
+    // In nested schemas, these two are unknown attributes, and may have any value.
+    let name = json!({"type": "string", "minLength": 1});
+    top["properties"]["format"] = json!({"enum": ["date", "date-time", "textarea"]});
+    top["properties"]["choices"] = json!({
+        "type": "object", "properties": {"key": name, "action": name},
+        "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
+    });
     top
 });

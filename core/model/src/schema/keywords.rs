@@ -55,6 +55,8 @@ fn is_type(name: &str, value: &Value) -> bool {
     match name {
         "array" => value.is_array(),
         "boolean" => value.is_boolean(),
+        // Admission checks that it names a file.
+        "file" => value["$file"].is_string(),
         "integer" => value.as_number().is_some_and(|number| !number.is_f64()),
         "null" => value.is_null(),
         "number" => value.is_number(),

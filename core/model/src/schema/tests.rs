@@ -168,7 +168,7 @@ fn errors_name_the_field() {
     assert_eq!(
         error(json!({"cmd": {"type": "text"}})),
         "'text' is not valid under any of the given schemas (field \"cmd.type\": 'text' is not one of ['array', \
-         'boolean', 'integer', 'null', 'number', 'object', 'string'])"
+         'boolean', 'file', 'integer', 'null', 'number', 'object', 'string'])"
     );
     assert_eq!(
         error(json!({"cmd": "string"})),

@@ -36,8 +36,10 @@ async fn parse(
     };
     let find_runner = |_: &str| runner.as_deref().cloned();
     let action = checks::action(&body, default_pack, &find_runner, ctx.services().now())?;
+    checks::file_parameters::require_everywhere(ctx.services(), &action)?;
     checks::runner_names::require_everywhere(ctx.services(), &action.runner_type)?;
     domain::cluster::pools::require_support(ctx.services(), action.pool.is_some())?;
+    domain::executions::choices::require_support(ctx.services(), &action)?;
     refuse_system_pack(&action.pack)?;
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));
@@ -96,7 +98,7 @@ async fn announce_files(ctx: &RequestContext, action: &Action, files: &[FileChan
         let (reference, path) = (&action.reference, root.join(&file.path).display().to_string());
         let event = NewTriggerInstance {
             trigger: "core.st2.action.file_written".to_owned(),
-            payload: json!({"ref": reference, "file_path": path, "host_info": {"hostname": hostname.trim()}}),
+            payload: json!({"ref": reference, "file_path": path, "host_info": {"hostname": hostname.trim()}}).into(),
             occurrence_time: ctx.services().now(),
             ..NewTriggerInstance::default()
         };

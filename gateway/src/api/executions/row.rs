@@ -53,7 +53,11 @@ pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow 
             },
             Some(ExecutionParameters::Masked(_)) | None => String::new(),
         },
-        error: shown.result.as_ref().and_then(fault::line).map(|line| cut(&line, MAX_LINE_CHARS)),
+        error: shown
+            .result
+            .as_ref()
+            .and_then(|result| fault::line(&result.value()))
+            .map(|line| cut(&line, MAX_LINE_CHARS)),
         start_timestamp: execution.start_timestamp,
         end_timestamp: execution.end_timestamp,
         user: execution.user().unwrap_or_default().to_owned(),
@@ -120,6 +124,10 @@ fn short(value: &Value) -> Option<String> {
         Value::String(text) => text.trim().lines().next().unwrap_or_default().to_owned(),
         Value::Array(items) if items.is_empty() => return None,
         Value::Object(fields) if fields.is_empty() => return None,
+        Value::Array(items) if items.iter().all(|item| model::FileRef::id_in(item).is_some()) => {
+            items.iter().filter_map(short).collect::<Vec<_>>().join(", ")
+        }
+        file if model::FileRef::id_in(file).is_some() => return short(&file["name"]),
         other => other.to_string(),
     };
     (!text.is_empty()).then(|| cut(&text, MAX_VALUE_CHARS))

@@ -2,16 +2,19 @@
 //!
 //! The same checks apply to the files of packs and to request bodies. Callers add to errors where an object came from.
 
+pub mod file_parameters;
 mod pack;
 mod resources;
 pub mod runner_names;
 mod secret_references;
 pub(crate) mod suggest;
+mod team_limits;
 mod webhooks;
 
 pub(crate) use pack::complete_config;
 pub use pack::{config_values, pack};
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};
+pub use team_limits::TeamLimits;
 pub use webhooks::webhook_settings;
 
 use domain::DomainError;

@@ -80,6 +80,7 @@ pub fn action(
         return Err(invalid(format!("entry_point \"{entry_point}\" of action {reference} points outside its pack")));
     }
     action.runner_type = runner_type;
+    super::file_parameters::check(&action)?;
     action.notify = notify(action.notify);
     Ok(action)
 }

@@ -166,7 +166,10 @@ fn is_shell(action: &str, known: &Known) -> bool {
 /// Returns `true` if the schema of a parameter lets any text through.
 fn accepts_text(schema: &Value) -> bool {
     let is_scalar = matches!(schema["type"].as_str(), Some("integer" | "number" | "boolean"));
-    !is_scalar && schema["enum"].is_null() && schema["pattern"].is_null()
+    !is_scalar
+        && !model::execution::file::takes_files(schema)
+        && schema["enum"].is_null()
+        && schema["pattern"].is_null()
 }
 
 /// Checks a workflow whose callers are unknown, so that any of these inputs may come from outside.

@@ -1,7 +1,7 @@
 //! Registration of one pack's files.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use domain::rules::RuleInput;
 use domain::triggers::webhooks;
@@ -9,7 +9,7 @@ use domain::{DomainError, Missing, Result, Services, rules, triggers};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
 use model::{
-    Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, TriggerType, WebhookSettings,
+    Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, Teams, TriggerType, WebhookSettings,
 };
 use serde_json::Value;
 use store::{Condition, Query, StoreError, StoreExt};
@@ -17,7 +17,7 @@ use store::{Condition, Query, StoreError, StoreExt};
 use super::overrides::Overrides;
 use super::pack_resource::{PackResource, ResourceKey};
 use super::upsert::{Upsert, upsert};
-use crate::checks;
+use crate::checks::{self, TeamLimits};
 use crate::kind::Kind;
 use crate::pack_dir::{PackDir, ReadError};
 use crate::read::{Metadata, MetadataError, PackFiles, read};
@@ -31,6 +31,7 @@ pub struct PackRegistration<'a> {
     /// Paths of all files, for the pack's row.
     pub listing: Vec<String>,
     pub overrides: Result<Overrides>,
+    pub teams: Arc<Teams>,
     pub runners: HashMap<String, RunnerType>,
     /// The only kinds of resources that are registered; `None` means all.
     pub kinds: Option<&'a [Kind]>,
@@ -56,8 +57,12 @@ impl<'a> PackRegistration<'a> {
         let is_in_place = settings.pack_dirs.iter().any(|packs| packs.join(&dir.name) == dir.path);
         let others = if is_in_place { settings.pack_dirs.clone() } else { Vec::new() };
         let files = read(dir, settings.base_path.clone(), others, only.cloned()).await?;
+        // Not the cached ones: the change that is being registered may have stored others.
+        let teams =
+            if services.rbac.is_on() { auth::rbac::stored_teams(&*services.store).await? } else { Teams::default() };
         Ok(Self {
             services,
+            teams: Arc::new(teams),
             files,
             listing: Vec::new(),
             overrides: Ok(Overrides::default()),
@@ -78,6 +83,13 @@ impl<'a> PackRegistration<'a> {
             Some(given) => Ok(given.clone()),
             None => Overrides::load(self.services, self.name()).await,
         };
+    }
+
+    /// Replaces the stored teams, if others are given.
+    pub fn assume_teams(&mut self, given: Option<&Arc<Teams>>) {
+        if let Some(given) = given {
+            self.teams = given.clone();
+        }
     }
 
     pub fn name(&self) -> &str {
@@ -219,6 +231,12 @@ impl<'a> PackRegistration<'a> {
     async fn manifest(&self) -> Result<()> {
         self.overrides.clone()?;
         let pack = self.pack()?;
+        if let Some(limits) = TeamLimits::of_pack(&self.teams, self.name()) {
+            if pack.reference != self.name() {
+                return Err(DomainError::Invalid(format!("The ref of a team's pack must stay \"{}\".", self.name())));
+            }
+            limits.check_pool(pack.pool.as_deref())?;
+        }
         domain::cluster::pools::require_support(self.services, pack.pool.is_some())?;
         self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack, self.dry).await
     }
@@ -235,6 +253,9 @@ impl<'a> PackRegistration<'a> {
             Err(error) => return Err(invalid(error)),
         };
         check_parameter_schemas(schema).map_err(|error| invalid(&error))?;
+        if schema.values().any(checks::file_parameters::mentions_file) {
+            return Err(DomainError::Invalid(format!("Config schema \"{path}\" can't use the type file.")));
+        }
         let (id, pack) = (Id::fresh(self.services.now()), self.name().to_owned());
         let schema = ConfigSchema { id, pack, attributes: schema.clone() };
         self.store(file, Query::eq("pack", self.name()), schema, self.dry).await
@@ -277,6 +298,9 @@ impl<'a> PackRegistration<'a> {
         }
         let (services, resources) = (self.services, self.define(kind, file)?);
         let Some(main) = resources.last() else { return Ok(()) };
+        if let Some(limits) = TeamLimits::of_pack(&self.teams, self.name()) {
+            main.check_limits(&limits)?;
+        }
         let query = Query::eq("pack", self.name()).and(Condition::Eq("name", main.name().into()));
         match kind {
             Kind::Trigger => self.reject_duplicates::<TriggerType>(file, &query).await?,
@@ -300,7 +324,9 @@ impl<'a> PackRegistration<'a> {
                 PackResource::Sensor(sensor) => upsert(services, &query, *sensor).await?,
                 PackResource::Rule(input) => self.rule(&query, *input).await?,
                 PackResource::Action(action) => {
+                    checks::file_parameters::require_everywhere(services, &action)?;
                     checks::runner_names::require_everywhere(services, &action.runner_type)?;
+                    domain::executions::choices::require_support(services, &action)?;
                     self.store(file, query.clone(), *action, dry).await?;
                 }
                 PackResource::Alias(alias) => self.store(file, query.clone(), *alias, dry).await?,

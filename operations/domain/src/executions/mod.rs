@@ -22,12 +22,14 @@ pub mod approval;
 pub mod approval_settings;
 pub mod authorship;
 pub mod cancel;
+pub mod choices;
 pub mod claim;
 mod completion_triggers;
 mod definition;
 pub mod draft;
 pub mod external;
 pub mod fault;
+pub mod files;
 pub mod finish;
 pub mod hold;
 pub mod inquiry;
@@ -58,9 +60,11 @@ pub use admission::{
     AdmittedExecution, Call, Requester, Rerun, RerunOptions, RuleFiring, Task, admit, request, submit,
 };
 pub use cancel::{CancelOutcome, cancel, mark_canceled, request_workflow_cancel};
-pub use claim::{add_mistral_workflow, can_restart_workflow, claim, detach_from_runner, invalidate_claim};
+pub use claim::{
+    add_mistral_workflow, can_restart_workflow, claim, claim_and_finish, detach_from_runner, invalidate_claim,
+};
 pub use external::{hand_over, is_external, next_check};
-pub use finish::{Outcome, adopt, claim_and_finish, finish, finish_masking};
+pub use finish::{Outcome, adopt, finish, finish_masking};
 pub use output::{OutputPosition, append_output};
 pub use pause::{apply_requested_status, pause, require_resumable, resume};
 pub use running_claims::RunningClaims;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use model::PoolName;
+use model::{PoolName, Teams};
 
 use crate::{Denial, Result, Services};
 
@@ -25,6 +25,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         self.is_admin(user).await
     }
 
+    /// Returns `true` if the user may view the execution, and so read its files.
+    async fn can_view_execution(&self, _: &Services, user: &str, _execution: &model::Execution) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
     /// Returns `true` if the user may run executions in the pool.
     async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
         self.is_admin(user).await
@@ -32,6 +37,15 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
 
     /// Returns `true` if the user may view the key of the system scope with this uid.
     async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool>;
+
+    /// Returns `true` if the user may run the action only because every team may.
+    async fn has_only_as_harmless(&self, _user: &str, _action: &str) -> Result<bool> {
+        Ok(false)
+    }
+
+    async fn teams(&self) -> Result<Arc<Teams>> {
+        Ok(Arc::default())
+    }
 }
 
 /// State of role-based access control. It has no default, so that nobody switches it off by omission.
@@ -45,6 +59,14 @@ pub enum Rbac {
 impl Rbac {
     pub fn is_on(&self) -> bool {
         matches!(self, Self::On(_))
+    }
+
+    /// Returns the teams that are in effect: none if RBAC is off.
+    pub async fn teams(&self) -> Result<Arc<Teams>> {
+        match self {
+            Self::On(rights) => rights.teams().await,
+            Self::Off => Ok(Arc::default()),
+        }
     }
 }
 

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bus::{Change, Event, Queue};
-use model::{Execution, Id, ResourceSnapshot, Versioned};
+use model::{Execution, FileLink, Id, ResourceSnapshot, Versioned};
 use store::{Batch, StoreExt, WriteOutcome};
 
+use super::direct_start;
 use crate::executions::StoredExecution;
 use crate::{Result, Services};
 
@@ -19,6 +20,7 @@ pub struct AdmittedExecution {
     pub(super) warning: Option<String>,
     /// The approvals that it waits for.
     pub(super) approvals: Vec<Self>,
+    pub(super) files: Vec<FileLink>,
 }
 
 impl AdmittedExecution {
@@ -44,7 +46,8 @@ impl AdmittedExecution {
 }
 
 /// Stores executions together with the writes of `batch` in one commit, then publishes them and enqueues them for the
-/// scheduler. Executions whose ids exist already remain unchanged.
+/// scheduler. Executions whose ids exist already remain unchanged. One that is the only write may get a
+/// [direct start](direct_start) instead, and is still returned as it was requested.
 pub async fn submit(
     services: &Services,
     mut admitted: Vec<AdmittedExecution>,
@@ -52,34 +55,49 @@ pub async fn submit(
 ) -> Result<Vec<StoredExecution>> {
     let approvals: Vec<_> = admitted.iter_mut().flat_map(|one| std::mem::take(&mut one.approvals)).collect();
     admitted.extend(approvals);
-    let snapshots = admitted.iter().flat_map(|one| &one.snapshots).map(|snapshot| (snapshot.id, snapshot));
-    let fresh: BTreeMap<Id, &Arc<ResourceSnapshot>> =
-        snapshots.filter(|(id, _)| !services.catalog.has_snapshot(*id)).collect();
+    let unstored =
+        admitted.iter().flat_map(|one| &one.snapshots).filter(|snapshot| !services.catalog.has_snapshot(snapshot.id));
+    let fresh: BTreeMap<Id, Arc<ResourceSnapshot>> = unstored.map(|snapshot| (snapshot.id, snapshot.clone())).collect();
     for snapshot in fresh.values() {
         batch.insert_or_ignore::<ResourceSnapshot>(snapshot);
     }
+    for link in admitted.iter().flat_map(|one| &one.files) {
+        batch.insert_or_ignore(link);
+    }
+    let requested = Vec::from_iter(admitted.into_iter().map(|one| Arc::new(Versioned { rev: 1, doc: one.execution })));
+    if let [only] = requested.as_slice()
+        && batch.is_empty()
+        && batch.fence.is_none()
+        && Box::pin(direct_start::offer(services, only)).await?
+    {
+        return Ok(requested);
+    }
     let first = batch.writes.len();
-    for one in &admitted {
+    for execution in &requested {
         #[expect(clippy::disallowed_methods, reason = "this is admission")]
-        batch.insert_admitted(&one.execution);
+        batch.insert_admitted(&execution.doc);
     }
     let applied = services.store.commit(batch).await?;
     fresh.values().for_each(|snapshot| services.catalog.snapshot_stored(snapshot));
-    let mut stored = Vec::with_capacity(admitted.len());
-    for (one, applied) in admitted.into_iter().zip(&applied[first..]) {
+    let mut stored = Vec::with_capacity(requested.len());
+    for (execution, applied) in requested.into_iter().zip(&applied[first..]) {
         if *applied == WriteOutcome::AlreadyExists {
             // An earlier attempt of the same step created and published it.
-            stored.extend(services.store.read::<Execution>(one.execution.id).await?.map(Arc::new));
+            stored.extend(services.store.read::<Execution>(execution.id).await?.map(Arc::new));
             continue;
         }
-        let execution = Arc::new(Versioned { rev: 1, doc: one.execution });
-        if let Some(observer) = &services.observer {
-            observer.on_requested(&execution);
-        }
-        services.bus.publish(Arc::new(Event::Execution(Change::Create, execution.clone())));
+        publish_request(services, &execution);
         let queue = if execution.status.is_completed() { Queue::PostRun } else { Queue::Schedule };
         services.enqueue_execution(queue, execution.clone()).await;
         stored.push(execution);
     }
     Ok(stored)
+}
+
+/// Publishes a new execution that is stored.
+pub(super) fn publish_request(services: &Services, execution: &StoredExecution) {
+    if let Some(observer) = &services.observer {
+        observer.on_requested(execution);
+    }
+    services.bus.publish(Arc::new(Event::Execution(Change::Create, execution.clone())));
 }

@@ -1,0 +1,95 @@
+//! The files of an attempt on the node's disk: copies of its inputs, and `$SQUALL_OUTPUT_DIR`.
+
+mod directory;
+mod inputs;
+mod outputs;
+
+use std::path::PathBuf;
+
+use domain::Services;
+use domain::executions::files::links;
+use domain::services::catalog::Plan;
+use model::execution::file::takes_files;
+use model::{Execution, Object};
+
+use self::directory::Directory;
+pub use self::directory::FileOwner;
+use self::inputs::Inputs;
+pub(crate) use self::outputs::collect;
+use crate::host::Host;
+use crate::runner::{Attempt, AttemptError};
+use crate::stop::StopReceiver;
+use crate::worker::until_store_answers;
+
+/// The directories are removed when this is dropped.
+#[derive(Debug, Default)]
+pub struct AttemptFiles {
+    inputs: Option<Inputs>,
+    output: Option<(Directory, FileOwner)>,
+}
+
+impl AttemptFiles {
+    /// Copies an action's input files to this node. Also returns their parameters, with paths as values. A workflow
+    /// only passes files on, and gets no copies.
+    pub(crate) async fn fetch(
+        host: &Host,
+        services: &Services,
+        plan: &Plan,
+        execution: &Execution,
+        stop: &StopReceiver,
+    ) -> Result<(Self, Object), AttemptError> {
+        if execution.continuation.is_some() {
+            with_retries(stop, || Box::pin(links::take_over(services, execution))).await?;
+        }
+        let schemas = &plan.action.parameters;
+        if execution.action_is_workflow || !schemas.values().any(takes_files) {
+            return Ok(Default::default());
+        }
+        let directory = Directory::new(&root(host, services));
+        let (inputs, paths) = Box::pin(Inputs::fetch(directory, services, schemas, execution, stop)).await?;
+        Ok((Self { inputs: Some(inputs), output: None }, paths))
+    }
+
+    /// Returns the variable that names the output directory, after [`Attempt::prepare_files`].
+    pub(crate) fn variable(&self) -> Option<(String, String)> {
+        let (directory, _) = self.output.as_ref()?;
+        Some(("SQUALL_OUTPUT_DIR".to_owned(), directory.path().to_string_lossy().into_owned()))
+    }
+}
+
+impl Attempt<'_> {
+    /// Gives the input files and a new output directory to the user of the action's process.
+    pub async fn prepare_files(&mut self, owner: FileOwner) -> Result<(), AttemptError> {
+        let output = Directory::new(&root(self.host, self.services));
+        let inputs = self.files.inputs.take();
+        let prepare = move || {
+            // On a full disk, the action may be the one that frees space.
+            if let Err(error) = directory::create(output.path()).and_then(|()| owner.grant(output.path(), 0o777)) {
+                tracing::warn!(%error, path = %output.path().display(), "can't create the action's output directory");
+            }
+            inputs.iter().try_for_each(|inputs| inputs.grant(owner))?;
+            std::io::Result::Ok(AttemptFiles { inputs, output: Some((output, owner)) })
+        };
+        self.files = tokio::task::spawn_blocking(prepare).await??;
+        Ok(())
+    }
+}
+
+/// Returns the parent of this node's directories. Several nodes may share a base path.
+fn root(host: &Host, services: &Services) -> PathBuf {
+    services.settings.base_path.join("attempts").join(model::execution::file::safe_name(&host.options.hostname))
+}
+
+/// Removes what the attempts of a killed node have left. Must end before the first attempt starts.
+pub(crate) async fn remove_leftovers(host: &Host, services: &Services) {
+    let root = root(host, services);
+    drop(tokio::task::spawn_blocking(move || directory::remove(&root)).await);
+}
+
+async fn with_retries<T, F>(stop: &StopReceiver, call: impl Fn() -> F) -> Result<T, AttemptError>
+where
+    F: Future<Output = domain::Result<T>>,
+{
+    let answer = until_store_answers(stop, call).await;
+    Ok(answer.ok_or_else(|| AttemptError::new("the session ended while files were copied"))??)
+}
