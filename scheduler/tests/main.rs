@@ -3,9 +3,11 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 mod calendars;
+mod choices;
 mod clock;
 mod common;
 mod dead_letters;
+mod element_costs;
 mod fairness;
 mod fence_observer;
 mod flow_control;

@@ -1,6 +1,7 @@
 //! Actions and their views.
 
 use model::Object;
+use model::schema::Choice;
 pub use model::{Action, Tag};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,6 +22,7 @@ endpoints! {
     ListActionOverviews: Api GET "/actions/views/overview", query: ActionOverviewQuery => Vec<Action>;
     GetActionOverview { reference }: Api GET "/actions/views/overview/{ref}" => Action;
     GetActionParameters { reference }: Api GET "/actions/views/parameters/{ref}" => ActionParameters;
+    GetChoices { reference, parameter }: Api GET "/actions/{ref}/choices/{parameter}" => Choices;
     GetActionEntryPoint { reference }: Api GET "/actions/views/entry_point/{ref}" => Raw;
 }
 
@@ -46,6 +48,12 @@ pub struct ActionOverviewQuery {
 pub struct ActionParameters {
     /// Schemas by name: those of the runner's parameters, updated by the action's.
     pub parameters: Object,
+}
+
+/// The permitted values of a parameter, in the order of their source.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Choices {
+    pub choices: Vec<Choice>,
 }
 
 #[skip_serializing_none]

@@ -117,6 +117,7 @@ fn an_action(runner: &str, name: &str) -> Action {
         reference: format!("p.{name}"),
         pack: "p".to_owned(),
         name: name.to_owned(),
+        title: None,
         description: None,
         enabled: true,
         runner_type: runner.to_owned(),
@@ -157,7 +158,7 @@ fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {
         route: 0,
         item: None,
         action: action.to_owned(),
-        input: Value::Null,
+        input: Value::Null.into(),
         untrusted: [].into(),
         delay: None,
         at: now(),
@@ -255,11 +256,11 @@ async fn parameters_of_chains_are_rendered_once() {
     let bench = Bench::new().await;
     let parent = bench.running(None).await.id;
     let mut launched = order(parent, "node", "p.plain");
-    launched.input = json!({"text": "{{ st2kv.system.password }} {{ foo }}"});
+    launched.input = json!({"text": "{{ st2kv.system.password }} {{ foo }}"}).into();
     launched.chain = Some(Box::new(ChainLink { node: json!({}), notify: None, silent: false }));
     assert_eq!(bench.host().launch(id("w"), &launched).await, Ok(LaunchOutcome::Requested));
     let parameters = Arc::unwrap_or_clone(bench.read(launched.id).await.unwrap().parameters);
-    assert_eq!(Value::Object(parameters), launched.input);
+    assert_eq!(launched.input, Value::Object(parameters));
 }
 
 #[tokio::test]
@@ -291,7 +292,8 @@ async fn rerun_replaces_values_in_the_inputs_of_tasks() {
     executions::update(&bench.services, parent, change).await.unwrap();
     for (task, text) in [("changed", "new"), ("other", "old")] {
         let input = json!({"text": "old"});
-        let order = ChildExecutionRequest { task: task.to_owned(), input, ..order(parent, task, "p.plain") };
+        let order =
+            ChildExecutionRequest { task: task.to_owned(), input: input.into(), ..order(parent, task, "p.plain") };
         assert_eq!(bench.host().launch(id("w"), &order).await, Ok(LaunchOutcome::Requested));
         assert_eq!(bench.read(order.id).await.unwrap().parameters["text"], text);
     }
@@ -312,7 +314,7 @@ async fn an_input_that_cannot_be_stored_fails_its_task() {
     let bench = Bench::new().await;
     let parent = bench.running(None).await;
     let mut large = order(parent.id, "large", "p.plain");
-    large.input = json!({"text": "x".repeat(17 * 1024 * 1024)});
+    large.input = json!({"text": "x".repeat(17 * 1024 * 1024)}).into();
     let Ok(LaunchOutcome::Refused(reason)) = bench.host().launch(id("w"), &large).await else { panic!("not refused") };
     assert!(reason.contains("limit"), "{reason}");
 }

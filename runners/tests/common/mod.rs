@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::local::LocalBus;
-use bus::{Bus, Job, Queue};
+use bus::{Bus, Event, Job, Queue, Subscription, SubscriptionItem, Topic};
 use domain::access::action_token::ActionTokens;
 use domain::executions::{self, Call, request};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, RunnerType, Session, Status, Versioned};
+use runners::workflows::{ORQUESTA, WorkflowRunner, Workflows};
 use runners::{Registry, RunnerOptions, Worker};
 use serde_json::{Value, json};
 use store::sqlite::{SqliteOptions, SqliteStore};
@@ -17,6 +18,7 @@ use store::{Order, Query, Store, StoreExt};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
+use workflow_state::{SqliteState, WorkflowState};
 
 pub struct Bed {
     pub services: Arc<Services>,
@@ -56,12 +58,46 @@ impl Bed {
 
     /// Starts a pool on the store that `wrap` returns for the real one.
     pub async fn over(
-        mut settings: Settings,
+        settings: Settings,
         adjust: impl FnOnce(&mut RunnerOptions),
         registry: Registry,
         wrap: impl FnOnce(Arc<dyn Store>) -> Arc<dyn Store>,
     ) -> Self {
+        Self::start(tempfile::tempdir().unwrap(), settings, adjust, wrap, |parts| (Services::new(parts), registry))
+            .await
+    }
+
+    /// Starts a pool with the core actions and Orquesta, and without periodic work. Nothing follows up on tasks.
+    pub async fn with_workflows(
+        starts_directly: bool,
+        wrap: impl FnOnce(Arc<dyn Store>) -> Arc<dyn Store>,
+    ) -> (Self, Arc<dyn WorkflowState>) {
         let directory = tempfile::tempdir().unwrap();
+        let options = workflow_state::SqliteOptions::new(directory.path().join("workflow.db"));
+        let state: Arc<dyn WorkflowState> = Arc::new(SqliteState::open(options).await.unwrap());
+        let pack_dirs = vec![directory.path().to_owned()];
+        let settings = Settings { pack_dirs, databases_can_diverge: false, ..Settings::default() };
+        let adjust = |options: &mut RunnerOptions| {
+            options.starts_directly = starts_directly;
+            options.housekeeping = Duration::from_secs(3_600);
+        };
+        let wire = |parts| {
+            let (services, engine) =
+                Services::with_workflows(parts, |services| Workflows::new(services, state.clone()));
+            (services, Registry::default().with(ORQUESTA, Arc::new(WorkflowRunner::Orquesta(engine))))
+        };
+        let bed = Self::start(directory, settings, adjust, wrap, wire).await;
+        bed.add_core().await;
+        (bed, state)
+    }
+
+    async fn start(
+        directory: tempfile::TempDir,
+        mut settings: Settings,
+        adjust: impl FnOnce(&mut RunnerOptions),
+        wrap: impl FnOnce(Arc<dyn Store>) -> Arc<dyn Store>,
+        wire: impl FnOnce(Parts) -> (Arc<Services>, Registry),
+    ) -> Self {
         if settings.system_user == Settings::default().system_user {
             // Makes the tests independent of whether this machine has that user.
             settings.system_user = "no-such-user".to_owned();
@@ -69,7 +105,7 @@ impl Bed {
         settings.base_path = directory.path().join("base");
         let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
         let bus = LocalBus::default();
-        let services = Services::new(Parts {
+        let (services, registry) = wire(Parts {
             bus: Arc::new(bus.clone()),
             ..Parts::single_node(wrap(Arc::new(store)), settings, Rbac::Off)
         });
@@ -117,6 +153,7 @@ impl Bed {
             reference: reference.to_owned(),
             pack: pack.to_owned(),
             name: name.to_owned(),
+            title: None,
             description: None,
             enabled: true,
             runner_type: runner.to_owned(),
@@ -153,6 +190,26 @@ impl Bed {
         self.add_pack("test", &path).await;
         let parameters = json!({"n": {"type": "integer", "default": 1}});
         self.add_action(&format!("test.{name}"), "python-script", &format!("{name}.py"), parameters).await;
+    }
+
+    /// Adds a workflow that runs an action in a sequence of tasks, and returns its ref.
+    pub async fn add_sequence(&self, name: &str, action: &str, input: &Value, tasks: u64) -> String {
+        let task = |number: u64| {
+            let mut task = object(json!({ "action": action }));
+            task.extend((*input != json!({})).then(|| ("input".to_owned(), input.clone())));
+            task.extend((number < tasks).then(|| ("next".to_owned(), json!([{"do": format!("t{}", number + 1)}]))));
+            (format!("t{number}"), Value::Object(task))
+        };
+        let definition = json!({"version": 1.0, "tasks": Object::from_iter((1..=tasks).map(task))});
+        let (actions, reference) = (self.directory.path().join("test/actions"), format!("test.{name}"));
+        std::fs::create_dir_all(&actions).unwrap();
+        std::fs::write(actions.join(name), format!("{definition:#}")).unwrap();
+        self.add_action(&reference, "orquesta", name, json!({})).await;
+        reference
+    }
+
+    pub fn events(&self) -> Events {
+        Events(self.bus.subscribe(&[Topic::Execution]))
     }
 
     pub async fn add_pack(&self, name: &str, path: &Path) {
@@ -228,6 +285,29 @@ impl Drop for Bed {
         self.scheduler.abort();
         if let Some(pool) = &self.pool {
             pool.abort();
+        }
+    }
+}
+
+/// The published changes of executions.
+pub struct Events(Subscription);
+
+impl Events {
+    /// Returns the statuses of an execution's next events, up to one that meets the condition.
+    pub async fn until(&mut self, id: Id, condition: impl Fn(&Execution) -> bool) -> Vec<Status> {
+        let mut statuses = Vec::new();
+        loop {
+            let next = tokio::time::timeout(Duration::from_secs(20), self.0.next()).await;
+            let Ok(Some(SubscriptionItem::Event(event))) = next else { panic!("no event after {statuses:?}") };
+            if let Event::Execution(_, execution) = &*event
+                && execution.id == id
+            {
+                statuses.push(execution.status);
+                if condition(execution) {
+                    return statuses;
+                }
+                assert!(!execution.status.is_completed(), "{execution:?}");
+            }
         }
     }
 }

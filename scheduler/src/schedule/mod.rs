@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use bus::{Delivery, Event, Queue, Subscription, SubscriptionItem, Topic};
 use coordinator::GrantStream;
+use domain::executions::choices::{self, Review};
 use domain::executions::permits::ReconcileReport;
 use domain::executions::{NextStep, delay, enqueue_for_run, hold, next_step, waits};
 use domain::{DomainError, Services};
@@ -58,6 +59,8 @@ type Stored = Arc<Versioned<Execution>>;
 enum StepOutcome {
     /// The execution has to be scheduled again; this is its stored state.
     Reschedule(Stored),
+    /// The execution has to be scheduled again at this time.
+    RescheduleAt(Id, Timestamp),
     /// An execution has acquired permits. It now waits for others, or needs no more.
     Acquired(Id, Option<Waiter>),
     /// The execution waits for a policy, but is not in memory: there are too many waiters, or the store failed.
@@ -77,7 +80,7 @@ struct SchedulerState {
     services: Arc<Services>,
     settings: ScheduleSettings,
     delays: DueQueue,
-    /// Limits the waits that begin or end at a time. Thousands may be due together.
+    /// Limits the concurrent reviews of waits and of choices. Thousands may be due together.
     wait_reviews: Arc<Semaphore>,
     /// Executions that need permits.
     waiters: HashMap<Id, Waiter>,
@@ -203,6 +206,7 @@ impl SchedulerState {
             NextStep::Run => enqueue_for_run(&self.services, execution).await,
             NextStep::Delay(until) if execution.status == Status::Delayed => self.delays.push(execution.id, until),
             NextStep::Delay(until) => self.delay(execution, until),
+            NextStep::ReviewChoices => self.review_choices(execution).await,
             NextStep::ReviewHold => self.review_hold(execution),
             NextStep::ReviewWait => self.review_wait(execution).await,
             NextStep::AwaitWindow(opens_at) => self.await_window(&execution, opens_at),
@@ -229,6 +233,23 @@ impl SchedulerState {
                 }
             }
         });
+    }
+
+    async fn review_choices(&mut self, execution: Stored) {
+        let (services, id) = (self.services.clone(), execution.id);
+        let slot = self.wait_reviews.clone().acquire_owned().await;
+        self.tasks.spawn(budget::Budget::unit(async move {
+            let reviewed = Box::pin(choices::review(&services, &execution)).await;
+            drop(slot);
+            match reviewed {
+                Ok(Review::Decided(execution)) => StepOutcome::Reschedule(execution),
+                Ok(Review::RepeatAt(time)) => StepOutcome::RescheduleAt(id, time),
+                Err(error) => {
+                    tracing::warn!(execution = %id, %error, "can't check its choices now; left to recovery");
+                    StepOutcome::Nothing
+                }
+            }
+        }));
     }
 
     fn review_hold(&mut self, execution: Stored) {
@@ -290,6 +311,7 @@ impl SchedulerState {
     async fn on_step_outcome(&mut self, outcome: Result<StepOutcome, JoinError>) {
         match outcome {
             Ok(StepOutcome::Reschedule(execution)) => self.reschedule(execution).await,
+            Ok(StepOutcome::RescheduleAt(id, time)) => self.delays.push(id, time),
             Ok(StepOutcome::Acquired(id, waiter)) => self.on_acquired(id, waiter).await,
             Ok(StepOutcome::LeftInStore) => self.has_missing_waiters = true,
             Ok(StepOutcome::Checked { reports, had_lost_grants, started_at }) => {

@@ -217,6 +217,7 @@ impl Bench {
             reference: reference.to_owned(),
             pack: pack.to_owned(),
             name: name.to_owned(),
+            title: None,
             description: None,
             enabled: true,
             runner_type: "noop".to_owned(),
@@ -288,7 +289,7 @@ impl Bench {
     pub async fn event_of(&self, trigger: &str, payload: Value) -> Arc<Versioned<TriggerInstance>> {
         let event = NewTriggerInstance {
             trigger: trigger.to_owned(),
-            payload,
+            payload: payload.into(),
             occurrence_time: self.services.now(),
             id: None,
             trace_context: None,
@@ -446,6 +447,6 @@ async fn run_one(services: &Services, job: &Job, time: Duration, seen: &Mutex<Se
     let status = claimed.parameters.get("end").and_then(Value::as_str).and_then(Status::parse);
     *seen.lock().running.get_mut(&claimed.action).unwrap() -= 1;
     let outcome =
-        Outcome { status: status.unwrap_or(Status::Succeeded), result: json!({"n": 1}), context: Object::new() };
+        Outcome { status: status.unwrap_or(Status::Succeeded), result: json!({"n": 1}).into(), context: Object::new() };
     let _ = finish(services, &claimed, outcome).await;
 }

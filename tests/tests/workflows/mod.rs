@@ -2,6 +2,7 @@
 
 mod approvals;
 mod bed;
+mod choices;
 mod cleanup;
 mod control;
 mod examples;

@@ -18,6 +18,7 @@ pub struct ActionSnapshot {
     pub reference: String,
     pub pack: Option<String>,
     pub name: Option<String>,
+    pub title: Option<String>,
     pub description: Option<String>,
     pub enabled: Option<bool>,
     pub runner_type: Option<String>,

@@ -61,6 +61,8 @@ pub struct Action {
     pub reference: String,
     pub pack: String,
     pub name: String,
+    /// Name that forms and lists show to people.
+    pub title: Option<String>,
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,

@@ -7,6 +7,7 @@
 //!   merges those of runner and action.
 //! * [`mask()`] hides secrets.
 
+mod choices;
 mod defaults;
 mod definitions;
 mod error;
@@ -22,6 +23,7 @@ use crate::resource::Object;
 use error::best_match;
 use validator::check_root;
 
+pub use choices::{Choice, ChoiceList, ChoiceSource, InvalidChoices};
 pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters};
 pub use error::{SchemaError, ViolationKind};
 pub use mask::{MASK, item_schema, mask, property_schemas, restore};
@@ -52,6 +54,27 @@ pub fn validate_parameters(
         Some(error) => Err(error),
         None => Ok(if let Value::Object(filled) = filled { filled } else { Object::new() }),
     }
+}
+
+/// Like [`validate_parameters`] without additional ones. Lists whose schemas have no defaults for their items aren't
+/// copied.
+pub fn check_parameters(schemas: &Object, parameters: &Object) -> Result<(), SchemaError> {
+    let fits_as_it_is = |name: &String| {
+        let (Some(schema), Some(list @ Value::Array(_))) = (schemas.get(name), parameters.get(name)) else {
+            return false;
+        };
+        let has_defaults = crate::has_text(&schema["items"], &|text| text == "default");
+        !has_defaults && field_fits(schema, Some(list))
+    };
+    let lists: Vec<&String> = parameters.keys().filter(|name| fits_as_it_is(name)).collect();
+    let others = parameters.iter().filter(|(name, _)| !lists.contains(name));
+    let mut others: Object = others.map(|(name, value)| (name.clone(), value.clone())).collect();
+    defaults::fill_in(schemas, None, &mut others);
+    let fits = |(name, schema): (&String, &Value)| lists.contains(&name) || field_fits(schema, others.get(name));
+    if others.keys().all(|name| schemas.contains_key(name)) && schemas.iter().all(fits) {
+        return Ok(());
+    }
+    validate_parameters(schemas, parameters, false).map(drop)
 }
 
 /// Checks a value against a whole schema of the same dialect, with defaults filled in.

@@ -102,7 +102,7 @@ async fn copies(ctx: &RequestContext, source: &Action, clone: &Action) -> Result
         let path = format!("actions/{}", clone.entry_point);
         copies.push(FileChange { permissions, ..FileChange::write(path, script.bytes) });
     }
-    let metadata = json!({
+    let mut metadata = json!({
         "name": clone.name,
         "pack": clone.pack,
         "description": clone.description,
@@ -114,6 +114,9 @@ async fn copies(ctx: &RequestContext, source: &Action, clone: &Action) -> Result
         "tags": clone.tags,
         "notify": clone.notify,
     });
+    if let Some(title) = &clone.title {
+        metadata["title"] = title.as_str().into();
+    }
     copies.push(FileChange::write(&clone.metadata_file, format!("---\n{}", pycompat::yaml::dump(&metadata))));
     Ok(copies)
 }

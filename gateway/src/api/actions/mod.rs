@@ -1,13 +1,14 @@
 //! Actions and their views.
 
 mod change;
+mod choices;
 mod clone;
 mod ownership;
 
 use api::Raw;
 use api::actions::{
     Action, ActionParameters, CloneAction, CreateAction, DeleteAction, GetAction, GetActionEntryPoint,
-    GetActionOverview, GetActionParameters, ListActionOverviews, ListActions, UpdateAction,
+    GetActionOverview, GetActionParameters, GetChoices, ListActionOverviews, ListActions, UpdateAction,
 };
 use auth::Permission;
 use model::Versioned;
@@ -16,6 +17,7 @@ use store::Order;
 use super::packs::files;
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, Reply, RequestContext, Response, Result, Route, Spec, View,
+    scope,
 };
 use crate::routes::routes_of;
 
@@ -26,6 +28,7 @@ pub fn routes() -> Vec<Route> {
         GetActionOverview,
         GetActionParameters,
         GetActionEntryPoint,
+        GetChoices,
         GetAction,
         CreateAction,
         UpdateAction,
@@ -47,7 +50,7 @@ impl Handler for ListActions {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Action>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = only_visible(&ctx, List::new(&ctx, &query.list, &filters)?);
         match &query.tags {
             None => list.answer(ctx, View::<Action, _>::plain()).await,
             Some(name) => {
@@ -74,7 +77,7 @@ impl Handler for ListActionOverviews {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Action>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = only_visible(&ctx, List::new(&ctx, &query.list, &filters)?);
         list.answer(ctx, View::each(|ctx, row: Versioned<Action>| async move { overview(&ctx, row.doc).await })).await
     }
 }
@@ -115,6 +118,13 @@ impl Handler for GetActionEntryPoint {
         };
         Ok(Response::raw(kind, file.bytes).map(Reply::sandboxed))
     }
+}
+
+fn only_visible(ctx: &RequestContext, mut list: List) -> List {
+    if ctx.scope().is_some() {
+        list.find.conds.extend(scope::actions_with(ctx, Permission::ActionView));
+    }
+    list
 }
 
 /// Returns the action with its runner's parameters, updated by its own.

@@ -7,10 +7,14 @@ pack:
 action:
   pool: Pool of nodes that runs the action. A name, or a template that reads the parameters.
   name: Second part of the action's reference, PACK.NAME.
+  title: Name that forms and lists show to people.
   runner_type: How the action runs, such as python-script, local-shell-cmd, http-request or orquesta.
   entry_point: Script or workflow definition, relative to actions/.
   parameters: Parameters by name. An entry can also set the default of one of the runner's parameters.
   parameters.NAME.default: Value to use if none is given. It can be a Jinja template, or a reference such as ${secret:vault:MOUNT/PATH#KEY}.
+  parameters.NAME.title: Label of the field in forms.
+  parameters.NAME.format: Kind of field that forms show for a string.
+  parameters.NAME.choices: Datastore key or action that lists the permitted values.
   parameters.NAME.secret: Mask the value in the API and in logs.
   parameters.NAME.immutable: Always use the default, and reject other values.
   parameters.NAME.position: Pass the value to a script as the argument at this position.

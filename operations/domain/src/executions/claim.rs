@@ -5,7 +5,9 @@ use model::{Claim, Execution, Id, RunnerInfo, Status, Timestamp, Versioned};
 use serde_json::{Value, json};
 
 use super::StoredExecution;
+use super::completion_triggers::reports_failure;
 use super::hold::require_startable;
+use super::post_run::needs_post_run;
 use super::update::{advance, require_attempt, set_result, update, update_known};
 use crate::{DomainError, Result, Services};
 
@@ -17,23 +19,73 @@ pub async fn claim(
     claim: Claim,
     runner_info: RunnerInfo,
 ) -> Result<StoredExecution> {
-    require_startable(services, execution).await?;
-    update_known(services, execution, |execution, now| begin_attempt(execution, &claim, &runner_info, now)).await
+    let start = Start::check(services, execution, claim, runner_info, None).await?;
+    update_known(services, execution, |execution, now| start.apply(execution, now)).await
+}
+
+/// Claims an execution and stores the outcome of the attempt, a small result, in one compare-and-set. This is only for
+/// runners that start nothing: after an error, the attempt can be repeated. Fails like [`claim`].
+pub async fn claim_and_finish(
+    services: &Services,
+    execution: &Versioned<Execution>,
+    claim: Claim,
+    runner_info: RunnerInfo,
+    outcome: (Status, Value),
+) -> Result<StoredExecution> {
+    let start = Start::check(services, execution, claim, runner_info, Some(outcome)).await?;
+    update_known(services, execution, |execution, now| start.apply(execution, now)).await
+}
+
+/// The start of an attempt that its workflows and its window allow.
+pub(super) struct Start {
+    claim: Claim,
+    runner_info: RunnerInfo,
+    /// Set if the runner starts nothing.
+    outcome: Option<(Status, Value)>,
+    needs_post_run: bool,
+}
+
+impl Start {
+    /// Fails if the execution may not start now.
+    pub async fn check(
+        services: &Services,
+        execution: &Versioned<Execution>,
+        claim: Claim,
+        runner_info: RunnerInfo,
+        outcome: Option<(Status, Value)>,
+    ) -> Result<Self> {
+        require_startable(services, execution).await?;
+        let needs_post_run = match &outcome {
+            Some((status, _)) => {
+                needs_post_run(services, execution).await? || reports_failure(services, execution, *status).await?
+            }
+            None => false,
+        };
+        Ok(Self { claim, runner_info, outcome, needs_post_run })
+    }
+
+    pub fn apply(&self, execution: &mut Execution, now: Timestamp) -> Result<()> {
+        begin_attempt(execution, &self.claim, &self.runner_info, now)?;
+        if let Some((status, result)) = &self.outcome {
+            advance(execution, *status, now)?;
+            set_result(execution, result.clone());
+            execution.postrun_pending = self.needs_post_run;
+        }
+        Ok(())
+    }
 }
 
 /// Changes an execution as a claim does.
-pub(super) fn begin_attempt(
-    execution: &mut Execution,
-    claim: &Claim,
-    runner_info: &RunnerInfo,
-    now: Timestamp,
-) -> Result<()> {
+fn begin_attempt(execution: &mut Execution, claim: &Claim, runner_info: &RunnerInfo, now: Timestamp) -> Result<()> {
     // Its job may be older than a hold, which has taken its permits.
     if execution.is_held || (execution.permits.is_empty() && !execution.waits_for.is_empty()) {
         return Err(DomainError::Superseded(format!("{} has to be scheduled again", execution.id)));
     }
     if !execution.awaited_approvals.is_empty() {
         return Err(DomainError::Superseded(format!("{} waits for approval", execution.id)));
+    }
+    if execution.awaits_choices {
+        return Err(DomainError::Superseded(format!("{} waits for its choices", execution.id)));
     }
     let released = execution.released_at.take();
     if !can_restart_workflow(execution) {

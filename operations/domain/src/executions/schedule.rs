@@ -18,6 +18,8 @@ pub enum NextStep {
     Run,
     /// It may not start before this time.
     Delay(Timestamp),
+    /// Its parameters have yet to be found among their [choices](super::choices).
+    ReviewChoices,
     /// It was [held](super::hold) for a pause, which may be over.
     ReviewHold,
     /// It is a [wait](super::waits) that begins or ends.
@@ -34,6 +36,9 @@ pub enum NextStep {
 pub async fn next_step(services: &Services, execution: &Execution) -> Result<NextStep> {
     if !matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
         return Ok(NextStep::Nothing);
+    }
+    if execution.awaits_choices {
+        return Ok(NextStep::ReviewChoices);
     }
     // The end of its approvals enqueues it again.
     if !execution.awaited_approvals.is_empty() {

@@ -21,6 +21,8 @@ use tokio::sync::Notify;
 use crate::chat::aliases::CompiledAliases;
 use crate::cluster::crash_guard::CrashGuard;
 use crate::cluster::jobs::{execution_job, instance_job};
+use crate::executions::admission::direct_start::DirectStarts;
+use crate::executions::choices::Listings;
 use crate::executions::permits::PermitReleaser;
 use crate::executions::rights::Rbac;
 use crate::executions::workflows::WorkflowService;
@@ -54,6 +56,9 @@ pub struct Services {
     pub backlog: Backlog,
     /// Notifies this node's rules engine of a key that has to be checked soon.
     pub due_rule_keys: Notify,
+    /// The choices of parameters that actions have listed.
+    pub listings: Listings,
+    pub direct_starts: DirectStarts,
     pub crash_guard: CrashGuard,
     pub leases: LeaseWatch,
     pub releases: PermitReleaser,
@@ -95,6 +100,8 @@ impl Services {
             aliases: Compiled::default(),
             backlog: Backlog::default(),
             due_rule_keys: Notify::new(),
+            listings: Listings::default(),
+            direct_starts: DirectStarts::default(),
             crash_guard: CrashGuard::default(),
             leases: LeaseWatch::default(),
             releases: PermitReleaser::new(coordinator.clone()),

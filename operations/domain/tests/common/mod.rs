@@ -99,6 +99,7 @@ impl Bench {
             reference: format!("p.{name}"),
             pack: "p".to_owned(),
             name: name.to_owned(),
+            title: None,
             description: None,
             enabled: true,
             runner_type: "noop".to_owned(),
