@@ -18,6 +18,7 @@ use bus::{Job, Queue};
 use domain::Services;
 use domain::cluster::crash_guard::{Work, guard};
 use domain::cluster::jobs;
+use domain::rules::flow_control::shared_events::SharedEvents;
 use model::{GuardOutcome, Id, TriggerInstance};
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,7 @@ struct RulesEngine {
     processed: Notify,
     locks: flow::KeyLocks,
     key_counts: flow::KeyCounts,
+    events: SharedEvents,
 }
 
 /// Processes trigger instances until `cancel`, or until the bus is closed. Any number of nodes run this role.
@@ -56,6 +58,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
             processed: Notify::new(),
             locks: flow::KeyLocks::default(),
             key_counts: flow::KeyCounts::default(),
+            events: SharedEvents::default(),
         });
         let serving = serve(&engine.services, Queue::Rules, engine.settings.concurrency, &cancel, |job| {
             let engine = engine.clone();

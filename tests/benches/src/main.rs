@@ -7,6 +7,7 @@
 
 mod client;
 mod cluster;
+mod cost;
 mod limits;
 mod load;
 mod measure;
@@ -16,7 +17,7 @@ mod stats;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Parser;
 
 use crate::limits::Limits;
@@ -24,17 +25,18 @@ use crate::limits::Limits;
 /// Load generator for a single box.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Directory of `squall` and `st2`; by default that of this program.
+    /// Directory of `squall` and `st2`; by default that of this program. Repeat it to compare builds in `workflow-cost`,
+    /// whose length `SQUALL_BENCH_ROUNDS` (3) and `SQUALL_BENCH_PERCENT` (100) set.
     #[arg(long)]
-    bin_dir: Option<PathBuf>,
+    bin_dir: Vec<PathBuf>,
     /// Where to create the data directories: on a real disk, not a tmpfs.
     #[arg(long)]
     data_root: Option<PathBuf>,
     /// Measurements to run: limits, latency, throughput, rules, storms, fairness, criteria, chat, timers, idle, cli,
     /// workflows, workflow-cost, workflow-context, workflow-tests, validation, python, sensors, pack-edits, oversized,
-    /// waits, api, history, purge. Everything of a single box if none is named.
-    /// After the word `cluster`: latency, backlog, fairness, workflows, packs, failover, ticks, sensors, rolling, purge,
-    /// with three nodes; scale, with 3, 9 and 24 (all need root).
+    /// elements, waits, api, history, teams, purge. Everything of a single box if none is named.
+    /// After the word `cluster`: latency, backlog, fairness, workflows, workflow-cost, packs, failover, ticks, sensors,
+    /// rolling, purge, with three nodes; scale, with 3, 9 and 24 (all need root).
     /// After the word `fill`: the data directory of a stopped node, and a number. It gets so many copies of its
     /// executions.
     measurements: Vec<String>,
@@ -42,15 +44,17 @@ struct Arguments {
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let bin_dir = match arguments.bin_dir {
-        Some(dir) => dir,
-        None => std::env::current_exe()?.parent().context("no parent directory")?.to_owned(),
-    };
+    let mut bin_dirs = arguments.bin_dir;
+    if bin_dirs.is_empty() {
+        bin_dirs.push(std::env::current_exe()?.parent().context("no parent directory")?.to_owned());
+    }
+    let can_compare = arguments.measurements.iter().filter(|name| *name != "cluster").eq(["workflow-cost"]);
+    ensure!(bin_dirs.len() == 1 || can_compare, "only workflow-cost and cluster workflow-cost compare several builds");
     if let Some((first, names)) = arguments.measurements.split_first()
         && first == "cluster"
     {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-        return runtime.block_on(cluster::run(&bin_dir, names));
+        return runtime.block_on(cluster::run(&bin_dirs, names));
     }
     if let [command, data, count] = arguments.measurements.as_slice()
         && command == "fill"
@@ -62,5 +66,5 @@ fn main() -> Result<()> {
     let limits = Limits::measure(&data_root)?;
     print!("{limits}");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(measure::run(&bin_dir, &data_root, limits, &arguments.measurements))
+    runtime.block_on(measure::run(&bin_dirs, &data_root, limits, &arguments.measurements))
 }

@@ -3,8 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
+use super::packed_key::StoredKey;
 use crate::resource::{index, resource, unique};
 use crate::{EnforcedRule, Id, Rule, Timestamp, TriggerInstance};
+
+/// Number of active executions above which a key is a [`Crowd`].
+const MAX_FEW_ACTIVE: usize = 8;
 
 /// An event, or one element of its list. The order is that of arrival.
 #[skip_serializing_none]
@@ -81,8 +85,27 @@ pub struct KeyState {
     pub canceled_by: Option<SeenEvent>,
 }
 
+/// Summary of a key with many active executions and no queue. The store can filter by it, which saves each of these
+/// executions from reading the list of all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Crowd {
+    /// The rule has canceled none of them.
+    Running,
+    Canceling,
+}
+
+impl Crowd {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Running => "running",
+            Self::Canceling => "canceling",
+        }
+    }
+}
+
 /// A key with its state. The document is deleted when the state is empty.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredKey", into = "StoredKey")]
 pub struct RuleKey {
     /// Random, so that a compare-and-set can't mistake a later document of the key for one that was deleted.
     pub id: Id,
@@ -96,6 +119,8 @@ pub struct RuleKey {
     pub state: KeyState,
     /// Time at which the state may change without an event.
     pub check_at: Timestamp,
+    /// Set if it is stored with packed lists and its [`Crowd`], which nodes of 0.2.0 would miss.
+    pub is_packed: bool,
 }
 
 impl RuleKey {
@@ -109,7 +134,14 @@ impl RuleKey {
             key: key.to_owned(),
             state: KeyState::default(),
             check_at: now,
+            is_packed: false,
         }
+    }
+
+    fn crowd(&self) -> Option<Crowd> {
+        let KeyState { active, queue, .. } = &self.state;
+        (self.is_packed && active.len() > MAX_FEW_ACTIVE && queue.is_empty())
+            .then(|| if active.iter().any(|one| one.is_canceled) { Crowd::Canceling } else { Crowd::Running })
     }
 
     /// Returns the hash by which a key is found.
@@ -128,4 +160,5 @@ resource!(RuleKey: "rule_keys", |key| {
     digest: Text,
     "rule": Text = key.rule.id,
     check_at: Int,
+    "crowd": Text = key.crowd().map(Crowd::as_str),
 }, [unique(&["digest"]).constant(), index(&["rule"]).constant(), index(&["check_at"])]);

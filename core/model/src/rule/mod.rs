@@ -3,6 +3,7 @@
 pub(crate) mod brake;
 pub mod flow_control;
 pub mod key;
+mod packed_key;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -32,6 +32,7 @@ const INACTIVE: &str = "the rule was disabled or deleted";
 /// Never returns.
 pub(in crate::rules) async fn check_due_keys(engine: &Arc<RulesEngine>) {
     loop {
+        engine.events.remove_idle();
         let delay = check_page(engine).await.unwrap_or_else(|error| {
             // Readiness reports an outage of the store.
             if !matches!(&error, DomainError::Store(error) if error.is_retryable()) {

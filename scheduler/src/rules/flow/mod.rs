@@ -16,6 +16,7 @@ use domain::DomainError;
 use domain::rules::flow_control::brakes::rate_of;
 use domain::rules::flow_control::events::StoredInstance;
 use domain::rules::flow_control::lineage::Lineage;
+use domain::rules::flow_control::shared_events::split_payload;
 use domain::storage::conflict_retries::ConflictRetries;
 use expr::criteria::Element;
 use model::rule::key::EventRef;
@@ -52,6 +53,7 @@ pub(super) async fn on_event(
     elements: &[Element],
     ended: Option<&Versioned<TriggerInstance>>,
 ) -> Result<bool> {
+    let instance = &if elements.len() > 1 { split_payload(instance.clone()) } else { instance.clone() };
     let number = |element: &Element| element.item.unwrap_or(0) / CHUNK_ITEMS;
     let chunks: Vec<&[Element]> = elements.chunk_by(|a, b| number(a) == number(b)).collect();
     let mut has_ended = false;

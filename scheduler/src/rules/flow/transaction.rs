@@ -12,7 +12,7 @@ use domain::rules::flow_control::decider::{CHANGED, Decider, Decision, Outcome, 
 use domain::rules::flow_control::events::{EventReader, FiringRequest, StoredInstance};
 use domain::rules::flow_control::keys::follows_executions;
 use domain::rules::flow_control::lineage::Lineage;
-use domain::{DomainError, Services};
+use domain::{DomainError, Feature, Services};
 use expr::criteria::Selection;
 use model::rule::key::{EventRef, Firing, KeyState};
 use model::{
@@ -76,7 +76,8 @@ impl<'a> Transaction<'a> {
             }
             keys.insert(doc.key.clone(), Edited { stored: Some(stored), doc });
         }
-        let reader = EventReader { services, rule, selector: &target.compiled.selector, known: instance };
+        let (selector, shared) = (&target.compiled.selector, &target.engine.events);
+        let reader = EventReader { services, rule, selector, shared, known: instance };
         Ok(Self { target, reader, now, brakes, keys, breaker: None, records, executions: Vec::new() })
     }
 
@@ -132,7 +133,7 @@ impl<'a> Transaction<'a> {
                 return Ok(false);
             }
         };
-        let lineage = Lineage::read(services, &instance).await?;
+        let lineage = self.reader.shared.lineage(services, &instance).await?;
         let cause = Cause {
             instance: &instance,
             item: event.item.map(|index| (index, self.reader.value(&instance, event))),
@@ -195,7 +196,7 @@ impl<'a> Transaction<'a> {
             std::mem::take(&mut self.keys).into_values().filter(|key| is_due || key.is_changed())
         {
             if let Some(check_at) = self.next_check(&doc) {
-                let doc = RuleKey { check_at, ..doc };
+                let doc = RuleKey { check_at, is_packed: services.supports(Feature::PACKED_KEYS), ..doc };
                 batch.put(stored.as_ref(), &doc);
                 written.push(doc);
             } else if let Some(stored) = stored {

@@ -4,6 +4,7 @@ mod api;
 mod chat;
 mod cli;
 mod criteria;
+mod elements;
 mod executions;
 pub mod fairness;
 pub mod history;
@@ -14,6 +15,7 @@ mod packs;
 pub mod purge;
 mod rules;
 mod storms;
+mod teams;
 mod timers;
 mod validation;
 mod waits;
@@ -35,20 +37,21 @@ use crate::server::{PASSWORD, Server};
 /// Number of connections in measurements with many clients.
 const CLIENTS: usize = 16;
 
-const ALL: &str = "idle latency throughput rules storms fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history purge";
+const ALL: &str = "idle latency throughput rules storms elements fairness criteria chat timers cli workflows workflow-cost workflow-context workflow-tests waits validation python sensors pack-edits oversized api history teams purge";
 
 /// Runs the named measurements, or all of them.
-pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
+pub async fn run(bin_dirs: &[PathBuf], data_root: &Path, limits: Limits, names: &[String]) -> Result<()> {
     let names: Vec<&str> =
         if names.is_empty() { ALL.split(' ').collect() } else { names.iter().map(String::as_str).collect() };
     for name in names {
-        let bench = Bench { bin_dir: bin_dir.to_owned(), data: tempfile::tempdir_in(data_root)?, limits };
+        let bench = Bench { bin_dir: bin_dirs[0].clone(), data: tempfile::tempdir_in(data_root)?, limits };
         match name {
             "idle" => idle::run(&bench).await?,
             "latency" => executions::latency(&bench).await?,
             "throughput" => executions::throughput(&bench).await?,
             "rules" => rules::run(&bench).await?,
             "storms" => storms::run(&bench).await?,
+            "elements" => elements::run(&bench).await?,
             "fairness" => {
                 let (_server, client) = bench.start().await?;
                 fairness::run(std::slice::from_ref(&client.access), &[bench.packs()]).await?;
@@ -65,8 +68,9 @@ pub async fn run(bin_dir: &Path, data_root: &Path, limits: Limits, names: &[Stri
                 purge::run(std::slice::from_ref(&client.access)).await?;
             }
             "history" => history::run(&bench).await?,
+            "teams" => teams::run(&bench).await?,
             "workflows" => workflows::run(&bench).await?,
-            "workflow-cost" => workflow_cost::run(&bench).await?,
+            "workflow-cost" => workflow_cost::run(&bench, bin_dirs).await?,
             "workflow-context" => workflow_context::run(&bench).await?,
             "workflow-tests" => workflow_tests::run(&bench)?,
             "waits" => waits::run(&bench).await?,

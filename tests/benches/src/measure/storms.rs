@@ -98,7 +98,7 @@ async fn compare_with_few_keys(bench: &Bench, server: &Server, client: &mut Clie
     Ok(())
 }
 
-const fn describe(is_met: bool) -> &'static str {
+pub(super) const fn describe(is_met: bool) -> &'static str {
     if is_met { "holds" } else { "MISSED" }
 }
 

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use budget::Budget;
-use budget::json::footprint;
 use expr::criteria::Selector;
 use model::rule::flow_control::Throttle;
 use model::rule::key::{EventRef, Firing};
-use model::{Object, Rule, TriggerInstance, Versioned, has_text};
-use serde_json::Value;
+use model::{Json, JsonMap, Object, Rule, TriggerInstance, Versioned, has_text};
 use store::StoreError;
 
+use super::shared_events::SharedEvents;
 use crate::cluster::jobs;
 use crate::executions::RuleFiring;
 use crate::triggers::pending_instance;
@@ -36,6 +35,7 @@ pub struct EventReader<'a> {
     pub services: &'a Services,
     pub rule: &'a Rule,
     pub selector: &'a Selector,
+    pub shared: &'a SharedEvents,
     /// A trigger instance that doesn't have to be read.
     pub known: Option<StoredInstance>,
 }
@@ -48,13 +48,10 @@ impl EventReader<'_> {
         let Some(instance) = found else {
             return Ok(Err(format!("The trigger instance {} was deleted before the rule fired.", last.instance)));
         };
-        let mut vars = Object::new();
-        // A copy of the payload for each of its elements takes quadratic time.
-        if last.item.is_none() || self.mentions("trigger") {
-            vars.insert("trigger".to_owned(), instance.payload.clone());
-        }
+        let mut vars = JsonMap::new();
+        vars.insert("trigger".to_owned(), instance.payload.clone());
         if last.item.is_some() {
-            vars.insert("item".to_owned(), self.value(&instance, last).clone());
+            vars.insert("item".to_owned(), self.value(&instance, last));
         }
         if rule.flow.key.is_some() {
             vars.insert("rule_key".to_owned(), key.into());
@@ -63,7 +60,7 @@ impl EventReader<'_> {
             Some(Throttle::MissingFor(window)) => Some(format!("no event arrived for {window}")),
             _ => (firing.count > 1).then(|| format!("fired for {} events", firing.count)),
         };
-        if !rule.flow.is_empty() && self.mentions("events") {
+        if !rule.flow.is_empty() && self.wants_events() {
             let events = self.events(firing, &instance).await?;
             if (events.len() as u64) < firing.count {
                 note = Some(format!("fired for {} events, of which `events` has {}", firing.count, events.len()));
@@ -78,31 +75,37 @@ impl EventReader<'_> {
     }
 
     /// Returns the element that an event refers to, or else its payload.
-    pub fn value<'v>(&self, instance: &'v TriggerInstance, event: EventRef) -> &'v Value {
-        let item = |index| self.selector.item(&instance.payload, index).unwrap_or(&Value::Null);
-        event.item.map_or(&instance.payload, item)
+    pub fn value(&self, instance: &TriggerInstance, event: EventRef) -> Json {
+        let item = |index| self.selector.item(&instance.payload, index).unwrap_or_default();
+        event.item.map_or_else(|| instance.payload.clone(), item)
     }
 
-    fn mentions(&self, variable: &str) -> bool {
-        self.rule.action.parameters.values().any(|value| has_text(value, &|text| text.contains(variable)))
+    /// Returns `false` if the earlier events needn't be read from the store.
+    fn wants_events(&self) -> bool {
+        self.rule.action.parameters.values().any(|value| has_text(value, &|text| text.contains("events")))
     }
 
     fn placeholder(&self, event: EventRef) -> StoredInstance {
-        let payload = Object::new().into();
+        let payload = Object::new();
         let doc = pending_instance(self.services, event.instance, &self.rule.trigger, payload, event.occurred_at, None);
         Arc::new(Versioned { rev: 0, doc })
     }
 
     async fn read(&self, event: EventRef) -> Result<Option<StoredInstance>> {
         let known = self.known.as_ref().filter(|known| known.id == event.instance);
-        match jobs::load(self.services, event.instance, known).await {
+        let found = if known.is_none() && event.item.is_some() {
+            self.shared.read(self.services, event.instance).await
+        } else {
+            jobs::load(self.services, event.instance, known).await
+        };
+        match found {
             Err(StoreError::Corrupt { .. }) => Ok(None),
             found => Ok(found?),
         }
     }
 
     /// Returns the values of the events, oldest first.
-    async fn events(&self, firing: &Firing, last: &StoredInstance) -> Result<Vec<Value>> {
+    async fn events(&self, firing: &Firing, last: &StoredInstance) -> Result<Vec<Json>> {
         let (mut values, mut bytes, mut instance, before) = (Vec::new(), 0, last.clone(), Budget::mark());
         for event in firing.earlier.iter().chain((firing.count > 0).then_some(&firing.last)).rev() {
             if instance.id != event.instance {
@@ -111,11 +114,11 @@ impl EventReader<'_> {
                 instance = found;
             }
             let value = self.value(&instance, *event);
-            bytes += footprint(value);
+            bytes += value.parsed_footprint();
             if bytes > MAX_EVENTS_BYTES && !values.is_empty() {
                 break;
             }
-            values.push(value.clone());
+            values.push(value);
         }
         before.refund();
         values.reverse();

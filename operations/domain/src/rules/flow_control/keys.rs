@@ -2,9 +2,9 @@
 
 use model::execution::KeyLink;
 use model::rule::flow_control::Throttle;
-use model::rule::key::{ActiveExecution, EventRef, Firing, KeyState, Window};
+use model::rule::key::{ActiveExecution, Crowd, EventRef, Firing, KeyState, Window};
 use model::{Execution, Id, Rule, RuleKey, Status, Versioned};
-use store::{Batch, Query, StoreError, StoreExt};
+use store::{Batch, Condition, Query, StoreError, StoreExt};
 
 use super::decider::{CHANGED, discard};
 use crate::executions::AdmittedExecution;
@@ -25,7 +25,9 @@ pub(crate) async fn hand_over(
     retries: &mut Vec<AdmittedExecution>,
 ) -> Result<Option<Versioned<RuleKey>>> {
     let Some(id) = execution.cause.as_ref().and_then(|cause| cause.rule_key) else { return Ok(None) };
-    let Some(mut key) = read(services, id).await? else { return Ok(None) };
+    // Nothing waits for the executions of a crowd. The key's next decision removes those that have ended.
+    let unless_crowd = (retries.is_empty() && !is_refused(execution)).then_some(Condition::Absent("crowd"));
+    let Some(mut key) = read(services, id, unless_crowd).await? else { return Ok(None) };
     let RuleKey { state, rule, check_at, .. } = &mut key.doc;
     let ended = state.active.extract_if(.., |active| active.id == execution.id).next();
     match ended {
@@ -45,13 +47,15 @@ pub(crate) async fn hand_over(
 
 /// Returns the uid of the key's rule, if it has decided to cancel the execution.
 pub(crate) async fn canceling_rule(services: &Services, link: KeyLink) -> Result<Option<String>> {
-    let Some(key) = read(services, link.key).await? else { return Ok(None) };
+    let may_cancel = Condition::Ne("crowd", Crowd::Running.as_str().into());
+    let Some(key) = read(services, link.key, Some(may_cancel)).await? else { return Ok(None) };
     let is_canceled = key.state.active.iter().any(|active| active.id == link.execution && active.is_canceled);
     Ok(is_canceled.then_some(key.doc.rule.uid))
 }
 
-async fn read(services: &Services, id: Id) -> Result<Option<Versioned<RuleKey>>> {
-    match services.store.read::<RuleKey>(id).await {
+async fn read(services: &Services, id: Id, condition: Option<Condition>) -> Result<Option<Versioned<RuleKey>>> {
+    let query = condition.into_iter().fold(Query::filter(Condition::IdIn(vec![id])), Query::and);
+    match services.store.find_first::<RuleKey>(&query).await {
         Err(StoreError::Corrupt { .. }) => Ok(None),
         found => Ok(found?),
     }

@@ -11,4 +11,5 @@ pub mod keys;
 pub mod lineage;
 pub mod replay;
 pub mod settings;
+pub mod shared_events;
 pub mod simulation;

@@ -13,6 +13,7 @@ use store::StoreExt;
 
 use super::decider::{Decision, Outcome};
 use super::events::EventReader;
+use super::shared_events::SharedEvents;
 use super::simulation::{DEFAULT_EXECUTION_DURATION, Simulation};
 use crate::rules::trials::{Trial, TriedRule, try_request};
 use crate::{DomainError, Result, Services};
@@ -34,9 +35,9 @@ pub async fn replay(
         elements.extend(trial.elements.drain(..).map(|one| (EventRef { item: one.item, ..event }, one.selection)));
     }
     elements.sort_by_key(|(event, _)| *event);
-    let brakes = services.catalog.brakes().await?;
+    let (brakes, shared) = (services.catalog.brakes().await?, SharedEvents::default());
     let mut replay = Replay {
-        reader: EventReader { services, rule: &tried.rule, selector: &tried.selector, known: None },
+        reader: EventReader { services, rule: &tried.rule, selector: &tried.selector, shared: &shared, known: None },
         duration,
         simulation: Simulation::new(&tried.rule, &brakes),
         decisions: HashMap::new(),
