@@ -34,9 +34,10 @@ pub async fn run(command: RbacCommand) -> Result<()> {
     let (dir, target) = match command {
         RbacCommand::Apply { dir, target } => (dir, target),
         RbacCommand::Check { dir } => {
-            let Definitions { roles, assignments, mappings, .. } = read_definitions(&dir)?;
+            let Definitions { roles, assignments, mappings, teams, .. } = read_definitions(&dir)?;
             let (roles, assignments, mappings) = (roles.len(), assignments.len(), mappings.len());
-            return print(&format!("{roles} roles, {assignments} assignments, {mappings} mappings: no errors"));
+            let teams = teams.map(|teams| format!(", {} teams", teams.len())).unwrap_or_default();
+            return print(&format!("{roles} roles, {assignments} assignments, {mappings} mappings{teams}: no errors"));
         }
     };
     if let Some(api) = target.api_client()? {
@@ -98,9 +99,13 @@ fn report(applied: &Applied) -> Result<()> {
         let _ =
             writeln!(std::io::stderr(), "warning: resources of a manifest were changed or removed ({count}); {advice}");
     }
+    let teams = match (applied.teams_changed.unwrap_or(0), applied.teams_removed.unwrap_or(0)) {
+        (0, 0) => String::new(),
+        (changed, removed) => format!("\nteams: {changed} changed, {removed} removed"),
+    };
     print(&format!(
         "roles: {} changed, {} removed\nassignments: {} added, {} removed\nmappings: {} changed, {} removed\nusers: {} \
-         changed",
+         changed{teams}",
         applied.roles_changed,
         applied.roles_removed,
         applied.assignments_added,

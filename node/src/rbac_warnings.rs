@@ -4,7 +4,7 @@ use std::path::Path;
 
 use auth::rbac::{Definitions, role_warnings};
 
-const FOLDERS: [&str; 4] = ["roles", "assignments", "mappings", "users"];
+const FOLDERS: [&str; 5] = ["roles", "assignments", "mappings", "users", "teams"];
 
 /// Returns a message for each mistake in the definitions that were read from `dir`. Blocks.
 pub fn find(dir: &Path, definitions: &Definitions) -> Vec<String> {

@@ -37,6 +37,8 @@ pub struct Manifest {
     pub assignments: BTreeMap<String, Vec<String>>,
     /// Names of roles by group of the directory service or identity provider.
     pub mappings: BTreeMap<String, Vec<String>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub teams: Vec<crate::teams::Team>,
 }
 
 impl Manifest {
@@ -46,9 +48,16 @@ impl Manifest {
 
     /// Returns the number of resources that the manifest lists.
     pub fn resource_count(&self) -> usize {
-        let Self { name: _, packs, configs, overrides, keys, roles, assignments, mappings } = self;
+        let Self { name: _, packs, configs, overrides, keys, roles, assignments, mappings, teams } = self;
         let assignments: usize = assignments.values().map(|roles| roles.len().max(1)).sum();
-        packs.len() + configs.len() + overrides.len() + keys.len() + roles.len() + assignments + mappings.len()
+        packs.len()
+            + configs.len()
+            + overrides.len()
+            + keys.len()
+            + roles.len()
+            + assignments
+            + mappings.len()
+            + teams.len()
     }
 }
 

@@ -156,7 +156,7 @@ pub struct UserFile {
     pub nicknames: BTreeMap<String, String>,
 }
 
-/// The content of all files in `roles/`, `assignments/`, `mappings/` and `users/`.
+/// The content of all files in `roles/`, `assignments/`, `mappings/`, `users/` and `teams/`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(rename = "RbacDefinitions", extend("x-validated-by-handler" = true))]
@@ -165,6 +165,9 @@ pub struct Definitions {
     pub assignments: Vec<AssignmentFile>,
     pub mappings: Vec<MappingFile>,
     pub users: Vec<UserFile>,
+    /// If absent, the teams stay as they are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub teams: Option<Vec<crate::teams::Team>>,
 }
 
 /// Number of changes made by applying definitions.
@@ -179,6 +182,12 @@ pub struct Applied {
     pub mappings_changed: usize,
     pub mappings_removed: usize,
     pub users_changed: usize,
+    /// Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub teams_changed: Option<usize>,
+    /// Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub teams_removed: Option<usize>,
     /// Number of the changed or removed resources that a manifest manages; absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub managed_by_manifests: Option<usize>,

@@ -7,7 +7,7 @@ use base64::Engine as _;
 use http::header::CACHE_CONTROL;
 use model::schema::MASK;
 use model::{Id, Object, Versioned};
-use store::Batch;
+use store::{Batch, Condition};
 
 use crate::auth::tokens::ensure_user;
 use crate::http::{ApiError, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
@@ -27,6 +27,9 @@ impl Handler for ListApiKeys {
         let query = Self::query(&ctx)?;
         let mut list = List::new(&ctx, &query.list, &[(Filter::Text("user"), &query.user)])?;
         list.only_own(&ctx);
+        if ctx.identity.grants.scope(Permission::ApiKeyList).is_some() {
+            list.find.conds.push(Condition::Eq("user", ctx.identity.user.as_str().into()));
+        }
         let shows_secrets = ctx.shows_secrets(query.secrets);
         let view = View::each(move |_, key: Versioned<model::ApiKey>| async move { Ok(show(key.doc, shows_secrets)) });
         list.answer(ctx, view).await

@@ -7,7 +7,8 @@ use api::keys::{DeleteKey, GetKey, KeyScopeQuery, KeyValuePair, ListKeys, Rotate
 use auth::{Permission, Target};
 use domain::datastore::{self, KeyFilter, KeyValueInput, Precondition};
 use domain::secrets::key_rotation::advance;
-use model::{KeyValue, Scope};
+use model::{KeyValue, NamePattern, Scope};
+use store::Condition;
 
 use crate::http::duration::checked_seconds;
 use crate::http::{
@@ -68,32 +69,21 @@ fn place_of_key(
     Ok((scope, user))
 }
 
-/// Returns the system keys that the caller may see: all, or those that grants name.
+/// Returns the system keys that the caller may see: all, or those of its teams and those that grants name.
 async fn system_keys(ctx: &RequestContext, listing: &KeyFilter<'_>) -> Result<Vec<KeyValue>> {
     const PERMISSION: Permission = Permission::KeyValuePairView;
     let grants = &ctx.identity.grants;
     if grants.can_on_all(PERMISSION) {
         return Ok(datastore::list(ctx.services(), Scope::System, listing).await?);
     }
-    let is_asked = |name: &&str| {
-        name.starts_with(listing.prefix.unwrap_or_default()) && listing.name.is_none_or(|asked| asked == *name)
-    };
-    let mut names: Vec<&str> = grants.system_keys().filter(is_asked).collect();
-    names.sort_unstable();
-    if listing.descending {
-        names.reverse();
-    }
-    let mut pairs = Vec::new();
-    for name in names {
-        let target = Target::plain(KeyValue::uid_of(Scope::System, name));
-        if grants.can_on(PERMISSION, &target)
-            && let Some(pair) = datastore::get(ctx.services(), Scope::System, "", name).await?
-            && listing.ids.is_none_or(|ids| ids.contains(&pair.id))
-        {
-            pairs.push(pair.doc);
-        }
-    }
-    Ok(Page { limit: listing.limit, offset: listing.offset }.cut(pairs))
+    let patterns = &grants.team_scope().keys;
+    let named = grants.system_keys().filter(|name| grants.can_on(PERMISSION, &Target::system_key(name)));
+    let whole = patterns.iter().filter(|pattern| pattern.prefix().is_none()).map(NamePattern::as_str);
+    let prefixes = patterns.iter().filter_map(NamePattern::prefix);
+    let mut alternatives = vec![vec![Condition::among("name", named.chain(whole))]];
+    alternatives.extend(prefixes.map(|prefix| vec![Condition::Prefix("name", prefix.to_owned())]));
+    let conditions = &Condition::any(alternatives);
+    Ok(datastore::list(ctx.services(), Scope::System, &KeyFilter { conditions, ..*listing }).await?)
 }
 
 /// Converts a key-value pair for the API. With `decrypt`, a secret that can't be decrypted is an error.
@@ -140,6 +130,7 @@ impl Handler for ListKeys {
             descending: query.sort.iter().any(|key| key == "-name"),
             limit: Some(page.limit.unwrap_or(most).min(most)),
             offset: page.offset,
+            conditions: &[],
         };
         let mut items = Vec::new();
         // Each scope is paginated separately.
@@ -171,7 +162,13 @@ impl Handler for GetKey {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<KeyValuePair>> {
         let (name, query) = (self.name.as_str(), Self::query(&ctx)?);
-        let (scope, user) = place_of_key(&ctx, name, &query.scope, Permission::KeyValuePairView)?;
+        // All members of a team may read what the list shows them.
+        let is_listed = !query.decrypt
+            && ctx.identity.permissions.is_none()
+            && ctx.identity.grants.team_scope().keys.iter().any(|pattern| pattern.matches(name));
+        let permission = if is_listed { Permission::KeyValuePairList } else { Permission::KeyValuePairView };
+        let (scope, user) = place_of_key(&ctx, name, &query.scope, permission)?;
+        ctx.note_permitted(Permission::KeyValuePairView);
         let pair = datastore::get(ctx.services(), scope, &user, name).await?.ok_or_else(|| unknown(name))?;
         if query.decrypt && pair.secret {
             tracing::info!(user = ctx.identity.user, key = name, "a key was shown decrypted");

@@ -123,7 +123,11 @@ impl From<ApplyError> for ApiError {
 }
 
 fn parse_definitions(ctx: &RequestContext) -> Result<Definitions> {
-    serde_json::from_value(ctx.parsed_body()?).map_err(ApiError::bad_request)
+    let definitions: Definitions = serde_json::from_value(ctx.parsed_body()?).map_err(ApiError::bad_request)?;
+    if definitions.teams.as_ref().is_some_and(|teams| !teams.is_empty()) {
+        ctx.services().require(domain::Feature::TEAMS)?;
+    }
+    Ok(definitions)
 }
 
 fn is_admin_role(role: &str) -> bool {

@@ -125,7 +125,7 @@ impl AuditedCall {
     fn resource_type(&self) -> &'static str {
         match self.route.spec.access {
             RouteAccess::Permission(permission) | RouteAccess::CheckedByHandler(permission) => permission.kind(),
-            RouteAccess::Public | RouteAccess::Login | RouteAccess::Admin => {
+            RouteAccess::Public | RouteAccess::Login | RouteAccess::Admin | RouteAccess::Maintainer => {
                 self.route.pattern.split('/').nth(1).unwrap_or_default()
             }
         }

@@ -270,7 +270,7 @@ impl Authenticator {
     pub fn forget_collection(&self, collection: &str) {
         match collection {
             "tokens" | "api_keys" | "users" => self.known.invalidate(),
-            "roles" | "role_assignments" => self.options.auth.access.forget(),
+            "roles" | "role_assignments" | "teams" => self.options.auth.access.forget(),
             _ => return,
         }
         self.generation.fetch_add(1, Ordering::SeqCst);

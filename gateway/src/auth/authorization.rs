@@ -7,12 +7,15 @@
 use auth::{Grants, Permission, Target};
 use domain::Services;
 use domain::executions::authorship::SavedContent;
+use domain::triggers::ownership::team_of_inquiry;
 use model::{
-    Action, ActionAlias, Execution, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType, Trigger, Versioned,
+    Action, ActionAlias, Execution, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType, Trigger,
+    TriggerInstance, Versioned,
 };
 use store::StoreExt;
 
 use super::Identity;
+use super::team_events::TeamEvents;
 use crate::http::query::Params;
 use crate::http::{ApiError, Result};
 use crate::lookup::{self, by_id, by_ref};
@@ -44,7 +47,10 @@ pub async fn has_as_creator(services: &Services, user: &str, permission: Permiss
 
 /// Returns 403 with "User … doesn't have required permission …".
 pub fn permission_error(user: &str, permission: Permission, uid: Option<&str>) -> ApiError {
-    let on = uid.filter(|_| !permission.is_global()).map(|uid| format!(" on resource \"{uid}\"")).unwrap_or_default();
+    let on = uid
+        .filter(|_| !permission.is_global() || permission.is_per_pack())
+        .map(|uid| format!(" on resource \"{uid}\""))
+        .unwrap_or_default();
     ApiError::forbidden(format!("User \"{user}\" doesn't have required permission \"{permission}\"{on}"))
         .permission(permission)
 }
@@ -92,7 +98,9 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
     let Some(text) = params.first().filter(|_| !is_enough(&identity.grants, permission)) else {
         return require_global(identity, permission);
     };
-    if has_as_creator(services, &identity.user, permission, text).await? {
+    if has_as_creator(services, &identity.user, permission, text).await?
+        || Box::pin(is_listed(services, identity, permission, text)).await?
+    {
         return Ok(());
     }
     let target = find(services, identity, permission.kind(), text).await?;
@@ -100,8 +108,11 @@ pub async fn check(services: &Services, identity: &Identity, permission: Permiss
 }
 
 /// Returns `true` if the permission is decided without a resource. Callers without the global permission on inquiries
-/// may have one on the workflow's action.
+/// may have one on the workflow's action, and maintainers have some on their packs.
 fn is_enough(grants: &Grants, permission: Permission) -> bool {
+    if permission.is_per_pack() {
+        return grants.can(permission) || !grants.can_on_some(permission);
+    }
     permission.is_global() && (permission.kind() != "inquiry" || grants.can(permission))
 }
 
@@ -123,7 +134,7 @@ async fn find(services: &Services, identity: &Identity, kind: &str, text: &str) 
             trigger.map(|row| Target::plain(format!("timer:{}:{}", row.pack, row.name)))
         }
         "execution" => Some(find_target(services, &execution(services, identity, text).await?.doc).await?),
-        "inquiry" => Some(inquiry(services, identity, text).await?),
+        "inquiry" => Some(find_inquirer(services, &execution(services, identity, text).await?.doc).await?.1),
         "rule_enforcement" => {
             let row = by_id::<RuleEnforcement>(services, text).await?;
             let row = row.ok_or_else(|| ApiError::unknown_id(text))?;
@@ -155,18 +166,39 @@ async fn find(services: &Services, identity: &Identity, kind: &str, text: &str) 
     found.ok_or_else(|| ApiError::unknown_ref(text))
 }
 
-/// Returns the target of an inquiry: whoever may run the workflow may respond.
-async fn inquiry(services: &Services, identity: &Identity, text: &str) -> Result<Target> {
-    let asks = execution(services, identity, text).await?;
+/// Returns the workflow that asks, and the target of its inquiry: whoever may run the workflow may respond.
+pub async fn find_inquirer(services: &Services, asks: &Execution) -> Result<(Option<Versioned<Execution>>, Target)> {
     let parent = match asks.parent {
         Some(parent) => services.store.read::<Execution>(parent).await?,
         None => None,
     };
-    let target = parent.map_or_else(|| Target::plain("inquiry"), |parent| Target::action(&parent.action));
-    Ok(Target { shown: Some("inquiry".to_owned()), ..target })
+    let teams = services.rbac.teams().await?;
+    let team = team_of_inquiry(&teams, asks, parent.as_deref()).map(|team| team.name.clone());
+    let target = parent.as_ref().map_or_else(|| Target::plain("inquiry"), |parent| Target::action(&parent.action));
+    Ok((parent, Target { shown: Some("inquiry".to_owned()), team, ..target }))
+}
+
+/// Returns `true` if a member of teams may view a resource that none of them owns alone, because its lists show it.
+async fn is_listed(services: &Services, identity: &Identity, permission: Permission, text: &str) -> Result<bool> {
+    let Some(scope) = identity.grants.scope(permission) else { return Ok(false) };
+    Ok(match permission {
+        Permission::InquiryView | Permission::TraceView => {
+            if let Some(execution) = by_id::<Execution>(services, text).await? {
+                identity.grants.can_on(Permission::ExecutionView, &find_target(services, &execution).await?)
+            } else if let Some(instance) = by_id::<TriggerInstance>(services, text).await? {
+                TeamEvents::find(services, scope).await?.has(&instance)
+            } else {
+                false
+            }
+        }
+        Permission::TimerView => match by_ref::<Trigger>(services, text).await? {
+            Some(timer) => TeamEvents::find(services, scope).await?.has_trigger(&timer),
+            None => false,
+        },
+        _ => false,
+    })
 }
 
 async fn execution(services: &Services, identity: &Identity, text: &str) -> Result<Versioned<Execution>> {
-    let only_user = identity.isolated.then_some(identity.user.as_str());
-    lookup::execution(services, text, only_user).await?.ok_or_else(|| ApiError::unknown_id(text))
+    lookup::execution(services, text, identity.user_of_last()).await?.ok_or_else(|| ApiError::unknown_id(text))
 }

@@ -25,6 +25,7 @@ pub mod session;
 pub mod sign_out;
 pub mod signatures;
 pub mod sso;
+pub mod team_events;
 pub mod throttle;
 pub mod tokens;
 pub mod trusted_proxies;
@@ -132,6 +133,12 @@ impl Identity {
     /// Returns `true` if the caller's token may use the permission, as far as the user has it.
     pub fn can_use(&self, permission: Permission) -> bool {
         self.permissions.as_ref().is_none_or(|names| names.iter().any(|name| name == permission.as_str()))
+            || (permission == Permission::RuleMute && self.can_use(Permission::RuleModify))
+    }
+
+    /// Returns the user whose newest execution the id `last` names; `None` if it names the newest of all.
+    pub fn user_of_last(&self) -> Option<&str> {
+        (self.isolated || self.grants.scope(Permission::ExecutionList).is_some()).then_some(&self.user)
     }
 
     pub fn is_admin(&self) -> bool {

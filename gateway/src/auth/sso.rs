@@ -125,11 +125,11 @@ impl Handler for CompleteSso {
 /// Returns the user that a person signs on as. Unless the provider is set up to name local users, names of existing
 /// local users are rejected: people may choose their names there, and the provider's `st2admin` isn't the
 /// administrator. Users that were created by a sign-on have a nickname, with the issuer as origin and the provider's
-/// subject as value; nobody else can sign on as them. Nobody can sign on as the system user.
+/// subject as value; nobody else can sign on as them. Nobody can sign on as the system user or a team.
 async fn user_of(ctx: &RequestContext, provider: &Provider, person: &SsoUser) -> Result<User> {
     let (name, issuer) = (person.user.as_str(), provider.issuer());
     let refused = |more: &str| Err(fault(SsoError::Refused(format!("{name} is a local user{more}"))));
-    if name == ctx.services().settings.system_user {
+    if name == ctx.services().settings.system_user || model::Team::name_of_principal(name).is_some() {
         return refused("");
     }
     if provider.options.local_users {
@@ -158,6 +158,10 @@ async fn is_expected(ctx: &RequestContext, name: &str) -> Result<bool> {
     let store = &ctx.services().store;
     if store.find_first::<User>(&Find::eq("name", name)).await?.is_some() {
         return Ok(false);
+    }
+    let teams = auth::rbac::stored_teams(&**store).await?;
+    if auth::rbac::teams::named_members(&teams).iter().any(|(member, _)| *member == name) {
+        return Ok(true);
     }
     let given = Find::eq("user", name).and(Condition::Eq("is_remote", false.into()));
     Ok(store.find_first::<RoleAssignment>(&given).await?.is_some())

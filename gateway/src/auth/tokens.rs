@@ -62,6 +62,9 @@ async fn authenticate(
 /// Authenticates the caller and returns the user. A user who was locked out is back now.
 pub(super) async fn login(ctx: &RequestContext) -> Result<User> {
     let name = check_login(ctx).await?;
+    if model::Team::name_of_principal(&name).is_some() {
+        return Err(refused());
+    }
     ctx.audit.set_user(&name);
     let user = ensure_user(ctx, &name, Object::new()).await?;
     removed_users::admit(&ctx.gateway, &name).await?;

@@ -48,6 +48,8 @@ pub enum RouteAccess {
     Login,
     /// A login as administrator.
     Admin,
+    /// A login as administrator, or as maintainer of a team, to which the handler limits the request.
+    Maintainer,
     /// A login with this permission: a global one, or on the resource that the path's first parameter names.
     Permission(Permission),
     /// A login with this permission on what the body or the query names: the handler calls `RequestContext::require`.

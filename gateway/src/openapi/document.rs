@@ -78,6 +78,7 @@ fn operation(route: &Route, path: &str, generator: &mut SchemaGenerator) -> Valu
         RouteAccess::Public if is_login => "A password.".to_owned(),
         RouteAccess::Public => "No authentication required.".to_owned(),
         RouteAccess::Login => "A login.".to_owned(),
+        RouteAccess::Maintainer => "The login of an administrator, or of a team's maintainer.".to_owned(),
         RouteAccess::Admin => "An administrator's login.".to_owned(),
         RouteAccess::Permission(name) | RouteAccess::CheckedByHandler(name) => format!("The permission `{name}`."),
     };

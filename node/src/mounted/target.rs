@@ -16,7 +16,7 @@ use super::listing::Listing;
 use crate::config::read_file;
 use crate::data_dir::{DataDir, write_private};
 
-const ROLE_FOLDERS: [&str; 4] = ["roles", "assignments", "mappings", "users"];
+const ROLE_FOLDERS: [&str; 5] = ["roles", "assignments", "mappings", "users", "teams"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -107,8 +107,13 @@ impl Target {
         if Listing::read(dir, Kind::Roles.depth()).await? != *listing {
             return Ok(FileOutcome::Waiting("the files are changing"));
         }
-        let store = &*self.services.store;
-        let applied = auth::rbac::apply(store, &definitions?).await?;
+        let (store, definitions) = (&*self.services.store, definitions?);
+        if definitions.teams.as_ref().is_some_and(|teams| !teams.is_empty())
+            && !self.services.supports(domain::Feature::TEAMS)
+        {
+            return Ok(FileOutcome::Waiting("teams need all nodes to be upgraded"));
+        }
+        let applied = auth::rbac::apply(store, &definitions).await?;
         self.access.forget();
         if applied != Applied::default() {
             self.services.publish_change::<RoleAssignment>(Id::fresh(self.services.now()));

@@ -4,3 +4,4 @@
 
 mod ldap;
 mod roles;
+mod teams;

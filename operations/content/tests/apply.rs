@@ -134,7 +134,10 @@ impl Node {
     async fn enqueue(&self, number: u32, expected_plan: Option<Id>) -> Id {
         let input = json!({"manifest": self.manifest(number), "prune": true, "expected_plan": expected_plan});
         let (id, input) = (Id::fresh(self.context.services.now()), serde_json::from_value(input).unwrap());
-        enqueue(&self.context.services, NewRun { id, user: "ana".to_owned(), input, dry_run: false }).await.unwrap().id
+        enqueue(&self.context.services, NewRun { id, user: "ana".to_owned(), team: None, input, dry_run: false })
+            .await
+            .unwrap()
+            .id
     }
 
     /// Runs the worker until the run has completed, and starts it again if the node stops.

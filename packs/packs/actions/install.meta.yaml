@@ -58,3 +58,7 @@ parameters:
   reset_python:
     type: "boolean"
     description: First drop the stored interpreter, overrides and exclusions.
+  only_packs:
+    type: "array"
+    items: {"type": "string"}
+    description: Refuse other packs than these, and directories on the node. The API sets it for a team's maintainers.

@@ -163,6 +163,10 @@ async fn perform(
                     ..RegisterOptions::default()
                 },
                 user: Some(user.to_owned()),
+                only_packs: parameters
+                    .get("only_packs")
+                    .filter(|packs| packs.is_array())
+                    .map(|packs| texts(Some(packs))),
             };
             let installed = whole::install(context, &request, stop).await?;
             Ok(json!({"output": installed.to_output(), "plans": installed.plans}))

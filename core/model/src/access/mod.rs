@@ -3,3 +3,4 @@
 pub mod audit;
 pub mod credentials;
 pub mod rbac;
+pub mod team;

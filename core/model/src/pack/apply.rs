@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::resource::names::named_enum;
 use crate::resource::{index, resource, unique};
 use crate::{
-    Config, GroupMapping, Id, KeyValue, PackDeployment, PackOverrides, PackResourceKind, Role, RoleAssignment,
+    Config, GroupMapping, Id, KeyValue, PackDeployment, PackOverrides, PackResourceKind, Role, RoleAssignment, Team,
     Timestamp,
 };
 
@@ -41,6 +41,8 @@ pub struct ApplyRun {
     /// Name of the manifest.
     pub name: String,
     pub user: String,
+    /// The only team whose resources the run may change; `None` for an administrator's run.
+    pub team: Option<String>,
     pub created_at: Timestamp,
     pub status: ApplyStatus,
     pub dry_run: bool,
@@ -98,6 +100,7 @@ named_enum! {
         Role = "role",
         Assignment = "assignment",
         Mapping = "mapping",
+        Team = "team",
     }
 }
 
@@ -125,6 +128,7 @@ pub enum Setting {
     Role(Role),
     Assignment(RoleAssignment),
     Mapping(GroupMapping),
+    Team(Team),
 }
 
 /// A document before and after a change. If there are both, they have the same id.

@@ -73,7 +73,7 @@ impl Handler for ListAliases {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ActionAlias>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = List::new(&ctx, &query.list, &filters)?.in_scope(&ctx);
         let secrets = query.secrets;
         let view =
             View::each(move |ctx, row: Versioned<ActionAlias>| async move { show(&ctx, row.doc, secrets).await });
@@ -98,6 +98,7 @@ impl Handler for CreateAlias {
         let alias = parse(&ctx, &Self::body(&ctx)?)?;
         ctx.require(Permission::ActionAliasCreate, target(&alias))?;
         require_action(&ctx, &alias.action_ref)?;
+        super::teams::check_limits(&ctx, &alias.pack, |limits| limits.check_alias(&alias)).await?;
         let shown = masked(ctx.services(), &alias).await?;
         ctx.insert(&alias).await.map_err(nameless)?;
         announce(&ctx, Change::Create, &shown);
@@ -123,6 +124,7 @@ impl Handler for UpdateAlias {
         // The route's permission covers the stored alias; its new name needs the permission as well.
         ctx.require(Permission::ActionAliasModify, target(&doc))?;
         require_action(&ctx, &doc.action_ref)?;
+        super::teams::check_limits(&ctx, &doc.pack, |limits| limits.check_alias(&doc)).await?;
         keep_secrets(ctx.services(), &old, &mut doc).await?;
         let shown = masked(ctx.services(), &doc).await?;
         let alias = ctx.update(Versioned { rev: old.rev, doc }).await.map_err(nameless)?;

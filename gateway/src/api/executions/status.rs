@@ -11,7 +11,6 @@ use domain::executions::{self, CancelOutcome};
 use http::StatusCode;
 use model::execution::CancelMode;
 use model::{Execution, Status, Versioned};
-use serde_json::Value;
 use store::Query as Find;
 
 use super::{find, show};
@@ -89,6 +88,11 @@ impl Handler for UpdateExecution {
             // Otherwise, permission to run a workflow would allow forging the outcome of its checks.
             ctx.require(Permission::ActionExecute, Target::action(&execution.action))?;
         }
+        if (!only_steers || result.is_some()) && ctx.identity.grants.has_only_as_shared(&execution.action) {
+            return Err(ApiError::forbidden(
+                "You can cancel this execution, but not set its outcome: its action isn't your team's.",
+            ));
+        }
         let finishes_pause = executions::pause::awaits_pause(&execution) && status == Status::Paused;
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
             return accepted(&ctx, &execution, secrets).await;
@@ -99,7 +103,7 @@ impl Handler for UpdateExecution {
         let expected = ctx.expected(&execution);
         let result = match result {
             Some(result) => {
-                let stored = store_result(ctx.services(), &execution, Value::Object(result)).await?;
+                let stored = store_result(ctx.services(), &execution, result.into()).await?;
                 Some(stored.map_err(|error| ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, error).field("result"))?)
             }
             None => None,

@@ -1,7 +1,7 @@
 //! Creation of an empty pack, which reaches every node like an installed one.
 
 use api::packs::CreatePack;
-use auth::Permission;
+use auth::{Permission, Target};
 use content::InstallRequest;
 use content::install::installer;
 use content::install::source::uploads;
@@ -13,17 +13,18 @@ use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use super::{files, plan};
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
 const FIRST_VERSION: &str = "0.1.0";
 
 impl Handler for CreatePack {
-    const SPEC: Spec = Spec::requires("Create an empty pack.", Permission::PackInstall);
+    const SPEC: Spec = Spec::new("Create an empty pack.", RouteAccess::CheckedByHandler(Permission::PackInstall));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Pack>> {
         let body = Self::body(&ctx)?;
         let (name, user) = (&body.reference, &ctx.identity.user);
         ctx.audit.set_resource(name);
+        ctx.require(Permission::PackInstall, Target::pack(name))?;
         if !is_pack_ref(name) {
             let fault = "The ref of a pack consists of lower-case letters, digits and underscores.";
             return Err(ApiError::bad_request(fault).field("ref"));

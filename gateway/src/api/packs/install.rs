@@ -4,7 +4,7 @@ use api::packs::{
     InstallPacks, PackExecution, PackRegistrationInput, PlanRegistration, RegisterPacks, RegisteredPacks,
     UninstallPacks,
 };
-use auth::Permission;
+use auth::{Permission, Target};
 use content::install::source::{Source, SourceLocation};
 use content::{Kind, RegisterOptions, RegisterRequest};
 use domain::Feature;
@@ -16,7 +16,9 @@ use model::{ExecutionContext, Object};
 
 use crate::api::definition_warnings::with_findings;
 use crate::api::executions::change::settle_user;
-use crate::http::{Handler, RequestContext, Response, Result, Spec};
+use crate::api::teams::installable_packs;
+use crate::auth::authorization::require_on;
+use crate::http::{Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
 async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<Response<PackExecution>> {
     let sources = model::texts(parameters.get("packs"));
@@ -35,7 +37,7 @@ async fn run(ctx: &RequestContext, action: &str, parameters: Object) -> Result<R
 }
 
 impl Handler for InstallPacks {
-    const SPEC: Spec = Spec::requires("Install packs.", Permission::PackInstall).strict();
+    const SPEC: Spec = Spec::new("Install packs.", RouteAccess::CheckedByHandler(Permission::PackInstall)).strict();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
         let body = Self::body(&ctx)?;
@@ -55,15 +57,20 @@ impl Handler for InstallPacks {
         let mut parameters = to_object(&body);
         // Only the flags that are set become parameters.
         parameters.retain(|_, value| *value != false);
+        parameters.extend(installable_packs(&ctx)?.map(|packs| ("only_packs".to_owned(), packs.into())));
         run(&ctx, "packs.install", parameters).await
     }
 }
 
 impl Handler for UninstallPacks {
-    const SPEC: Spec = Spec::requires("Uninstall packs.", Permission::PackUninstall).strict();
+    const SPEC: Spec = Spec::new("Uninstall packs.", RouteAccess::CheckedByHandler(Permission::PackUninstall)).strict();
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackExecution>> {
         let parameters = to_object(&Self::body(&ctx)?);
+        for pack in model::texts(parameters.get("packs")) {
+            require_on(&ctx.identity, Permission::PackUninstall, &Target::pack(&pack))?;
+        }
+        ctx.note_permitted(Permission::PackUninstall);
         run(&ctx, "packs.uninstall", parameters).await
     }
 }

@@ -11,7 +11,8 @@ use model::{AuditEvent, Pack};
 use tokio::sync::Semaphore;
 
 use super::{install, revisions};
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
+use crate::api::teams::installable_packs;
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 
 const PLAN_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -28,8 +29,9 @@ pub(super) async fn install_context(ctx: &RequestContext) -> Result<InstallConte
 }
 
 impl Handler for PlanPacks {
-    const SPEC: Spec = Spec::requires("Show what installing packs would change.", Permission::PackInstall)
-        .audited_as(AuditEvent::Read);
+    const SPEC: Spec =
+        Spec::new("Show what installing packs would change.", RouteAccess::CheckedByHandler(Permission::PackInstall))
+            .audited_as(AuditEvent::Read);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<PackPlan>>> {
         let (has_diff, body) = (Self::query(&ctx)?.diff == Some(true), Self::body(&ctx)?);
@@ -40,6 +42,7 @@ impl Handler for PlanPacks {
             force: body.force == Some(true),
             skip_dependencies: body.skip_dependencies == Some(true),
             options: install::options(body.keep_removed, body.keep_disabled),
+            only_packs: installable_packs(&ctx)?,
             ..InstallRequest::default()
         };
         let context = install_context(&ctx).await?;

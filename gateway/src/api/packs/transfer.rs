@@ -9,12 +9,15 @@ use content::revisions::bundle::{Entry, Tree};
 use model::Pack;
 
 use super::revisions;
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec, body};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec, body};
 
 impl Handler for UploadPack {
-    const SPEC: Spec = Spec::requires("Upload a pack's files for an installation.", Permission::PackInstall);
+    const SPEC: Spec =
+        Spec::new("Upload a pack's files for an installation.", RouteAccess::CheckedByHandler(Permission::PackInstall));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<UploadedPack>> {
+        // The pack's ref is checked when the upload is installed.
+        ctx.note_permitted(Permission::PackInstall);
         let body = Self::body(&ctx)?;
         let bundle = tokio::task::spawn_blocking(move || to_bundle(&body.files)).await.map_err(ApiError::internal)?;
         let bundle = bundle.map_err(|error| error.field("files"))?;

@@ -19,7 +19,9 @@ use store::Order;
 use super::refuse_system_pack;
 use crate::api::definition_warnings::with_warnings;
 use crate::auth::authorization;
-use crate::http::{Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
+use crate::http::{
+    Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec, View,
+};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -47,7 +49,7 @@ impl Handler for ListPolicies {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Policy>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("name"), &query.name), (Filter::Text("pack"), &query.pack)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = List::new(&ctx, &query.list, &filters)?.in_scope(&ctx);
         list.answer(ctx, View::<Policy, _>::plain()).await
     }
 }
@@ -62,11 +64,13 @@ impl Handler for GetPolicy {
 }
 
 impl Handler for CreatePolicy {
-    const SPEC: Spec = Spec::requires("Create a policy.", Permission::PolicyCreate);
+    const SPEC: Spec = Spec::new("Create a policy.", RouteAccess::CheckedByHandler(Permission::PolicyCreate));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Policy>> {
         let policy = parse(&ctx, &Self::body(&ctx)?, "default")?;
+        ctx.require(Permission::PolicyCreate, Target::in_pack("policy", &policy.pack, &policy.name))?;
         require_action(&ctx, &policy.resource_ref)?;
+        super::teams::check_limits(&ctx, &policy.pack, |limits| limits.check_policy(&policy)).await?;
         SavedContent::from_policy(&policy).record_author(ctx.services(), &ctx.identity.user).await?;
         ctx.insert(&policy).await?;
         let response = Response::created(&policy)?;
@@ -85,12 +89,13 @@ impl Handler for UpdatePolicy {
         // another action counts as a new one.
         ctx.require(Permission::PolicyModify, Target::in_pack("policy", &doc.pack, &doc.name))?;
         if doc.resource_ref != old.resource_ref {
-            authorization::require_global(&ctx.identity, Permission::PolicyCreate)?;
+            ctx.require(Permission::PolicyCreate, Target::in_pack("policy", &doc.pack, &doc.name))?;
         }
         // A grant that names the policy is enough to adjust its parameters.
         if (&doc.resource_ref, &doc.policy_type) != (&old.resource_ref, &old.policy_type) {
             require_action(&ctx, &doc.resource_ref)?;
         }
+        super::teams::check_limits(&ctx, &doc.pack, |limits| limits.check_policy(&doc)).await?;
         if SavedContent::from_policy(&old).author(ctx.services()).await?.as_ref() == Some(&ctx.identity.user) {
             SavedContent::from_policy(&doc).record_author(ctx.services(), &ctx.identity.user).await?;
         }

@@ -26,7 +26,9 @@ impl Handler for ListRuleMutes {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RuleMute>>> {
         let mut shown = Vec::new();
         for mute in Brakes::read(&*ctx.services().store).await?.mutes {
-            if ctx.services().now() < mute.until && is_visible(&ctx, mute.rule.as_deref()).await? {
+            // A mute of all rules concerns every team.
+            let is_in_scope = mute.rule.as_ref().or(mute.pack.as_ref()).is_none_or(|name| ctx.shows_ref(name));
+            if is_in_scope && ctx.services().now() < mute.until && is_visible(&ctx, mute.rule.as_deref()).await? {
                 shown.push(mute);
             }
         }
@@ -37,7 +39,7 @@ impl Handler for ListRuleMutes {
 impl Handler for CreateRuleMute {
     const SPEC: Spec = Spec::new(
         "Mute a rule, the rules of a pack, or all rules for some time.",
-        RouteAccess::CheckedByHandler(Permission::RuleModify),
+        RouteAccess::CheckedByHandler(Permission::RuleMute),
     );
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<RuleMute>> {
@@ -84,7 +86,7 @@ impl Handler for CreateRuleMute {
 }
 
 impl Handler for DeleteRuleMute {
-    const SPEC: Spec = Spec::new("End a mute.", RouteAccess::CheckedByHandler(Permission::RuleModify));
+    const SPEC: Spec = Spec::new("End a mute.", RouteAccess::CheckedByHandler(Permission::RuleMute));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         let mute = ctx.by_id::<RuleMute>().await?;
@@ -101,7 +103,12 @@ impl Handler for ListRuleSuspensions {
         let mut shown = Vec::new();
         for (id, suspension) in Brakes::read(&*ctx.services().store).await?.suspensions {
             // The rule may have been renamed since.
-            let rule = ctx.services().store.read::<Rule>(id).await?.filter(|rule| is_own(&ctx, rule));
+            let rule = ctx
+                .services()
+                .store
+                .read::<Rule>(id)
+                .await?
+                .filter(|rule| is_own(&ctx, rule) && ctx.shows_pack(&rule.pack));
             shown.extend(rule.map(|rule| RuleSuspension { rule: rule.doc.reference, ..suspension }));
         }
         shown.sort_by_key(|suspension| suspension.since);
@@ -110,7 +117,7 @@ impl Handler for ListRuleSuspensions {
 }
 
 impl Handler for ResumeRule {
-    const SPEC: Spec = Spec::requires("Resume a suspended rule.", Permission::RuleModify);
+    const SPEC: Spec = Spec::requires("Resume a suspended rule.", Permission::RuleMute);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
         brakes::resume(ctx.services(), &ctx.by_ref::<Rule>().await?.doc).await?;
@@ -118,7 +125,7 @@ impl Handler for ResumeRule {
     }
 }
 
-/// Returns 403 unless the caller may change all rules that a mute covers.
+/// Returns 403 unless the caller may mute all rules that a mute covers.
 async fn require_scope(ctx: &RequestContext, rule: Option<&str>, pack: Option<&str>) -> Result<()> {
     let (target, stored) = match (rule, pack) {
         (Some(reference), _) => {
@@ -130,7 +137,7 @@ async fn require_scope(ctx: &RequestContext, rule: Option<&str>, pack: Option<&s
         (None, None) => return Err(ApiError::forbidden("Only administrators can mute and unmute all rules.")),
     };
     let owner = stored.map(|rule| rule.user().to_owned()).unwrap_or_default();
-    ctx.require(Permission::RuleModify, Target { owner: Some(owner), ..target })
+    ctx.require(Permission::RuleMute, Target { owner: Some(owner), ..target })
 }
 
 /// Returns `true` unless a mute names a rule that isolation hides from the caller.

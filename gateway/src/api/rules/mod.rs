@@ -74,6 +74,7 @@ impl Handler for CreateRule {
     async fn handle(self, ctx: RequestContext) -> Result<Response<shown::Rule>> {
         let input = input(&ctx, &Self::body(&ctx)?.0, "default")?;
         require(&ctx, Permission::RuleCreate, &input)?;
+        super::teams::check_limits(&ctx, &input.rule.pack, |limits| limits.check_rule(&input)).await?;
         let rule = rules::create(ctx.services(), input).await?;
         tracing::info!(rule = rule.reference, user = ctx.identity.user, "rule created");
         let response = Response::created(&rules::to_api(ctx.services(), rule.clone(), true).await?)?;
@@ -89,6 +90,10 @@ impl Handler for UpdateRule {
         let input = input(&ctx, &Self::body(&ctx)?.0, &old.pack)?;
         // The route's permission covers the stored rule; what it becomes needs the permission as well.
         require(&ctx, Permission::RuleModify, &input)?;
+        // A rule that exceeds the limits of its new team can still be disabled.
+        if input.rule.enabled {
+            super::teams::check_limits(&ctx, &input.rule.pack, |limits| limits.check_rule(&input)).await?;
+        }
         let rule = rules::replace(ctx.services(), old.id, ctx.expected(&old), input).await?;
         tracing::info!(rule = rule.reference, user = ctx.identity.user, "rule changed");
         // The rule may contain secrets that the caller hasn't sent.
@@ -143,7 +148,7 @@ fn list(ctx: &RequestContext, query: &RuleListQuery) -> Result<List> {
         (Filter::Text("pack"), &query.pack),
         (Filter::Text("trigger"), &query.trigger),
     ];
-    let mut list = List::new(ctx, &query.list, &filters)?;
+    let mut list = List::new(ctx, &query.list, &filters)?.in_scope(ctx);
     list.only_own(ctx);
     Ok(list)
 }

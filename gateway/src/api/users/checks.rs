@@ -80,8 +80,9 @@ impl Handler for CheckUserPermissions {
         let roles = roles_of(ctx.services().store.as_ref(), &self.name).await?;
         let is_enabled = ctx.gateway.options.auth.access.enabled();
         let answer = |Check { permission, uid }: &Check| {
-            // Global permissions aren't granted on resources.
-            let target = uid.as_deref().filter(|_| !permission.is_global()).map(target);
+            // Only teams have global permissions on resources.
+            let is_on_resource = !permission.is_global() || permission.is_per_pack() || permission.kind() == "inquiry";
+            let target = uid.as_deref().filter(|_| is_on_resource).map(target);
             let reason = find_reason(&roles, *permission, target.as_ref());
             PermissionDecision { allowed: !is_enabled || reason.is_some(), reason }
         };

@@ -1,10 +1,11 @@
 //! Users: who they are, which roles they have, and what these roles give them.
 
 mod checks;
+mod overview;
 
 use std::collections::{BTreeMap, HashSet};
 
-use api::users::{CheckOwnPermissions, CheckUserPermissions, ListUsers, User};
+use api::users::{CheckOwnPermissions, CheckUserPermissions, GetUserOverview, ListUsers, User};
 use model::{ApiKey, AuditEntry, AuditEvent, AuditOutcome, Resource, RoleAssignment, Token};
 use store::{Condition, Order, Query as Find, StoreExt};
 
@@ -13,7 +14,7 @@ use crate::http::{Handler, Page, RequestContext, Response, Result, Route, RouteA
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
-    routes_of![ListUsers, CheckOwnPermissions, CheckUserPermissions]
+    routes_of![ListUsers, GetUserOverview, CheckOwnPermissions, CheckUserPermissions]
 }
 
 /// Maximum number of users with tokens or API keys that are found.
@@ -39,6 +40,9 @@ impl Handler for ListUsers {
             }
         }
         let store = &ctx.services().store;
+        for (member, role) in auth::rbac::teams::named_members(&auth::rbac::stored_teams(&**store).await?) {
+            users.entry(member.to_owned()).or_default().roles.push(role);
+        }
         let valid = Find::filter(Condition::Gt("expiry", ctx.services().now().into()));
         let with_session = store.distinct(Token::COLLECTION, "user", &valid, MAX_USERS).await?;
         let with_key = store.distinct(ApiKey::COLLECTION, "user", &Find::all(), MAX_USERS).await?;

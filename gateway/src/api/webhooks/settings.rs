@@ -13,6 +13,7 @@ use model::{KeyValue, Scope, Versioned, WebhookSettings};
 use store::Order;
 
 use crate::api::refuse_system_pack;
+use crate::api::teams::check_limits;
 use crate::http::route::RouteAccess::CheckedByHandler;
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Spec, View,
@@ -30,7 +31,7 @@ impl Handler for ListWebhookSettings {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<WebhookSettings>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("pack"), &query.pack), (Filter::Text("url"), &query.url)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = List::new(&ctx, &query.list, &filters)?.in_scope(&ctx);
         list.answer(ctx, View::<WebhookSettings, _>::plain()).await
     }
 }
@@ -50,6 +51,7 @@ impl Handler for CreateWebhookSettings {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<WebhookSettings>> {
         let settings = parse(&ctx, &Self::body(&ctx)?, "default")?;
+        check_limits(&ctx, &settings.pack, |limits| limits.check_webhook(&settings)).await?;
         webhooks::check_storable(ctx.services(), &settings, &settings.reference).await?;
         ctx.insert(&settings).await?;
         Response::created(&settings)
@@ -65,6 +67,7 @@ impl Handler for UpdateWebhookSettings {
         // Replacing the settings can lock their sender out, like deleting them.
         let old = ctx.check_preconditions(find(&ctx, Permission::WebhookDelete).await?)?;
         let doc = WebhookSettings { id: old.id, ..parse(&ctx, &Self::body(&ctx)?, &old.pack)? };
+        check_limits(&ctx, &doc.pack, |limits| limits.check_webhook(&doc)).await?;
         webhooks::check_storable(ctx.services(), &doc, &old.reference).await?;
         let settings = ctx.update(Versioned { rev: old.rev, doc }).await?;
         Response::versioned(&settings.doc, &settings)

@@ -33,7 +33,7 @@ impl Importer {
         let (remote, local): (Vec<_>, Vec<_>) =
             self.read_assignments(&names).await?.into_iter().partition(|assignment| assignment.is_remote);
         let mappings = self.read_mappings(&names).await?;
-        let definitions = Definitions { roles, assignments: by_user(local), mappings, users: Vec::new() };
+        let definitions = Definitions { roles, assignments: by_user(local), mappings, ..Definitions::default() };
         let count = definitions.roles.len() + definitions.assignments.len() + definitions.mappings.len();
         if count == 0 && remote.is_empty() {
             return Ok(());

@@ -5,11 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use api::rbac::Applied;
-use model::{AppliedManifest, GroupMapping, Id, Resource, Role, RoleAssignment, User, Versioned};
+use model::{AppliedManifest, GroupMapping, Id, Resource, Role, RoleAssignment, Team, User, Versioned};
 use store::{Batch, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{Definitions, UserFile, check};
-use super::{DefinitionError, SYSTEM_ADMIN, SYSTEM_ROLES};
+use super::teams::{check_teams, group_assignments};
+use super::{DefinitionError, SYSTEM_ADMIN, SYSTEM_ROLES, stored_teams};
 
 /// Maximum number of retries after a conflict with a concurrent change.
 const MAX_CONFLICT_RETRIES: u32 = 5;
@@ -80,6 +81,35 @@ pub async fn apply_to_version(
     }
 }
 
+/// Creates or replaces the team with this name, or deletes it if `team` is `None`. With `expected`, fails with
+/// [`ApplyError::Superseded`] unless the stored team has that revision.
+pub async fn set_team(
+    store: &dyn Store,
+    name: &str,
+    team: Option<&Team>,
+    expected: Option<u64>,
+) -> Result<(), ApplyError> {
+    ensure_system_roles(store).await?;
+    let mut tries = 0;
+    loop {
+        let mut batch = Batch::new();
+        if let Some(version) = version(store).await? {
+            batch.update(&version);
+        }
+        let stored = store.find_all::<Team>(&Query::all()).await?;
+        let (old, others): (Vec<_>, Vec<_>) = stored.into_iter().partition(|stored| stored.name == name);
+        if expected.is_some() && expected != old.first().map(|old| old.rev) {
+            return Err(ApplyError::Superseded);
+        }
+        check_teams(&others.into_iter().map(|other| other.doc).chain(team.cloned()).collect())?;
+        replace(old.into_iter(), team.cloned().into_iter(), &mut batch);
+        match store.commit(batch).await {
+            Err(StoreError::Stale { .. }) if tries < MAX_CONFLICT_RETRIES => tries += 1,
+            outcome => return Ok(outcome.map(drop)?),
+        }
+    }
+}
+
 /// Returns the document whose revision changes with the definitions: this role is read first and written together with
 /// them, so that of two concurrent changes the later one conflicts. `None` before anything was applied.
 pub async fn version(store: &dyn Store) -> Result<Option<Versioned<Role>>, StoreError> {
@@ -119,6 +149,12 @@ async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Ap
         enabled: file.enabled,
     });
     (done.mappings_changed, done.mappings_removed) = replace(old, mappings, &mut batch);
+
+    if let Some(teams) = &definitions.teams {
+        let old = store.find_all::<Team>(&Query::all()).await?.into_iter();
+        let (changed, removed) = replace(old, teams.iter().cloned().map(Team::from), &mut batch);
+        (done.teams_changed, done.teams_removed) = ((changed > 0).then_some(changed), (removed > 0).then_some(removed));
+    }
 
     // Users that no file defines stay, because most users are created by their first login.
     for file in &definitions.users {
@@ -198,7 +234,7 @@ fn defined_user(file: &UserFile, stored: Option<&Versioned<User>>) -> User {
 pub async fn sync_groups(store: &dyn Store, user: &str, groups: &[String]) -> Result<bool, StoreError> {
     let known: BTreeSet<String> =
         store.find_all::<Role>(&Query::all()).await?.into_iter().map(|role| role.doc.name).collect();
-    let mut wanted = Vec::new();
+    let mut wanted = group_assignments(&stored_teams(store).await?, user, groups);
     for mapping in store.find_all::<GroupMapping>(&Query::all()).await? {
         if !mapping.enabled || !groups.contains(&mapping.group) {
             continue;

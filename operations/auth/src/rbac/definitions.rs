@@ -1,5 +1,5 @@
-//! Files that define roles, assignments, group mappings and users: `roles/`, `assignments/`, `mappings/` and `users/`
-//! below one directory.
+//! Files that define roles, assignments, group mappings, users and teams: `roles/`, `assignments/`, `mappings/`,
+//! `users/` and `teams/` below one directory.
 //!
 //! All files are read and checked before anything is changed. The first error ends the reading and names its file.
 
@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use super::SYSTEM_ROLES;
 use super::permissions::{Permission, find_kind, globals};
+use super::teams::check_teams;
 
 /// Maximum size of a file in bytes.
 const MAX_FILE: u64 = 1024 * 1024;
@@ -36,6 +37,7 @@ pub fn read(root: &Path) -> Result<Definitions, DefinitionError> {
         assignments: files(root, "assignments", "Role assignment")?,
         mappings: files(root, "mappings", "Group to role map")?,
         users: files(root, "users", "User")?,
+        teams: root.join("teams").is_dir().then(|| files(root, "teams", "Team")).transpose()?,
     };
     check(&all)?;
     Ok(all)
@@ -74,6 +76,7 @@ pub fn check(definitions: &Definitions) -> Result<(), DefinitionError> {
         }
         check_roles(roles, &enabled, is_enabled, path)?;
     }
+    check_teams(&definitions.teams.iter().flatten().cloned().map(model::Team::from).collect())?;
     check_users(definitions)
 }
 

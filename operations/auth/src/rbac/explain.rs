@@ -3,6 +3,7 @@
 use api::users::PermissionReason;
 use model::{PermissionGrant, Role};
 
+use super::teams::is_team_role;
 use super::{Grants, Permission, Target};
 
 /// Returns the first role that gives a permission on the resource, or without one a global permission. `None` if the
@@ -16,7 +17,8 @@ pub fn find_reason(roles: &[Role], permission: Permission, target: Option<&Targe
         }
     };
     let role = roles.iter().find(|role| gives(role))?;
-    let suffices =
-        |grant: &&PermissionGrant| gives(&Role { system: false, grants: vec![(*grant).clone()], ..role.clone() });
+    let suffices = |grant: &&PermissionGrant| {
+        gives(&Role { system: is_team_role(role), grants: vec![(*grant).clone()], ..role.clone() })
+    };
     Some(PermissionReason { role: role.name.clone(), grant: role.grants.iter().find(suffices).cloned() })
 }

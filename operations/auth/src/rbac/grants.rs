@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{PermissionGrant, Role};
+use model::{NamePattern, PermissionGrant, Role};
 
 use super::permissions::{Permission, is_pack_content};
+use super::teams::{HARMLESS_ACTIONS, TeamGrants, TeamScope, includes_role, is_team_role};
 use super::{ADMIN, OBSERVER, SYSTEM_ADMIN};
 
 /// Access that the system roles give, in ascending order.
@@ -24,6 +25,7 @@ pub struct Grants {
     global: BTreeSet<String>,
     /// Permissions by the uid of the resource.
     on: BTreeMap<String, BTreeSet<String>>,
+    of_teams: TeamGrants,
 }
 
 /// Resource on which a permission is checked.
@@ -36,6 +38,8 @@ pub struct Target {
     pub shown: Option<String>,
     /// User to whom the resource belongs, if isolation applies to it.
     pub owner: Option<String>,
+    /// Team of a resource outside of packs, such as an event.
+    pub team: Option<String>,
 }
 
 impl Target {
@@ -59,6 +63,11 @@ impl Target {
         Self::in_pack("action", pack, name)
     }
 
+    /// Creates the target for a datastore key of the system scope.
+    pub fn system_key(name: &str) -> Self {
+        Self::plain(format!("key_value_pair:st2kv.system:{name}"))
+    }
+
     /// Creates the target for a webhook by its URL; slashes at the end are ignored.
     pub fn webhook(url: &str) -> Self {
         Self::plain(format!("webhook:{}", url.trim_end_matches('/')))
@@ -76,6 +85,10 @@ impl Grants {
         let mut grants = Self::default();
         for role in roles {
             grants.roles.insert(role.name.clone());
+            if is_team_role(role) {
+                role.grants.iter().for_each(|grant| grants.of_teams.add(grant));
+                continue;
+            }
             // Only system roles have these meanings, not other roles of the same name.
             if role.system {
                 let level = match role.name.as_str() {
@@ -108,7 +121,7 @@ impl Grants {
     }
 
     pub fn has_role(&self, name: &str) -> bool {
-        self.roles.contains(name)
+        self.roles.iter().any(|held| held == name || includes_role(held, name))
     }
 
     pub fn is_admin(&self) -> bool {
@@ -124,8 +137,50 @@ impl Grants {
         }
     }
 
-    /// Returns `true` if a global permission is granted.
+    /// Returns `true` if a global permission is granted. Lists also have to apply its [`scope`](Self::scope).
     pub fn can(&self, permission: Permission) -> bool {
+        self.can_globally(permission) || self.of_teams.has_global(permission)
+    }
+
+    /// Returns the resources to which a global permission is limited, because the user has it only through teams.
+    pub fn scope(&self, permission: Permission) -> Option<&TeamScope> {
+        let scope = &self.of_teams.scope;
+        (!scope.teams.is_empty() && !self.can_globally(permission)).then_some(scope)
+    }
+
+    /// Returns the resources of the user's teams, whatever other roles grant.
+    pub fn team_scope(&self) -> &TeamScope {
+        &self.of_teams.scope
+    }
+
+    /// Returns `true` if a [per-pack permission](Permission::is_per_pack) is granted globally or through a team.
+    pub fn can_on_some(&self, permission: Permission) -> bool {
+        self.can(permission) || self.of_teams.has_on_some(permission)
+    }
+
+    /// Returns the names of the teams that the user maintains.
+    pub fn maintained_teams(&self) -> impl Iterator<Item = &str> {
+        self.of_teams.scope.teams.iter().map(String::as_str).filter(|team| {
+            self.of_teams
+                .has_on(Permission::PackInstall, &Target { team: Some((*team).to_owned()), ..Target::default() })
+        })
+    }
+
+    /// Returns `true` if the user may run an action only because it is harmless, or used by or offered to a team.
+    pub fn has_only_as_shared(&self, action: &str) -> bool {
+        let target = Target::action(action);
+        self.of_teams.has_on(Permission::ActionExecute, &target)
+            && !self.of_teams.has_on(Permission::ExecutionStop, &target)
+            && !self.is_admin()
+            && !self.is_named(Permission::ActionExecute, &target)
+    }
+
+    /// Like [`has_only_as_shared`](Self::has_only_as_shared), for the actions of `core` that every team may run.
+    pub fn has_only_as_harmless(&self, action: &str) -> bool {
+        HARMLESS_ACTIONS.contains(&action) && self.has_only_as_shared(action)
+    }
+
+    fn can_globally(&self, permission: Permission) -> bool {
         // Listing enforcements needs `rule_list`. Viewing and responding to inquiries are both allowed by any of these
         // three permissions.
         let sufficient: &[Permission] = match permission {
@@ -143,13 +198,18 @@ impl Grants {
     /// Returns `true` if the permission is granted on the resource. For executions and inquiries the resource is the
     /// action, for enforcements the rule.
     pub fn can_on(&self, permission: Permission, target: &Target) -> bool {
-        if self.can_on_all(permission) {
+        if self.can_on_all(permission) || self.of_teams.has_on(permission, target) {
             return true;
         }
+        if permission.is_per_pack() {
+            return self.can(permission);
+        }
+        (permission.kind() == "inquiry" && self.can_globally(permission)) || self.is_named(permission, target)
+    }
+
+    /// Returns `true` if a role names the resource or its pack in a grant that implies the permission.
+    fn is_named(&self, permission: Permission, target: &Target) -> bool {
         let kind = permission.kind();
-        if kind == "inquiry" && self.can(permission) {
-            return true;
-        }
         let sufficient = permission.implied_by();
         let holds =
             |uid: &str| self.on.get(uid).is_some_and(|held| sufficient.iter().any(|one| held.contains(one.as_str())));
@@ -162,7 +222,20 @@ impl Grants {
     pub fn can_decide_approval(&self, workflow: &Target) -> bool {
         self.global.contains(Permission::InquiryRespond.as_str())
             || self.can(Permission::InquiryAll)
-            || self.can_on(Permission::ActionExecute, workflow)
+            || self.is_named(Permission::ActionExecute, workflow)
+            || self.of_teams.has_on(Permission::InquiryRespond, workflow)
+    }
+
+    /// Returns the refs of the actions on which a permission is granted by name or by pack. They need not exist.
+    pub fn actions_with(&self, permission: Permission) -> BTreeSet<NamePattern> {
+        let scope = self.team_scope();
+        let packs =
+            self.on.keys().filter_map(|uid| uid.strip_prefix("pack:")).chain(scope.packs.iter().map(String::as_str));
+        // In a role, `*` is an ordinary character.
+        let named = self.on.keys().filter_map(|uid| uid.strip_prefix("action:")).filter(|name| !name.ends_with('*'));
+        let refs = packs.map(|pack| format!("{pack}.*")).chain(named.map(|name| name.replacen(':', ".", 1)));
+        let patterns = refs.map(|text| NamePattern::from(text.as_str())).chain(scope.actions.iter().cloned());
+        patterns.filter(|refs| self.can_on(permission, &Target::action(refs.as_str().trim_end_matches('*')))).collect()
     }
 
     /// Returns the system-scoped datastore keys that grants name, without the prefix `st2kv.system:`.

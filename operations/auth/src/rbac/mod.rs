@@ -8,6 +8,7 @@ pub mod explain;
 pub mod grants;
 pub mod permissions;
 pub mod stored;
+pub mod teams;
 #[cfg(test)]
 mod tests;
 mod warnings;
@@ -17,7 +18,8 @@ pub use definitions::{DefinitionError, Definitions};
 pub use explain::find_reason;
 pub use grants::{Grants, Target};
 pub use permissions::Permission;
-pub use stored::{roles_of, stored_definitions};
+pub use stored::{roles_of, stored_definitions, stored_teams};
+pub use teams::TeamScope;
 pub use warnings::role_warnings;
 
 /// Role that grants everything. Like the other system roles, it can't be edited.

@@ -79,6 +79,7 @@ permissions! {
         RuleView = "rule_view",
         RuleCreate = "rule_create",
         RuleModify = "rule_modify",
+        RuleMute = "rule_mute",
         RuleDelete = "rule_delete",
         RuleAll = "rule_all",
     }
@@ -232,6 +233,11 @@ impl Permission {
             )
     }
 
+    /// Returns `true` for the global permissions that maintainers have on the packs of their team.
+    pub fn is_per_pack(self) -> bool {
+        matches!(self, Self::PackInstall | Self::PackUninstall | Self::PackConfig | Self::PolicyCreate)
+    }
+
     /// Returns `true` if the observer role has the permission: it may view, list and search, but not read the audit log.
     pub fn is_read_only(self) -> bool {
         self != Self::AuditView && ["_view", "_list", "_search"].iter().any(|suffix| self.as_str().ends_with(suffix))
@@ -245,6 +251,7 @@ impl Permission {
             Self::ExecutionView => return vec![Self::ActionView, Self::ActionAll],
             // Windows also bind those who own an action.
             Self::ActionOverrideWindow => return vec![self],
+            Self::RuleMute => return vec![self, Self::RuleModify, Self::RuleAll],
             Self::ExecutionAll => return vec![Self::ActionAll],
             Self::ExecutionRerun
             | Self::ExecutionStop
@@ -260,7 +267,7 @@ impl Permission {
         let verbs: &[&str] = match (self.kind(), self.verb()) {
             ("runner_type" | "pack", _) => &[],
             ("key_value_pair", "view") => return of_kind.collect(),
-            (kind, "view") if is_pack_content(kind) => &["create", "modify", "delete", "execute", "all"],
+            (kind, "view") if is_pack_content(kind) => &["create", "modify", "delete", "execute", "mute", "all"],
             _ => &["all"],
         };
         of_kind.filter(|other| *other == self || verbs.contains(&other.verb())).collect()

@@ -2,27 +2,38 @@
 
 use std::collections::BTreeMap;
 
-use model::{GroupMapping, Key, Role, RoleAssignment, User};
+use model::{GroupMapping, Key, Role, RoleAssignment, Team, Teams, User};
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{AssignmentFile, Definitions, MappingFile, RoleFile, UserFile};
+use super::teams::team_roles;
 
-/// Returns the roles that are assigned to a user.
+/// Returns the roles that are assigned to a user, and those of the user's teams.
 pub async fn roles_of(store: &dyn Store, user: &str) -> Result<Vec<Role>, StoreError> {
     let assignments = store.find_all::<RoleAssignment>(&Query::eq("user", user)).await?;
     let names = assignments.iter().map(|assignment| Key::from(assignment.role.as_str())).collect();
     let roles = store.find_all::<Role>(&Query::filter(Condition::In("name", names))).await?;
-    Ok(roles.into_iter().map(|role| role.doc).collect())
+    let assignments: Vec<_> = assignments.into_iter().map(|row| row.doc).collect();
+    let of_teams = team_roles(&stored_teams(store).await?, user, &assignments);
+    Ok(roles.into_iter().map(|role| role.doc).chain(of_teams).collect())
+}
+
+/// Returns all teams in the order of their names.
+pub async fn stored_teams(store: &dyn Store) -> Result<Teams, StoreError> {
+    let teams = store.find_all::<Team>(&Query::all().order(Order::Asc("name"))).await?;
+    Ok(teams.into_iter().map(|team| team.doc).collect())
 }
 
 /// Returns definitions that change nothing when they are applied. They lack files that are switched off, and users of
 /// whom a file says nothing but the name.
 pub async fn stored_definitions(store: &dyn Store) -> Result<Definitions, StoreError> {
+    let teams = stored_teams(store).await?;
     Ok(Definitions {
         roles: roles(store).await?,
         assignments: assignments(store).await?,
         mappings: mappings(store).await?,
         users: users(store).await?,
+        teams: (!teams.is_empty()).then(|| teams.iter().cloned().map(Into::into).collect()),
     })
 }
 

@@ -70,7 +70,7 @@ proptest! {
             prop_assert!(permission.is_global() || permission == Permission::InquiryAll);
             prop_assert!(given.iter().any(|grant| grant.resource_uid.is_none()));
         }
-        if grants.can_on(permission, &target) && permission.kind() != "inquiry" {
+        if grants.can_on(permission, &target) && permission.kind() != "inquiry" && !(permission.is_per_pack() && grants.can(permission)) {
             let names: Vec<&str> = permission.implied_by().into_iter().map(Permission::as_str).collect();
             let named = given.iter().any(|grant| {
                 let uid = grant.resource_uid.as_deref();

@@ -21,6 +21,9 @@ pub fn role_warnings(role: &str, grants: &[PermissionGrant]) -> Vec<String> {
              shows them"
         ));
     }
+    if has(Permission::PackAll) && !has(Permission::PackView) {
+        warnings.push(format!("role \"{role}\": pack_all doesn't include pack_view, or any other permission"));
+    }
     warnings
 }
 

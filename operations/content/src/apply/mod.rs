@@ -30,18 +30,22 @@ const MAX_QUEUE_TIME: Duration = Duration::from_secs(3600);
 #[derive(Debug)]
 pub struct NewRun {
     pub id: Id,
-    /// An administrator.
     pub user: String,
+    /// The team that the user maintains; `None` for an administrator.
+    pub team: Option<String>,
     pub input: ApplyInput,
     pub dry_run: bool,
 }
 
 /// Checks a manifest as far as that needs no packs, and queues its run.
 pub async fn enqueue(services: &Services, new: NewRun) -> Result<ApplyRun> {
-    let NewRun { id, user, input, dry_run } = new;
+    let NewRun { id, user, team, input, dry_run } = new;
     services.require(Feature::APPLY)?;
     if input.strict.is_some() {
         services.require(Feature::STRICT_APPLY)?;
+    }
+    if team.is_some() || !input.manifest.teams.is_empty() {
+        services.require(Feature::TEAMS)?;
     }
     validation::check(&input).map_err(DomainError::invalid)?;
     if services.store.count_all::<ApplyRun>(&with_status(ApplyStatus::Queued)).await? >= MAX_QUEUED_RUNS {
@@ -52,6 +56,7 @@ pub async fn enqueue(services: &Services, new: NewRun) -> Result<ApplyRun> {
         id,
         name: input.manifest.name().to_owned(),
         user,
+        team,
         created_at: services.now(),
         status: ApplyStatus::Queued,
         dry_run,

@@ -15,6 +15,7 @@ macro_rules! with_document {
             Setting::Role($document) => $body,
             Setting::Assignment($document) => $body,
             Setting::Mapping($document) => $body,
+            Setting::Team($document) => $body,
         }
     };
 }
@@ -31,11 +32,12 @@ pub fn identity(setting: &Setting) -> (ManagedKind, String) {
         Setting::Role(role) => (ManagedKind::Role, role.name.clone()),
         Setting::Assignment(row) => (ManagedKind::Assignment, format!("{}: {}", row.user, row.role)),
         Setting::Mapping(mapping) => (ManagedKind::Mapping, mapping.group.clone()),
+        Setting::Team(team) => (ManagedKind::Team, team.name.clone()),
     }
 }
 
 pub fn is_access_control(setting: &Setting) -> bool {
-    matches!(setting, Setting::Role(_) | Setting::Assignment(_) | Setting::Mapping(_))
+    matches!(setting, Setting::Role(_) | Setting::Assignment(_) | Setting::Mapping(_) | Setting::Team(_))
 }
 
 fn subject(change: &SettingChange) -> Option<&Setting> {
@@ -58,8 +60,21 @@ pub async fn forward(services: &Services, changes: &[SettingChange]) -> Result<B
         if let Some(version) = auth::rbac::apply::version(&*services.store).await? {
             batch.update(&version);
         }
+        check_teams(services, changes).await?;
     }
     Ok(batch)
+}
+
+/// Fails if the teams of the plan collide with one that was stored since.
+async fn check_teams(services: &Services, changes: &[SettingChange]) -> Result<()> {
+    let mut teams = Vec::from_iter(auth::rbac::stored_teams(&*services.store).await?.iter().cloned());
+    for change in changes {
+        if let Some(Setting::Team(team)) = subject(change) {
+            teams.retain(|stored| stored.name != team.name);
+            teams.extend(change.after.is_some().then(|| team.clone()));
+        }
+    }
+    auth::rbac::teams::check_teams(&teams.into_iter().collect()).map_err(DomainError::invalid)
 }
 
 /// Returns the batch that undoes the changes. Documents that others have changed since stay as they are.

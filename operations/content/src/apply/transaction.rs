@@ -91,7 +91,7 @@ impl Transaction<'_> {
 
     /// Publishes the plan, and builds the virtualenvs. Changes nothing that others use.
     async fn prepare(&self, context: &InstallContext, input: &ApplyInput, run: &ApplyRun) -> Result<Prepared> {
-        let prepared = Box::pin(plan::prepare(context, input, &run.user)).await?;
+        let prepared = Box::pin(plan::prepare(context, input, run)).await?;
         if input.expected_plan.is_some_and(|expected| expected != prepared.plan.digest) {
             let text =
                 "The installation or a pack's source has changed since the plan was shown. Apply the manifest again.";

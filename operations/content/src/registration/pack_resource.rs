@@ -11,6 +11,8 @@ use model::{
 use serde_json::{Value, json};
 use store::{Condition, Query, StoreExt};
 
+use crate::checks::TeamLimits;
+
 /// Number of names above which all resources of a pack are read.
 const MAX_QUERIED_NAMES: usize = 200;
 
@@ -104,6 +106,18 @@ impl PackResource {
             Self::Alias(alias) => alias.enabled = enabled,
             Self::Policy(policy) => policy.enabled = enabled,
             Self::Webhook(settings) => settings.enabled = enabled,
+        }
+    }
+
+    pub fn check_limits(&self, limits: &TeamLimits<'_>) -> Result<()> {
+        match self {
+            Self::Trigger(_) => Ok(()),
+            Self::Sensor(sensor) => limits.check_pool(sensor.pool.as_deref()),
+            Self::Action(action) => limits.check_pool(action.pool.as_deref()),
+            Self::Rule(input) => limits.check_rule(input),
+            Self::Alias(alias) => limits.check_alias(alias),
+            Self::Policy(policy) => limits.check_policy(policy),
+            Self::Webhook(settings) => limits.check_webhook(settings),
         }
     }
 

@@ -187,6 +187,7 @@ async fn prepare<'a>(
     let (only, mut runs) = (files.only.as_ref(), Vec::new());
     for (dir, place) in located(services, request.packs.as_deref(), files).await? {
         let mut run = PackRegistration::read(services, dir.clone(), read).await?;
+        run.assume_teams(options.teams.as_ref());
         run.load_overrides(options.overrides.get(&dir.name)).await;
         run.listing = blocking(move || Ok(dir.files())).await?;
         run.runners.extend(runners.iter().map(|runner| (runner.name.clone(), runner.doc.clone())));

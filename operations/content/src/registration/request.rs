@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use model::{Id, Timestamp};
 
@@ -26,6 +27,8 @@ pub struct RegisterOptions {
     pub keep_disabled: bool,
     /// Overrides that apply instead of the stored ones, by pack.
     pub overrides: BTreeMap<String, Overrides>,
+    /// Teams that apply instead of the stored ones.
+    pub teams: Option<Arc<model::Teams>>,
 }
 
 /// The change of files that a registration follows.

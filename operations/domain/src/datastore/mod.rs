@@ -173,6 +173,8 @@ pub struct KeyFilter<'a> {
     pub prefix: Option<&'a str>,
     pub name: Option<&'a str>,
     pub ids: Option<&'a [Id]>,
+    /// Further conditions on the stored pairs.
+    pub conditions: &'a [Condition],
     pub descending: bool,
     /// Maximum number of pairs; all if absent.
     pub limit: Option<u64>,
@@ -190,6 +192,7 @@ pub async fn list(services: &Services, scope: Scope, listing: &KeyFilter<'_>) ->
     if let Some(ids) = listing.ids {
         query = query.and(Condition::IdIn(ids.to_vec()));
     }
+    query.conds.extend_from_slice(listing.conditions);
     let order = if listing.descending { Order::Desc("name") } else { Order::Asc("name") };
     let live = Condition::NotLt("expire_timestamp", (services.now().as_micros() + 1).into());
     let page = Query { limit: listing.limit, ..query.and(live).order(order).offset(listing.offset) };
@@ -243,7 +246,7 @@ async fn dispatch(services: &Services, trigger: &str, objects: &[(&str, &KeyValu
     let payload: Object = objects.iter().map(|(name, pair)| ((*name).to_owned(), show(pair))).collect();
     let event = NewTriggerInstance {
         trigger: trigger.to_owned(),
-        payload: Value::Object(payload),
+        payload: Value::Object(payload).into(),
         occurrence_time: services.now(),
         ..NewTriggerInstance::default()
     };

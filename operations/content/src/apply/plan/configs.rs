@@ -5,7 +5,7 @@ use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ManagedKind, Setting};
 use model::schema::{MASK, mask};
-use model::{Config, ConfigSchema, Id, Object};
+use model::{Config, ConfigSchema, Id, Object, Team, Teams};
 use serde_json::{Value, json};
 
 use super::differences::details;
@@ -16,14 +16,20 @@ use crate::checks::config_values;
 use crate::error::blocking;
 use crate::pack_dir::read_object;
 
-pub async fn plan(services: &Services, manifest: &Manifest, packs: &Inventory, ledger: &mut Ledger) -> Result<()> {
+pub async fn plan(
+    services: &Services,
+    manifest: &Manifest,
+    packs: &Inventory,
+    teams: &Teams,
+    ledger: &mut Ledger,
+) -> Result<()> {
     let mut configs = all_by(services, |config: &Config| config.pack.clone()).await?;
     let schemas = all_by(services, |schema: &ConfigSchema| schema.pack.clone()).await?;
     let old_schema = |pack: &str| schemas.get(pack).map(|schema| schema.attributes.clone()).unwrap_or_default();
     for (pack, values) in &manifest.configs {
         packs.require("configs", pack)?;
         let schema = staged_schema(packs, pack).await?.unwrap_or_else(|| old_schema(pack));
-        check_secrets(services, manifest, pack, &schema, ledger).await?;
+        check_secrets(services, manifest, pack, teams.of_pack(pack), &schema, ledger).await?;
         let complete = config_values(&schema, values, pack, "manifest")?;
         for name in values.keys().filter(|name| !schema.is_empty() && !schema.contains_key(*name)) {
             ledger.warnings.push(format!("configs.{pack}.{name} isn't in the pack's configuration schema"));
@@ -96,6 +102,7 @@ async fn check_secrets(
     services: &Services,
     manifest: &Manifest,
     pack: &str,
+    team: Option<&Team>,
     schema: &Object,
     ledger: &mut Ledger,
 ) -> Result<()> {
@@ -115,6 +122,7 @@ async fn check_secrets(
         let Some(name) = referenced_key(text) else { continue };
         let is_encrypted = keys::find(services, name).await?.map(|pair| pair.secret);
         let problem = match is_encrypted.or(manifest.keys.contains_key(name).then_some(false)) {
+            _ if team.is_some_and(|team| !team.has_key(name)) => "doesn't belong to the pack's team",
             None => "doesn't exist",
             Some(false) if is_secret => "isn't encrypted",
             Some(_) => continue,

@@ -35,6 +35,13 @@ pub fn content(setting: &Setting) -> Value {
         }
         Setting::Assignment(_) => json!({}),
         Setting::Mapping(mapping) => json!({"roles": mapping.roles, "enabled": mapping.enabled}),
+        Setting::Team(team) => {
+            let mut content = json!(api::teams::Team::from(team.clone()));
+            if let Value::Object(fields) = &mut content {
+                fields.retain(|key, value| key != "name" && !value.as_array().is_some_and(Vec::is_empty));
+            }
+            content
+        }
     }
 }
 

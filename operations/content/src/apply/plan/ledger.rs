@@ -64,6 +64,13 @@ impl Ledger {
         ledger
     }
 
+    /// Leaves these resources of the last run as they are, and on record.
+    pub fn keep_on_record(&mut self, is_kept: impl Fn(&ManagedResource) -> bool) {
+        self.resources.extend(self.previous.values().filter(|resource| is_kept(resource)).cloned());
+        self.previous.retain(|_, resource| !is_kept(resource));
+        self.is_unrelated = !self.previous.is_empty();
+    }
+
     /// Warns if the last run of this name seems to have applied another manifest. Call it after tracking all resources.
     pub fn warn_of_shared_name(&mut self, name: &str) {
         if self.is_unrelated {

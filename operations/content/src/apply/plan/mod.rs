@@ -8,13 +8,15 @@ mod keys;
 mod ledger;
 mod overrides;
 mod packs;
+mod teams;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use api::apply::ApplyInput;
 use domain::{Result, Services};
 use model::pack::apply::{ApplyPlan, Journal, SettingChange};
-use model::{AppliedManifest, Id, Resource};
+use model::{AppliedManifest, ApplyRun, Id, Resource};
 use serde_json::json;
 use store::{Query, StoreExt};
 
@@ -35,21 +37,27 @@ pub struct Prepared {
     pub request: InstallRequest,
 }
 
-pub async fn prepare(context: &InstallContext, input: &ApplyInput, user: &str) -> Result<Prepared> {
+pub async fn prepare(context: &InstallContext, input: &ApplyInput, run: &ApplyRun) -> Result<Prepared> {
     let (services, manifest, name) = (&*context.services, &input.manifest, input.manifest.name());
-    let mut request = packs::request(manifest, user);
+    let applied = all_by(services, |applied: &AppliedManifest| applied.id).await?;
+    let mut ledger = Ledger::new(name, input.prune, applied.into_values());
+    let mut request = packs::request(manifest, &run.user);
+    if let Some(team) = &run.team {
+        request.only_packs = Some(teams::confine(services, team, manifest, &mut ledger).await?.packs);
+    }
+    let teams = teams::plan(services, manifest, &mut ledger).await?;
+    let teams = if services.rbac.is_on() { Arc::new(teams) } else { Arc::default() };
+    request.options.teams = Some(teams.clone());
     let staged = packs::stage(context, &request).await?;
     if input.strict == Some(true) {
         packs::refuse_errors(&staged, &request)?;
     }
 
-    let applied = all_by(services, |applied: &AppliedManifest| applied.id).await?;
-    let mut ledger = Ledger::new(name, input.prune, applied.into_values());
     let mut inventory = Inventory::plan(services, staged, &mut ledger).await?;
-    configs::plan(services, manifest, &inventory, &mut ledger).await?;
+    configs::plan(services, manifest, &inventory, &teams, &mut ledger).await?;
     let overrides = overrides::plan(services, manifest, &inventory, &mut ledger).await?;
     keys::plan(services, manifest, &mut ledger).await?;
-    access::plan(services, manifest, user, &mut ledger).await?;
+    access::plan(services, manifest, &run.user, &mut ledger).await?;
     access::warn_of_mistakes(manifest, &inventory, &mut ledger);
     let switches = packs::plan_unlisted(services, &inventory, &overrides, &mut ledger).await?;
     let packs = Box::pin(packs::plan_staged(services, &mut inventory, &overrides, &mut request, &mut ledger)).await?;

@@ -31,6 +31,7 @@ pub(crate) async fn fill(services: &Services, staged: &mut [StagedPack], request
         let unmatched = virtualenv::unmatched_exclusions(pack, one.directory.path(), settings).await?;
         one.plan.warnings.extend(unmatched);
         let mut run = PackRegistration::read(services, one.to_pack_dir(), None).await?;
+        run.assume_teams(request.options.teams.as_ref());
         run.load_overrides(request.options.overrides.get(&one.pack.reference)).await;
         run.overrides.clone()?;
         run.kinds = request.kinds.as_deref();

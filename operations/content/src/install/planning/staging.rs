@@ -80,6 +80,7 @@ pub async fn stage(
 ) -> Result<StagedPack> {
     let (services, asked) = (&context.services, Source::parse(requested));
     *audited = AuditedPack { name: asked.to_display(), version: asked.version.clone() };
+    request.require_source(requested)?;
     let ResolvedSource { files, shown, mut origin } = resolve(context, indexes, &asked).await?;
     let places = [&asked.to_display(), &shown].map(|shown| Source::place_of(shown)).into();
     let root = packs_root(&services.settings);
@@ -106,7 +107,9 @@ pub async fn stage(
         return Err(InstallError::refused(format!("The source of pack \"{pack}\" now has the pack \"{}\".", dir.name)));
     }
     audited.name.clone_from(&dir.name);
+    request.require_pack(&dir.name)?;
     let mut run = PackRegistration::read(services, dir, None).await?;
+    run.assume_teams(request.options.teams.as_ref());
     run.kinds = request.kinds.as_deref();
     let skipped = Box::pin(run.check()).await?;
     let pack = run.pack()?;

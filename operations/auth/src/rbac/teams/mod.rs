@@ -1,0 +1,11 @@
+//! Teams as shorthand for grants: each membership is a role, which is computed from the team and never stored.
+
+mod grants;
+mod roles;
+mod validation;
+
+pub(super) use grants::TeamGrants;
+pub use grants::TeamScope;
+pub(super) use roles::{HARMLESS_ACTIONS, group_assignments, includes_role, is_team_role};
+pub use roles::{named_members, team_roles};
+pub use validation::check_teams;

@@ -1,0 +1,103 @@
+//! The limits of a team's packs: nothing in them may name what the team has no right to, whoever installs them.
+
+use auth::rbac::teams::team_roles;
+use auth::{Grants, Permission, Target};
+use domain::Result;
+use domain::rules::RuleInput;
+use domain::secrets::external_secrets::reference;
+use model::{ActionAlias, Policy, PoolName, Team, Teams, Trigger, WebhookSettings};
+use serde_json::Value;
+
+use super::invalid;
+
+#[derive(Debug)]
+pub struct TeamLimits<'a> {
+    teams: &'a Teams,
+    team: &'a Team,
+}
+
+impl<'a> TeamLimits<'a> {
+    /// Returns `None` for a pack without a team.
+    pub fn of_pack(teams: &'a Teams, pack: &str) -> Option<Self> {
+        Some(Self { teams, team: teams.of_pack(pack)? })
+    }
+
+    fn refuse(&self, what: &str) -> Result<()> {
+        Err(invalid(format!("Team \"{}\" can't {what}.", self.team.name)))
+    }
+
+    /// Fails unless the team may run the action.
+    fn check_action(&self, action: &str) -> Result<()> {
+        let grants = Grants::from_roles(&team_roles(self.teams, &self.team.principal(), &[]));
+        if grants.can_on(Permission::ActionExecute, &Target::action(action)) {
+            return Ok(());
+        }
+        let place = if self.teams.of_ref(action).is_some() { "its own team's `offers`" } else { "the team's `uses`" };
+        self.refuse(&format!("run \"{action}\". An administrator can add the action to {place}"))
+    }
+
+    /// Fails if the setting names a pool that the team lacks. The outcome of a template is checked for each execution.
+    pub fn check_pool(&self, setting: Option<&str>) -> Result<()> {
+        match setting.map(str::parse::<PoolName>) {
+            Some(Ok(pool)) if !pool.is_default() && !self.team.pools.contains(&pool) => {
+                self.refuse(&format!("use the pool \"{pool}\", which isn't among its `pools`"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub fn check_rule(&self, input: &RuleInput) -> Result<()> {
+        self.check_action(&input.rule.action.reference)?;
+        self.check_pool(input.rule.action.pool.as_deref())?;
+        let trigger = input.trigger_type.as_str();
+        if trigger == Trigger::WEBHOOK_TYPE {
+            return self.check_url(input.trigger_parameters.get("url").and_then(Value::as_str).unwrap_or_default());
+        }
+        // Parameters tell a shared sensor what to read, such as a file, with that sensor's rights.
+        let directs_sensor = !input.trigger_parameters.is_empty() && !trigger.starts_with("core.");
+        match self.teams.of_ref(trigger) {
+            Some(owner) if owner.name != self.team.name => {
+                self.refuse(&format!("receive \"{trigger}\", which belongs to another team"))
+            }
+            None if directs_sensor && !self.team.uses.iter().any(|used| used.matches(trigger)) => {
+                self.refuse(&format!(
+                    "set the parameters of \"{trigger}\". An administrator can add the trigger to the team's `uses`"
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Fails unless the action is the team's own: a policy affects everybody's executions.
+    pub fn check_policy(&self, policy: &Policy) -> Result<()> {
+        self.check_own("put a policy on", &policy.resource_ref)
+    }
+
+    /// Fails unless the action is the team's own: others run an alias with their rights.
+    pub fn check_alias(&self, alias: &ActionAlias) -> Result<()> {
+        self.check_own("define an alias for", &alias.action_ref)
+    }
+
+    fn check_own(&self, attempt: &str, action: &str) -> Result<()> {
+        if self.teams.of_ref(action).is_some_and(|owner| owner.name == self.team.name) {
+            return Ok(());
+        }
+        self.refuse(&format!("{attempt} \"{action}\", which isn't in its packs"))
+    }
+
+    /// Secret references pass, because each read is checked against the pack's allowed paths.
+    pub fn check_webhook(&self, settings: &WebhookSettings) -> Result<()> {
+        self.check_url(&settings.url)?;
+        match settings.secret_keys.iter().find(|key| !reference::occurs_in(key) && !self.team.has_key(key)) {
+            Some(key) => self.refuse(&format!("read the key \"{key}\", which doesn't match its `keys`")),
+            None => Ok(()),
+        }
+    }
+
+    fn check_url(&self, url: &str) -> Result<()> {
+        if self.team.has_webhook(url) {
+            return Ok(());
+        }
+        self.refuse(&format!("use the webhook \"{url}\", which doesn't match its `webhooks`"))
+    }
+}
