@@ -5,13 +5,13 @@ use crate::command::Command;
 use crate::resources::{Resource, find};
 use crate::{
     actions, aliases, api_keys, apply, executions, inquiries, keys, packs, pools, resource_commands, rules, run_action,
-    sensors, service_registry, session, trace, triggers, webhooks, workflows,
+    sensors, service_registry, session, teams, trace, triggers, webhooks, workflows,
 };
 
 /// The commands of the first level, in the order in which help lists them.
 const NAMES: &str = "run action action-alias auth login logout whoami apikey audit execution inquiry key pack policy \
                      policy-type rule webhook timer runner sensor trace trigger trigger-instance rule-enforcement \
-                     workflow service-registry role role-assignment pool apply";
+                     workflow service-registry role role-assignment team pool apply";
 
 /// Returns a command of the first level. Only this one is created, because creating all of them would slow each call
 /// down.
@@ -24,6 +24,7 @@ pub fn command(name: &str) -> Option<Command> {
         "logout" => session::logout_command(),
         "whoami" => session::whoami_command(),
         "workflow" => Command::group("workflow", "Check workflow definitions", workflows::commands()),
+        "team" => Command::group("team", "Manage teams", teams::commands()),
         "pool" => Command::group("pool", "Show pools of nodes", pools::commands()),
         "service-registry" => Command::group("service-registry", "Show running services", service_registry::commands()),
         _ => resource_group(find(name)?),
