@@ -81,7 +81,7 @@ async fn dead_letter_of_completed_execution_is_dropped() {
     let (holder, info) = holder(1);
     let claimed = claim(&bench.services, &asked, holder, info).await.unwrap();
     let result = json!({"stdout": "x".repeat(2_000_000)});
-    let outcome = Outcome { status: Status::Succeeded, result, context: model::Object::new() };
+    let outcome = Outcome { status: Status::Succeeded, result: result.into(), context: model::Object::new() };
     let ended = finish(&bench.services, &claimed, outcome).await.unwrap();
     let Some(ResultValue::Blob { blob, .. }) = &ended.result else { panic!("{:?}", ended.result) };
     bench.store.delete_blob(*blob).await.unwrap();

@@ -69,7 +69,7 @@ impl Alerts {
         let (services, (holder, info)) = (&self.bench.services, holder(1));
         let stored = services.store.read::<Execution>(self.active(&[name]).await[0].id).await.unwrap().unwrap();
         let claimed = claim(services, &stored, holder, info).await.unwrap();
-        let outcome = Outcome { status: Status::Failed, result: json!({}), context: Object::new() };
+        let outcome = Outcome { status: Status::Failed, result: json!({}).into(), context: Object::new() };
         finish(services, &claimed, outcome).await.unwrap().doc.clone()
     }
 

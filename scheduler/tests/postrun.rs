@@ -71,12 +71,14 @@ async fn each_section_and_route_is_notified_once() {
     bench.becomes(execution.id, Status::Succeeded).await;
     eventually("notified", || async { is(bench.pending_postruns().await == 0) }).await;
     let mut told: Vec<TriggerInstance> = bench.instances_of("core.st2.generic.notifytrigger").await;
-    told.sort_by_key(|instance| instance.payload["route"].as_str().unwrap().to_owned());
-    let field = |name: &str| told.iter().map(|t| t.payload[name].as_str().unwrap().to_owned()).collect::<Vec<_>>();
+    told.sort_by_key(|instance| instance.payload.as_parsed().unwrap()["route"].as_str().unwrap().to_owned());
+    let field = |name: &str| {
+        told.iter().map(|t| t.payload.as_parsed().unwrap()[name].as_str().unwrap().to_owned()).collect::<Vec<_>>()
+    };
     assert_eq!(field("route"), ["a", "b", "notify.default"]);
     assert_eq!(field("channel"), field("route"));
     assert_eq!(field("message"), ["It's xyz", "It's xyz", "Action p.greet succeeded."]);
-    let payload = &told[0].payload;
+    let payload = told[0].payload.to_value();
     assert_eq!(payload["data"]["result"], r#"{"n":1}"#);
     assert_eq!(payload["execution_id"], json!(execution.id));
     assert_eq!((&payload["status"], &payload["action_ref"]), (&json!("succeeded"), &json!("p.greet")));
@@ -99,12 +101,12 @@ async fn notifications_follow_a_huge_result() {
     let (holder, info) = common::holder(1);
     let claimed = claim(&bench.services, &asked, holder, info).await.unwrap();
     let result = json!({"stdout": "x".repeat(16_000_000)});
-    let outcome = Outcome { status: Status::Failed, result, context: model::Object::new() };
+    let outcome = Outcome { status: Status::Failed, result: result.into(), context: model::Object::new() };
     finish(&bench.services, &claimed, outcome).await.unwrap();
     eventually("all done", || async { is(bench.pending_postruns().await == 0) }).await;
     let told = bench.instances_of("core.st2.generic.notifytrigger").await;
-    assert_eq!(told.iter().map(|instance| &instance.payload["route"]).collect::<Vec<_>>(), ["short"]);
-    let shown = told[0].payload["data"]["result"].as_str().unwrap();
+    assert_eq!(told.iter().map(|instance| instance.payload.value()["route"].clone()).collect::<Vec<_>>(), ["short"]);
+    let shown = told[0].payload.as_parsed().unwrap()["data"]["result"].as_str().unwrap();
     assert!(shown.starts_with(r#"{"preview":"#) && shown.len() < 10_000, "{} bytes", shown.len());
     assert_eq!(bench.total::<Execution>().await, 2);
     role.stop().await;
@@ -126,7 +128,7 @@ async fn the_action_trigger_fires_once_while_a_rule_wants_it() {
     bench.becomes(heard.id, Status::Succeeded).await;
     eventually("it fires", || async { is(bench.total::<TriggerInstance>().await == 1) }).await;
     let instance = bench.instances_of("core.st2.generic.actiontrigger").await.pop().unwrap();
-    let payload = &instance.payload;
+    let payload = instance.payload.to_value();
     assert_eq!(payload["execution_id"], json!(heard.id));
     assert_eq!((&payload["action_name"], &payload["runner_ref"]), (&json!("p.greet"), &json!("noop")));
     assert_eq!(payload["parameters"], json!({"name": "x", "password": "********"}));

@@ -100,7 +100,7 @@ async fn executions_of_a_dead_session_are_abandoned_at_once() {
     assert_eq!(statuses(&canceled), ["requested", "scheduled", "running", "canceling", "canceled"]);
     assert_eq!(bench.read(alive.id).await.status, Status::Running);
     // The result of the lost runner comes too late.
-    let outcome = Outcome { status: Status::Succeeded, result: json!(1), context: model::Object::new() };
+    let outcome = Outcome { status: Status::Succeeded, result: json!(1).into(), context: model::Object::new() };
     assert!(finish(&bench.services, &lost, outcome.clone()).await.is_err());
     assert!(finish(&bench.services, &alive, outcome).await.is_ok());
     role.stop().await;
@@ -305,7 +305,7 @@ async fn a_workflow_that_has_begun_is_not_abandoned() {
     let left = bench.services.store.read::<model::Execution>(begun.id).await.unwrap().unwrap();
     assert_eq!(left.status, Status::Running);
     // The engine completes it.
-    let outcome = Outcome { status: Status::Succeeded, result: json!(1), context: model::Object::new() };
+    let outcome = Outcome { status: Status::Succeeded, result: json!(1).into(), context: model::Object::new() };
     assert!(finish(&bench.services, &left, outcome).await.is_ok());
     role.stop().await;
 }
@@ -543,7 +543,7 @@ async fn whatever_should_follow_a_completion_is_requeued() {
     let bench = Bench::with(quick(), bus::LocalBusOptions::default()).await;
     for _ in 0..5 {
         let claimed = running(&bench, 1).await;
-        let outcome = Outcome { status: Status::Succeeded, result: json!(1), context: model::Object::new() };
+        let outcome = Outcome { status: Status::Succeeded, result: json!(1).into(), context: model::Object::new() };
         finish(&bench.services, &claimed, outcome).await.unwrap();
         let follows = |execution: &mut model::Execution, _| {
             execution.postrun_pending = true;

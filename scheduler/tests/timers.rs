@@ -97,7 +97,7 @@ async fn every_slot_fires_once_over_restarts() {
     }
     let instances = bench.instances_of(&rule.trigger).await;
     assert_eq!(assert_series(&timer, &instances, 1_000_000), due());
-    let payload = &instances[0].payload;
+    let payload = instances[0].payload.to_value();
     assert!(payload["executed_at"].as_str().unwrap().ends_with("+00:00") && payload["schedule"].is_null());
     assert_eq!(instances[0].trace_context.as_ref().unwrap()["trace_tag"], format!("st2.IntervalTimer-{}", timer.name));
 }

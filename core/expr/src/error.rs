@@ -95,6 +95,12 @@ impl RawEvalError {
     }
 }
 
+impl From<LimitExceeded> for EvalError {
+    fn from(limit: LimitExceeded) -> Self {
+        Self { class: LIMIT_ERROR, message: RawEvalError::from(limit).into_text() }
+    }
+}
+
 impl From<LimitExceeded> for RawEvalError {
     fn from(limit: LimitExceeded) -> Self {
         Self::limit(limit)

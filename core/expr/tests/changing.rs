@@ -53,7 +53,8 @@ fn method_that_is_called_later_modifies_its_value() {
 fn workflows_change_values_too() {
     let ctx = json!({"l": [1, 2], "d": {"a": {"b": []}}, "rows": [{"k": "x", "n": 1}, {"k": "y", "n": 2}, {"k": "x", "n": 3}]});
     let result = json!({"out": ["a"]});
-    let task = CurrentTask { id: "t", route: 0, result: Some(&result) };
+    let shared = model::Json::from(&result);
+    let task = CurrentTask { id: "t", route: 0, result: Some(&shared) };
     let scope =
         Scope { ctx: ctx.as_object().unwrap(), task: Some(task), item: Some(&result), tasks: &NoTasks, keys: &Names };
     for (text, expected) in [

@@ -171,7 +171,7 @@ proptest! {
             let criteria = json!({key: {"type": operator, "pattern": pattern, "condition": "any2any"}});
             let compiled = CompiledCriteria::from_stored(criteria.as_object().unwrap_or(&Object::new()));
             let now = Timestamp::from_micros(1_800_000_000_000_000);
-            let _ = compiled.matches(&MatchInput::new(&Value::Object(payload.clone()), &EmptyKeySource, now));
+            let _ = compiled.matches(&MatchInput::new(payload.clone(), &EmptyKeySource, now));
         }
     }
 
@@ -193,7 +193,7 @@ proptest! {
         let criteria = json!({"trigger.a": {"type": "td_gt", "pattern": 1}});
         let compiled = CompiledCriteria::from_stored(criteria.as_object().unwrap_or(&Object::new()));
         let now = Timestamp::from_micros(1_800_000_000_000_000);
-        let _ = compiled.matches(&MatchInput::new(&json!({"a": text}), &EmptyKeySource, now));
+        let _ = compiled.matches(&MatchInput::new(json!({"a": text}), &EmptyKeySource, now));
     }
 }
 

@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Body;
-use budget::json::{Shape, WORKING_COPIES, measure_up_to};
+use budget::json::{ParseError, Shape, WORKING_COPIES, measure_up_to};
 use budget::{Budget, LimitExceeded};
 use bytes::{Bytes, BytesMut};
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
 use http_body_util::BodyExt;
-use model::Object;
+use model::resource::json::InputLimits;
 use model::resource::stored_json::MAX_INPUT_DEPTH;
 use model::schema::{SchemaError, ViolationKind, first_error};
+use model::{Json, Object};
 use pycompat::to_repr;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -24,6 +25,8 @@ const DRAIN_FACTOR: usize = 16;
 
 /// Size in bytes up to which a body needs so little memory that it isn't measured before it is parsed.
 const SMALL_BODY_BYTES: usize = 1024;
+
+const MAX_PARSED_EVENT_BYTES: usize = 64 << 10;
 
 /// Reads a body, and charges it and its parsed form to the budget. 413 if it has more bytes than `limit`, which the error
 /// text explains with `setting`, 408 if it doesn't arrive within `timeout`, 503 if the node has no memory for it now.
@@ -140,6 +143,19 @@ pub fn json(body: &[u8]) -> Result<Value> {
     }
     check_parsed_size(shape.bytes)?;
     serde_json::from_slice(body).map_err(|error| refused(describe(&error, body)))
+}
+
+/// Like [`json`], for an event. A large one stays unparsed.
+pub fn event(body: &[u8]) -> Result<Json> {
+    if body.len() <= MAX_PARSED_EVENT_BYTES {
+        return json(body).map(Json::from);
+    }
+    match Json::from_input(body, InputLimits::of_event(MAX_INPUT_DEPTH)) {
+        Ok(event) => budget::charge(WORKING_COPIES * event.footprint()).map(|()| event).map_err(over),
+        Err(ParseError::Limit(limit)) => Err(over(limit)),
+        Err(ParseError::Syntax(error)) if error.is_data() => Err(refused(error)),
+        Err(ParseError::Syntax(error)) => Err(refused(describe(&error, body))),
+    }
 }
 
 /// Beginnings of serde_json's errors, and the reasons that StackStorm's JSON parser gives.

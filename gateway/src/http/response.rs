@@ -78,6 +78,13 @@ impl Response<Text> {
     }
 }
 
+impl Response<serde_json::Value> {
+    /// 200 with a value that may be large.
+    pub fn shared(json: &model::Json) -> Self {
+        Self::rendered(Reply::json_text(json.to_text()))
+    }
+}
+
 impl Response<Raw> {
     pub fn raw(content_type: &str, body: impl Into<Body>) -> Self {
         Self::rendered(Reply::raw(content_type, body))

@@ -359,7 +359,7 @@ async fn webhooks_keep_credentials_to_themselves() {
     assert_eq!(sent.status, 202, "{}", sent.text);
 
     let stored = server.store.find_first::<TriggerInstance>(&Query::all()).await.unwrap().unwrap();
-    let headers = stored.payload["headers"].as_object().unwrap();
+    let headers = stored.payload.as_parsed().unwrap()["headers"].as_object().unwrap();
     assert!(!headers.contains_key("X-Proxy-Secret") && !headers.contains_key("X-Auth-Token"), "{headers:?}");
     assert_eq!((&headers["X-Event"], &headers["Authorization"]), (&json!("push"), &json!("Bearer s3cret")));
     let enforcement: RuleEnforcement = serde_json::from_value(json!({

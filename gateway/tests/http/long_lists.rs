@@ -20,13 +20,14 @@ async fn fill(server: &Server, count: usize, size: usize) -> Vec<Id> {
         let instance = TriggerInstance {
             id: Id::fresh(at),
             trigger: format!("acme.t{}", n % 3),
-            payload: json!({"n": n, "text": "x".repeat(size)}),
+            payload: json!({"n": n, "text": "x".repeat(size)}).into(),
             occurrence_time: at,
             status: if n % 2 == 0 { InstanceStatus::Processed } else { InstanceStatus::Pending },
             trace_context: None,
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            team: None,
         };
         ids.push(instance.id);
         batch.insert(&instance);

@@ -218,5 +218,5 @@ async fn test_events_have_to_fit_their_trigger() {
     assert_eq!(server.post("/v1/triggerinstances", json!({"trigger": "acme.gone"})).await.status, 404);
     let sent = server.get(&format!("/v1/triggerinstances/{}", send(&server, json!({"level": 1})).await)).await;
     let sent: TriggerInstance = serde_json::from_str(&sent.text).unwrap();
-    assert_eq!((sent.status, sent.payload), (InstanceStatus::Pending, json!({"level": 1})));
+    assert_eq!((sent.status, sent.payload.into_value()), (InstanceStatus::Pending, json!({"level": 1})));
 }

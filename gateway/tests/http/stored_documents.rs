@@ -22,7 +22,7 @@ fn nested(depth: usize) -> Value {
 }
 
 async fn completed_with(server: &Server, result: Value) -> Id {
-    let outcome = Outcome { status: Status::Succeeded, result, context: Default::default() };
+    let outcome = Outcome { status: Status::Succeeded, result: result.into(), context: Default::default() };
     finish(&server.services, &run(server).await, outcome).await.unwrap().id
 }
 
@@ -63,7 +63,8 @@ async fn deep_event_is_rejected() {
     let trigger_type = json!({"pack": "acme", "name": "event"});
     assert_eq!(server.post("/v1/triggertypes", trigger_type).await.status, 201);
     let send = |payload| {
-        let event = NewTriggerInstance { trigger: "acme.event".to_owned(), payload, ..Default::default() };
+        let event =
+            NewTriggerInstance { trigger: "acme.event".to_owned(), payload: payload.into(), ..Default::default() };
         dispatch(&server.services, event)
     };
     send(json!({"body": nested(64)})).await.unwrap();

@@ -75,7 +75,8 @@ pub async fn run(server: &Server) -> Versioned<Execution> {
 }
 
 pub async fn succeed(server: &Server, execution: &Versioned<Execution>) {
-    let outcome = Outcome { status: Status::Succeeded, result: json!({"ok": true}), context: Default::default() };
+    let outcome =
+        Outcome { status: Status::Succeeded, result: json!({"ok": true}).into(), context: Default::default() };
     finish(&server.services, execution, outcome).await.unwrap();
 }
 

@@ -14,13 +14,14 @@ async fn chain(server: &Server, tag: Option<&str>) -> (TriggerInstance, Executio
     let instance = TriggerInstance {
         id: Id::fresh(now),
         trigger: "acme.seen".to_owned(),
-        payload: json!({}),
+        payload: json!({}).into(),
         occurrence_time: now.to_millis_precision(),
         status: InstanceStatus::Processed,
         trace_context: tag.map(|tag| model::resource::to_object(&json!({"trace_tag": tag}))),
         check_at: None,
         failure_reason: None,
         caused_by: None,
+        team: None,
     };
     server.insert(&instance).await;
     let rule = Id::of_content(b"rule");
@@ -155,13 +156,14 @@ async fn pages_go_on_to_the_last_trace() {
         let instance = TriggerInstance {
             id: Id::fresh(at(0)),
             trigger: "acme.seen".to_owned(),
-            payload: json!({}),
+            payload: json!({}).into(),
             occurrence_time: at(second),
             status: InstanceStatus::Processed,
             trace_context: None,
             check_at: None,
             failure_reason: None,
             caused_by: None,
+            team: None,
         };
         server.insert(&instance).await;
     }

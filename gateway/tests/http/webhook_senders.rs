@@ -109,7 +109,7 @@ async fn bodies_are_read_by_media_type_and_charset() {
     }
     assert_eq!(payloads(&server).await.len(), cases.len());
     let stored = server.store.find_all::<TriggerInstance>(&Query::all()).await.unwrap();
-    let text = stored.iter().find(|event| event.payload["body"] == "hi").unwrap();
+    let text = stored.iter().find(|event| event.payload.as_parsed().unwrap()["body"] == "hi").unwrap();
     let again = server.post(&format!("/v1/triggerinstances/{}/re_emit", text.id), json!({})).await;
     assert_eq!(again.status, 200, "{}", again.text);
 }

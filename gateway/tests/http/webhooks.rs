@@ -76,7 +76,11 @@ pub(super) async fn send_as_github(server: &Server, secret: &str, id: &str, body
 
 pub(super) async fn payloads(server: &Server) -> Vec<Value> {
     let stored = server.store.find_all::<TriggerInstance>(&Query::all()).await.unwrap();
-    stored.into_iter().map(|row| row.doc.payload).filter(|payload| payload["headers"].is_object()).collect()
+    stored
+        .into_iter()
+        .map(|row| row.doc.payload.into_value())
+        .filter(|payload| payload["headers"].is_object())
+        .collect()
 }
 
 fn seeded() -> StdRng {

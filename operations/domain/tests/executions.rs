@@ -27,7 +27,7 @@ async fn claimed(bench: &Bench, execution: &Versioned<Execution>) -> Arc<Version
 }
 
 fn success(result: Value) -> Outcome {
-    Outcome { status: Status::Succeeded, result, context: Object::new() }
+    Outcome { status: Status::Succeeded, result: result.into(), context: Object::new() }
 }
 
 fn statuses(execution: &Execution) -> Vec<Status> {
@@ -256,7 +256,7 @@ async fn large_results_lie_in_blobs_and_huge_ones_fail() {
     let listed = view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
     assert!(listed.result.is_none());
     let single = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-    assert_eq!(view::execution(&bench.services, &done, single).await.unwrap().result, Some(big));
+    assert_eq!(view::execution(&bench.services, &done, single).await.unwrap().result, Some(big.into()));
 
     let running = claimed(&bench, &*bench.requested().await).await;
     let done = finish(&bench.services, &running, success(json!("x".repeat(2000)))).await.unwrap();
@@ -326,7 +326,7 @@ async fn secret_outputs_are_masked_in_every_shape() {
     let done =
         finish(&bench.services, &running, success(json!({"result": {"pin": "1234", "name": "a"}}))).await.unwrap();
     let execution = view::execution(&bench.services, &done, ViewOptions::default()).await.unwrap();
-    let result = execution.result.unwrap();
+    let result = execution.result.unwrap().into_value();
     assert_eq!(result["result"], json!({"pin": "********", "name": "a"}));
     let live = view::liveaction(&bench.services, &done).await.unwrap();
     let shown: Value = serde_json::from_str(&live.result).unwrap();

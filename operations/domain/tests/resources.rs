@@ -154,7 +154,7 @@ async fn a_parameter_named_secret_masks_all_parameters_of_a_rule() {
 fn event(payload: serde_json::Value, id: Option<Id>, services: &Services) -> NewTriggerInstance {
     NewTriggerInstance {
         trigger: "t.event".to_owned(),
-        payload,
+        payload: payload.into(),
         occurrence_time: services.now(),
         id,
         trace_context: None,

@@ -116,7 +116,12 @@ async fn end(
     claimed: &Versioned<Execution>,
     result: Value,
 ) -> Result<Arc<Versioned<Execution>>, DomainError> {
-    finish(&bench.services, claimed, Outcome { status: Status::Succeeded, result, context: Object::new() }).await
+    finish(
+        &bench.services,
+        claimed,
+        Outcome { status: Status::Succeeded, result: result.into(), context: Object::new() },
+    )
+    .await
 }
 
 async fn stored_result(bench: &Bench, id: Id) -> Value {

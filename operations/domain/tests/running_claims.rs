@@ -60,7 +60,7 @@ async fn only_changed_executions_are_read_again() {
     assert_eq!(refresh().await, (3, [0, 2, 1]));
     assert_eq!(refresh().await, (0, [0, 2, 1]));
     invalidate_claim(&bench.services, lost).await.unwrap();
-    let outcome = Outcome { status: Status::Succeeded, result: json!({}), context: Object::new() };
+    let outcome = Outcome { status: Status::Succeeded, result: json!({}).into(), context: Object::new() };
     finish(&bench.services, completed, outcome).await.unwrap();
     assert_eq!(refresh().await, (1, [1, 0, 1]));
     assert_eq!(claims.select(|id, _| id == other.id), [other.id]);

@@ -58,7 +58,7 @@ async fn finished(bench: &Bench, execution: &Versioned<Execution>, result: Value
     let by = Claim { node: "n1".to_owned(), session: 1 };
     let running =
         claim(&bench.services, execution, by, RunnerInfo { hostname: "n1".to_owned(), pid: 1 }).await.unwrap();
-    let outcome = Outcome { status: Status::Succeeded, result, context: Object::new() };
+    let outcome = Outcome { status: Status::Succeeded, result: result.into(), context: Object::new() };
     finish(&bench.services, &running, outcome).await.unwrap()
 }
 
@@ -86,7 +86,7 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     let seen = shown(&bench, &done, false).await;
     assert_eq!(seen["parameters"], json!({"name": "I am ********", "password": MASK}));
     assert_eq!(seen["result"], json!({"stdout": "welcome ********", "code": 0}));
-    let result = view::shown_result(&bench.services, &done, false).await.unwrap();
+    let result = view::shown_result(&bench.services, &done, false).await.unwrap().into_value();
     assert_eq!(result, seen["result"]);
     let live = json!(view::liveaction(&bench.services, &done).await.unwrap());
     assert!(!live.to_string().contains("hunter2"), "{live}");

@@ -100,7 +100,7 @@ impl WorkflowHost for Files {
         Ok(())
     }
 
-    async fn result(&self, execution: Id) -> Result<Value, HostError> {
+    async fn result(&self, execution: Id) -> Result<model::Json, HostError> {
         Err(HostError(format!("the result of {execution} was in its message")))
     }
 
@@ -121,7 +121,7 @@ fn outcome(order: &ChildExecutionRequest, files: &Files) -> (Status, Value) {
     match order.task.as_str() {
         "b" if before < 2 => (Status::Failed, json!("boom")),
         "k" => (Status::Failed, json!("no")),
-        "c" => (Status::Succeeded, order.input["v"].clone()),
+        "c" => (Status::Succeeded, order.input.value()["v"].clone()),
         _ => (Status::Succeeded, json!("ok")),
     }
 }

@@ -53,8 +53,8 @@ impl WorkflowHost for Recorder {
         Ok(())
     }
 
-    async fn result(&self, _: Id) -> Result<Value, HostError> {
-        Ok(self.result.clone())
+    async fn result(&self, _: Id) -> Result<model::Json, HostError> {
+        Ok(self.result.clone().into())
     }
 
     async fn fetch_keys(&self, _: &model::Object, _: &[expr::KeyRequest]) -> Result<DatastoreValues, HostError> {
@@ -112,7 +112,7 @@ async fn values_read_back_or_fail_their_workflow(factory: &impl Factory) {
         }
         let end = host.end.lock().take().ok_or_else(|| format!("stuck with {depth} levels")).unwrap();
         match end.status {
-            Status::Succeeded => assert_eq!(end.result.unwrap()["output"], json!({"kept": result})),
+            Status::Succeeded => assert_eq!(end.result.unwrap().into_value()["output"], json!({"kept": result})),
             _ => assert!(depth > 100, "{end:?}"),
         }
     }

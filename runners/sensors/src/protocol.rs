@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use budget::LimitExceeded;
 use budget::json::{ParseError, measure};
-use model::Object;
+use model::resource::json::InputLimits;
+use model::resource::stored_json::MAX_READABLE_DEPTH;
+use model::{Json, Object};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -49,9 +51,24 @@ impl SensorMessage {
     /// the sensor keeps running.
     pub fn parse(line: &[u8]) -> Result<Self, ParseError> {
         if measure(line).bytes > budget::limits().document_memory() {
-            return Err(LimitExceeded::Document.into());
+            return Self::parse_large(line);
         }
         Ok(model::resource::stored_json::parse(line)?)
+    }
+
+    /// Parses all but the payload.
+    fn parse_large(line: &[u8]) -> Result<Self, ParseError> {
+        let mut fields =
+            Json::from_input(line, InputLimits::of_event(MAX_READABLE_DEPTH))?.into_fields().unwrap_or_default();
+        let payload = fields.swap_remove("payload");
+        let rest = Json::from(fields);
+        if rest.parsed_footprint() > budget::limits().document_memory() {
+            return Err(LimitExceeded::Document.into());
+        }
+        Ok(match serde_json::from_value::<Self>(rest.into_value())? {
+            Self::Dispatch(call) => Self::Dispatch(DispatchCall { payload, ..call }),
+            other => other,
+        })
     }
 }
 
@@ -62,8 +79,8 @@ pub struct DispatchCall {
     pub id: u64,
     /// Ref of the trigger, or an object with `ref`, or with `type` and `parameters`.
     pub trigger: Value,
-    #[serde(default)]
-    pub payload: Value,
+    #[serde(default, deserialize_with = "Json::deserialize_parsed")]
+    pub payload: Option<Json>,
     #[serde(default)]
     pub trace_context: Option<Object>,
 }
@@ -83,7 +100,7 @@ mod tests {
         let SensorMessage::Dispatch(call) = read(r#"{"type":"dispatch","id":7,"trigger":"a.b"}"#).unwrap() else {
             panic!()
         };
-        assert_eq!((call.id, call.trigger, call.payload), (7, json!("a.b"), Value::Null));
+        assert_eq!((call.id, call.trigger, call.payload), (7, json!("a.b"), None));
         assert!(read(r#"{"type":"dispatch","trigger":"a.b"}"#).is_err());
     }
 }

@@ -240,7 +240,7 @@ impl Bed {
             self.services.store.find_all(&Query::eq("trigger", trigger)).await.unwrap();
         let mut found: Vec<_> = found.into_iter().map(|found| found.doc).collect();
         found.sort_by_key(|instance| (instance.occurrence_time, instance.id));
-        found.into_iter().map(|instance| instance.payload).collect()
+        found.into_iter().map(|instance| instance.payload.into_value()).collect()
     }
 
     /// Waits for at least `count` events of `p.event`, and returns their payloads.

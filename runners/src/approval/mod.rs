@@ -77,6 +77,6 @@ impl Runner for ApprovalRunner {
         dispatch_trigger(run, json!({"id": id, "route": route, "title": approval.title, "web_url": web_url})).await?;
         let mut result = to_object(&approval);
         result.extend(to_object(&json!({"users": users, "roles": roles, "route": route, "ttl": ttl(run)})));
-        Ok(AttemptOutcome::new(Status::Pending, result.into()))
+        Ok(AttemptOutcome::new(Status::Pending, result))
     }
 }

@@ -34,9 +34,10 @@ impl Runner for ChatResult {
         };
         let alias = alias_of(run, &execution).await?;
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
-        let mut shown = view::execution(run.services, &execution, options).await?.into_object();
+        let mut shown = view::execution(run.services, &execution, options).await?.into_fields();
         shown.retain(|name, _| !HIDDEN.contains(&name.as_str()));
-        let formatted = formatted(&shown, alias.as_ref());
+        let shown = model::Json::from(shown);
+        let formatted = formatted(shown.bounded_value()?.as_object().unwrap_or(&Object::new()), alias.as_ref());
         let status = if formatted.is_ok() { Status::Succeeded } else { Status::Failed };
         Ok(AttemptOutcome::new(status, native_result(formatted.map(Value::Object), "")))
     }

@@ -10,8 +10,8 @@ use http::Response;
 use http::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderMap};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use model::{Object, Status};
-use serde_json::{Value, json};
+use model::{Json, Object, Status};
+use serde_json::json;
 
 use super::CallError;
 use super::activity::ActivityMonitor;
@@ -42,10 +42,12 @@ pub async fn read(
         let text = decode(&bytes, charset(content_type).as_deref());
         let parsed = if is_json { model::resource::stored_json::parse_input(&text) } else { None };
         let is_parsed = parsed.is_some();
-        let body = parsed.unwrap_or(Value::String(text));
+        let body = parsed.unwrap_or_else(|| text.into());
         let status = if (200..=206).contains(&code) { Status::Succeeded } else { Status::Failed };
         let headers = header_object(&headers, &names);
-        let result = json!({"status_code": code, "body": body, "parsed": is_parsed, "headers": headers});
+        let mut result =
+            Json::from(json!({"status_code": code, "body": null, "parsed": is_parsed, "headers": headers}));
+        result.insert("body", body);
         Ok::<_, CallError>(AttemptOutcome::new(status, result))
     };
     // A long body takes a while to unpack and parse.

@@ -43,7 +43,7 @@ pub(crate) async fn dispatch_trigger(run: &Attempt<'_>, payload: Value) -> Resul
     let attempt = execution.attempt.to_string();
     let event = NewTriggerInstance {
         trigger: TRIGGER.to_owned(),
-        payload,
+        payload: payload.into(),
         occurrence_time: run.services.now(),
         id: Some(Id::derive("inquiry", execution.start_timestamp, &[&execution.id.to_string(), &attempt])),
         trace_context: Some(execution.child_trace_context()),

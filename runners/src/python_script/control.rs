@@ -6,8 +6,9 @@ use std::io;
 use std::net::Shutdown;
 use std::os::fd::AsFd;
 
-use serde::Deserialize;
-use serde_json::Value;
+use model::Json;
+use model::resource::json::InputLimits;
+use model::resource::stored_json::MAX_READABLE_DEPTH;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::sync::watch;
@@ -18,14 +19,27 @@ use crate::runner::AttemptError;
 const SHORT: usize = 64 * 1024;
 
 /// Message of the child: the return value of the action's `run`, unless `waits` is set.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Answer {
-    #[serde(default)]
-    pub result: Value,
+    pub result: Json,
     /// First member of a returned tuple.
     pub status: Option<bool>,
     /// `true` when the child begins to wait for the node, `false` when it continues.
     waits: Option<bool>,
+}
+
+impl Answer {
+    fn parse(frame: &[u8]) -> Result<Self, AttemptError> {
+        let unreadable =
+            |reason: &dyn std::fmt::Display| AttemptError(format!("the result of the action can't be read: {reason}"));
+        let frame =
+            Json::from_input(frame, InputLimits::of_result(MAX_READABLE_DEPTH)).map_err(|error| unreadable(&error))?;
+        let mut fields = frame.into_fields().ok_or_else(|| unreadable(&"the response is not an object"))?;
+        let flag =
+            |name: &str| fields.get(name).filter(|flag| !flag.is_large()).and_then(|flag| flag.value().as_bool());
+        let (status, waits) = (flag("status"), flag("waits"));
+        Ok(Self { result: fields.swap_remove("result").unwrap_or_default(), status, waits })
+    }
 }
 
 /// Sends the request and receives the response, while `watch` waits for the end of the process. The response is `None`
@@ -97,20 +111,13 @@ async fn read_frame(socket: &mut UnixStream, max_result: usize) -> Result<Option
              limit, or write the data to a file"
         )));
     }
-    let mut payload = Vec::new();
+    let mut payload = Vec::with_capacity(size as usize);
     if socket.take(size).read_to_end(&mut payload).await.is_err() || payload.len() as u64 != size {
         // The child ended while writing.
         return Ok(None);
     }
     let is_short = payload.len() <= SHORT;
-    let parse = move || {
-        if budget::json::measure(&payload).bytes > budget::limits().work_memory {
-            let limit = budget::LimitExceeded::Memory;
-            return Err(AttemptError(format!("the result of the action can't be read: {limit}")));
-        }
-        let frame = serde_json::from_slice::<Answer>(&payload).map(Some);
-        frame.map_err(|error| AttemptError(format!("the result of the action can't be read: {error}")))
-    };
+    let parse = move || Answer::parse(&payload).map(Some);
     // Long frames are parsed on a blocking thread.
     if is_short { parse() } else { tokio::task::spawn_blocking(parse).await? }
 }

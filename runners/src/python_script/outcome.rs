@@ -1,6 +1,6 @@
 //! Conversion of a process's end and response into the status and result of the execution.
 
-use model::{Object, Status};
+use model::{Json, Object, Status};
 use serde_json::{Value, json};
 
 use super::control::Answer;
@@ -56,9 +56,10 @@ pub fn ending(
     result.insert("stdout".to_owned(), finished.stdout.into_text().into());
     result.insert("stderr".to_owned(), finished.stderr.into_text().into());
     result.insert("exit_code".to_owned(), code.into());
-    result.insert("result".to_owned(), value);
+    let mut result = Json::from(result);
+    result.insert("result", value);
     if status == Status::Timeout {
-        result.insert("error".to_owned(), timeout_text(timeout).into());
+        result.insert("error", timeout_text(timeout));
     }
-    Ok(AttemptOutcome::new(status, Value::Object(result)))
+    Ok(AttemptOutcome::new(status, result))
 }

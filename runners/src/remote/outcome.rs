@@ -1,6 +1,6 @@
 //! Outcome of each host, and the result of all of them.
 
-use model::{Object, Status};
+use model::{Json, JsonMap, Status};
 use serde_json::Value;
 
 use crate::runner::AttemptOutcome;
@@ -45,7 +45,7 @@ impl HostOutcome {
     }
 
     /// Converts the outcome to the host's part of the result. `connect_timeout` is for the error message, in seconds.
-    pub fn into_value(self, host: &str, connect_timeout: u64) -> Value {
+    pub fn into_value(self, host: &str, connect_timeout: u64) -> Json {
         let succeeded = self.succeeded();
         let (code, timed_out, error) = match self.end {
             CommandEnd::Exited(code) => (code, false, None),
@@ -63,11 +63,11 @@ impl HostOutcome {
         };
         let mut value = shell_result(succeeded, code, normalise(self.stdout), normalise(self.stderr));
         if let Some(error) = error {
-            value.insert("timeout".to_owned(), timed_out.into());
+            value.insert("timeout".to_owned(), Value::Bool(timed_out).into());
             value.insert("error".to_owned(), error.into());
             value.insert("traceback".to_owned(), "".into());
         }
-        Value::Object(value)
+        value.into()
     }
 }
 
@@ -87,19 +87,19 @@ pub fn ending(hosts: Vec<(String, HostOutcome)>, allow_partial_failure: bool, co
         let timed_out = |(_, outcome): &(String, HostOutcome)| matches!(outcome.end, CommandEnd::TimedOut(_));
         if hosts.iter().take(looked_at).all(timed_out) { Status::Timeout } else { Status::Failed }
     };
-    AttemptOutcome::new(status, Value::Object(values(hosts, connect_timeout)))
+    AttemptOutcome::new(status, values(hosts, connect_timeout))
 }
 
 /// Builds the result if no host could be reached: a single error for all.
 fn all_unreachable(hosts: Vec<(String, HostOutcome)>, connect_timeout: u64) -> AttemptOutcome {
     let names: Vec<String> = hosts.iter().map(|(host, _)| format!("'{host}'")).collect();
-    let errors = serde_json::to_string_pretty(&values(hosts, connect_timeout)).unwrap_or_default();
+    let errors = Json::from(values(hosts, connect_timeout)).to_pretty_text();
     let text =
         format!("Unable to connect to any one of the hosts: [{}].\n\n connect_errors={errors}", names.join(", "));
     AttemptOutcome::failed(text)
 }
 
-fn values(hosts: Vec<(String, HostOutcome)>, connect_timeout: u64) -> Object {
+fn values(hosts: Vec<(String, HostOutcome)>, connect_timeout: u64) -> JsonMap {
     let value = |(host, outcome): (String, HostOutcome)| {
         let value = outcome.into_value(&host, connect_timeout);
         (host, value)
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn each_host_has_its_part() {
-        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false, 60).result;
+        let result = ending(vec![host("a", CommandEnd::Exited(0)), unreachable("b")], false, 60).result.into_value();
         assert_eq!(
             result["a"],
             json!({"failed": false, "succeeded": true, "return_code": 0, "stdout": {"a": 1}, "stderr": "e"})
@@ -158,8 +158,8 @@ mod tests {
     fn unreachable_hosts_give_one_error() {
         let ending = ending(vec![unreachable("a"), unreachable("b")], true, 60);
         assert_eq!(ending.status, Status::Failed);
-        let text = ending.result["error"].as_str().unwrap();
+        let text = ending.result.as_parsed().unwrap()["error"].as_str().unwrap();
         assert!(text.starts_with("Unable to connect to any one of the hosts: ['a', 'b']."), "{text}");
-        assert!(ending.result["traceback"].is_string());
+        assert!(ending.result.as_parsed().unwrap()["traceback"].is_string());
     }
 }

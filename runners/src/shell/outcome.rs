@@ -1,6 +1,6 @@
 //! Conversion of a process's end into the status and result of the execution.
 
-use model::{Object, Status};
+use model::{Json, JsonMap, Status};
 use serde_json::{Value, json};
 
 use crate::process::{Exit, ProcessOutcome};
@@ -50,13 +50,14 @@ pub fn ending(finished: ProcessOutcome, timeout: u64) -> AttemptOutcome {
     if let Some(error) = error {
         result.insert("error".to_owned(), error.into());
     }
-    AttemptOutcome::new(status, Value::Object(result))
+    AttemptOutcome::new(status, result)
 }
 
 /// Builds the part of a result that all runners for shells have in common.
-pub fn shell_result(succeeded: bool, code: i32, stdout: Value, stderr: Value) -> Object {
-    let end = [("failed", (!succeeded).into()), ("succeeded", succeeded.into()), ("return_code", code.into())];
-    let fields = end.into_iter().chain([("stdout", stdout), ("stderr", stderr)]);
+pub fn shell_result(succeeded: bool, code: i32, stdout: Json, stderr: Json) -> JsonMap {
+    let end = [("failed", json!(!succeeded)), ("succeeded", json!(succeeded)), ("return_code", json!(code))];
+    let fields =
+        end.into_iter().map(|(name, value)| (name, Json::from(value))).chain([("stdout", stdout), ("stderr", stderr)]);
     fields.map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
@@ -65,14 +66,12 @@ pub fn out_of_memory(ending: &mut AttemptOutcome, why: Option<String>) {
     let Some(why) = why else { return };
     if matches!(ending.status, Status::Failed | Status::Timeout | Status::Abandoned) {
         ending.status = Status::Failed;
-        if let Value::Object(result) = &mut ending.result {
-            result.insert("error".to_owned(), why.into());
-        }
+        ending.result.insert("error", why);
     }
 }
 
 /// Removes one line break from the end. Output that is valid JSON becomes its value.
-pub fn normalise(mut text: String) -> Value {
+pub fn normalise(mut text: String) -> Json {
     if text.ends_with('\n') {
         text.pop();
     }
@@ -83,7 +82,7 @@ pub fn normalise(mut text: String) -> Value {
 }
 
 /// Parses text as JSON. Invalid JSON stays a string, and so does JSON that is nested too deeply.
-pub fn as_value(text: String) -> Value {
+pub fn as_value(text: String) -> Json {
     model::resource::stored_json::parse_input(&text).unwrap_or_else(|| text.into())
 }
 
@@ -135,7 +134,7 @@ mod tests {
     fn output_that_is_nested_too_deeply_stays_text() {
         let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
         assert!(normalise(nested(64)).is_array());
-        assert_eq!(normalise(nested(65)), nested(65));
+        assert_eq!(normalise(nested(65)).into_value(), nested(65));
     }
 
     #[test]

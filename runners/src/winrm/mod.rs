@@ -79,7 +79,7 @@ impl Runner for Winrm {
         if let Some(error) = error {
             result.insert("error".to_owned(), error.into());
         }
-        Ok(AttemptOutcome::new(status, Value::Object(result)))
+        Ok(AttemptOutcome::new(status, result))
     }
 }
 

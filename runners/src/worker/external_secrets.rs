@@ -79,9 +79,10 @@ pub async fn redact(
     }
     let mut outcome = outcome.map_err(|AttemptError(text)| AttemptError(masker.mask_text(&text)))?;
     let redacted = tokio::task::spawn_blocking(move || {
-        for value in outcome.context.values_mut().chain([&mut outcome.result]) {
+        for value in outcome.context.values_mut() {
             *value = masker.mask(Value::take(value));
         }
+        outcome.result = masker.mask_json(outcome.result);
         outcome
     });
     Ok(redacted.await?)

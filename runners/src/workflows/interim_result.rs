@@ -2,7 +2,7 @@
 //! a blob while clients still read it.
 
 use model::resource::stored_json;
-use model::{Execution, ResultValue};
+use model::{Execution, Json, ResultValue};
 use serde_json::Value;
 
 use super::nesting::trim_result;
@@ -16,15 +16,21 @@ pub(super) struct InterimResult {
 
 impl InterimResult {
     /// Fits a result into `max_bytes`. Its tasks lose their results and variables first, then the earliest are left out.
-    pub(super) fn new(mut value: Value, max_bytes: usize) -> Self {
+    pub(super) fn new(mut result: Json, max_bytes: usize) -> Self {
+        // An unparsed value takes a few times its length.
+        if result.is_large()
+            && result.footprint() / 4 > max_bytes
+            && let Some(tasks) = result.get("tasks").and_then(Json::into_items)
+        {
+            result.insert("tasks", tasks.into_iter().map(without_data).collect::<Json>());
+        }
+        let mut value = result.bounded_value().unwrap_or_default().into_owned();
         trim_result(&mut value);
         stored_json::flatten_result(&mut value);
         if json_size(&value) > max_bytes
             && let Some(Value::Array(mut tasks)) = value.get_mut("tasks").map(Value::take)
         {
-            for task in tasks.iter_mut().filter_map(Value::as_object_mut) {
-                task.retain(|name, _| !matches!(name.as_str(), "result" | "published"));
-            }
+            tasks = tasks.into_iter().map(|task| without_data(task.into()).into_value()).collect();
             let mut size = json_size(&value);
             let fitting = tasks.iter().rev().take_while(|task| {
                 size += json_size(task) + 1;
@@ -44,4 +50,10 @@ impl InterimResult {
 
 fn json_size(value: &Value) -> usize {
     value.to_string().len()
+}
+
+fn without_data(task: Json) -> Json {
+    let mut fields = task.into_fields().unwrap_or_default();
+    fields.retain(|name, _| !matches!(name.as_str(), "result" | "published"));
+    fields.into()
 }

@@ -3,7 +3,7 @@
 use content::registration::former_actions;
 use domain::executions::{AdmittedExecution, Task, admit};
 use domain::{DomainError, Result, Services};
-use model::{Execution, Id, Object};
+use model::{Execution, Id, Json, Object};
 use serde_json::Value;
 use workflow::engine::{ChildExecutionRequest, LaunchOutcome};
 
@@ -16,10 +16,9 @@ pub(super) async fn admit_task(
     workflow: Id,
     order: &ChildExecutionRequest,
 ) -> Result<Result<AdmittedExecution, LaunchOutcome>> {
-    let parameters = match &order.input {
-        Value::Object(input) => input.clone(),
-        Value::Null => Object::new(),
-        _ => return Ok(Err(LaunchOutcome::Refused("The input of the task is not a mapping.".to_owned()))),
+    let parameters = match parameters(&order.input) {
+        Ok(parameters) => parameters,
+        Err(reason) => return Ok(Err(LaunchOutcome::Refused(reason))),
     };
     let nested = order.again.as_ref().and_then(|link| link.get("input")).and_then(Value::as_object);
     let (notify, notifies) = notification(parent, order);
@@ -55,6 +54,32 @@ pub(super) async fn admit_task(
             Ok(Err(if is_known { LaunchOutcome::Refused(text) } else { LaunchOutcome::Unknown(text) }))
         }
         Err(error) => Err(error),
+    }
+}
+
+/// Parses the input of a task, unless it is too large for an execution.
+fn parameters(input: &Json) -> Result<Object, String> {
+    let parse_large = || {
+        let (size, limit) = (input.to_text().len(), store::limits::MAX_DOCUMENT_BYTES);
+        if size > limit {
+            return Err(format!(
+                "The execution can't be stored: its parameters have {size} bytes, over the limit of {limit}."
+            ));
+        }
+        let limit = budget::limits().node_memory;
+        if input.parsed_footprint() > limit {
+            return Err(format!(
+                "The input of the task needs more than {} MiB of memory (limits.node_memory).",
+                limit >> 20
+            ));
+        }
+        Ok(input.to_value())
+    };
+    let input = if input.is_large() { budget::uninterruptible(parse_large)? } else { input.to_value() };
+    match input {
+        Value::Object(input) => Ok(input),
+        Value::Null => Ok(Object::new()),
+        _ => Err("The input of the task is not a mapping.".to_owned()),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use model::ExecutionContext;
+use model::{ExecutionContext, Json};
 use serde_json::{Value, json};
 
 /// Maximum number of workflows whose contexts are in that of an execution.
@@ -26,6 +26,17 @@ pub(super) fn trim_context(mut context: &mut ExecutionContext) {
         context = Arc::make_mut(parent);
     }
     context.parent.take();
+}
+
+/// Applies [`trim_result`]. A result that is too large to be parsed stays as it is.
+pub(super) fn trimmed(result: Json) -> Json {
+    // Each level has a result, a list and a task.
+    if !result.is_deeper(3 * MAX_RESULT_LEVELS) {
+        return result;
+    }
+    let Ok(mut value) = result.bounded_value().map(std::borrow::Cow::into_owned) else { return result };
+    trim_result(&mut value);
+    value.into()
 }
 
 /// Replaces the results of deeply nested workflows by the innermost result of their last task, which has the cause of a

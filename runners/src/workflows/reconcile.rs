@@ -218,7 +218,7 @@ impl Workflows {
         let can_end = execution.status.can_transition_to(Status::Failed) || execution.status == Status::Canceling;
         let execution = if can_end { execution.into() } else { self.set_status(execution, Status::Running).await? };
         let result = json!({"errors": [{"type": "error", "message": reason}], "output": Value::Null});
-        let outcome = Outcome { status: Status::Failed, result, context: Object::new() };
+        let outcome = Outcome { status: Status::Failed, result: result.into(), context: Object::new() };
         executions::finish(&self.services, &execution, outcome).await.map(drop)
     }
 }

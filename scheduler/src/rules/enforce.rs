@@ -6,7 +6,9 @@ use domain::rules::flow_control::lineage::Lineage;
 use domain::rules::matching::prepare_execution;
 use model::resource::to_object;
 use model::rule::key::EventRef;
-use model::{EnforcementStatus, Id, InstanceStatus, Rule, RuleEnforcement, TriggerInstance, TriggeredBy};
+use model::{
+    EnforcementStatus, Id, InstanceStatus, Json, JsonMap, Rule, RuleEnforcement, TriggerInstance, TriggeredBy,
+};
 use serde_json::Value;
 
 use super::compiled::{CompiledRule, TriggerRules};
@@ -16,20 +18,20 @@ use crate::Result;
 pub(super) type Enforced = (RuleEnforcement, Option<AdmittedExecution>);
 
 /// Returns a trigger instance as its executions refer to it.
-fn shown_instance(instance: &TriggerInstance, payload: Value) -> Value {
+fn shown_instance(instance: &TriggerInstance, payload: Json) -> Json {
     let mut shown = api::trigger_instances::TriggerInstance::new(instance, Value::Null);
     shown.status = InstanceStatus::Processing;
-    let mut shown = to_object(&shown);
+    let mut shown = Json::from(to_object(&shown));
     // Added afterwards, so that it is copied only once.
-    shown.insert("payload".to_owned(), payload);
-    Value::Object(shown)
+    shown.insert("payload", payload);
+    shown
 }
 
 /// The event for which a rule fires.
 pub(super) struct Cause<'a> {
     pub instance: &'a TriggerInstance,
     /// Index and value of the element, for a rule with `for_each`.
-    pub item: Option<(usize, &'a Value)>,
+    pub item: Option<(usize, Json)>,
     pub lineage: &'a Lineage,
     /// See [`TriggeredBy::rule_key`].
     pub rule_key: Option<Id>,
@@ -45,9 +47,17 @@ pub(super) async fn enforce(
 ) -> Result<Enforced> {
     let rule = &matched.rule;
     let snapshot = matched.snapshot.get(services, rule).await?;
-    let id = EventRef::new(instance, item.map(|(index, _)| index)).execution_id(rule.id);
-    // A copy of the whole list in the execution of each element would take quadratic space.
-    let payload = item.map_or_else(|| instance.payload.clone(), |(_, item)| Value::from_iter([("item", item.clone())]));
+    let id = EventRef::new(instance, item.as_ref().map(|(index, _)| *index)).execution_id(rule.id);
+    let teams = services.rbac.teams().await?;
+    let is_offered =
+        teams.of_pack(&rule.pack).zip(teams.of_ref(request.action())).is_some_and(|(own, other)| own.id != other.id);
+    let payload = match item {
+        // The offering team sees the execution, but not the events of this one.
+        _ if is_offered => JsonMap::new().into(),
+        // A copy of the whole list in the execution of each element would take quadratic space.
+        Some((_, item)) => JsonMap::from([("item".to_owned(), item)]).into(),
+        None => instance.payload.clone(),
+    };
     let cause = TriggeredBy {
         rule_ref: rule.reference.clone(),
         rule_name: rule.name.clone(),

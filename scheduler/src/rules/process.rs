@@ -60,7 +60,7 @@ async fn attempt(engine: &RulesEngine, instance: &Arc<Versioned<TriggerInstance>
     metrics::counter!("squall_trigger_instances_matched_total").increment(1);
     let (mut executions, before) = (Vec::new(), Budget::mark());
     // Each execution has a copy of the payload.
-    let payload_bytes = if matched.len() > 1 { budget::json::footprint(&instance.payload) } else { 0 };
+    let payload_bytes = if matched.len() > 1 { instance.payload.footprint() } else { 0 };
     let lineage = if matched.is_empty() { Lineage::default() } else { Lineage::read(services, instance).await? };
     let (brakes, count) = (services.catalog.brakes().await?, matched.len());
     for (nth, Match { rule, elements }) in matched.into_iter().enumerate() {

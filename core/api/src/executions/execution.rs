@@ -4,7 +4,7 @@ pub use model::StatusChange;
 use std::sync::Arc;
 
 use model::resource::to_object;
-use model::{Id, Object, Status, Timestamp};
+use model::{Id, Json, JsonMap, Object, Status, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -53,7 +53,9 @@ pub struct Execution {
     pub trigger_type: Option<Verbatim<TriggerTypeSnapshot>>,
     pub trigger_instance: Option<Verbatim<TriggerInstanceSnapshot>>,
     /// Any value. Lists contain a large one only if `include_attributes` names it.
-    pub result: Option<Value>,
+    #[serde(default, deserialize_with = "Json::deserialize_parsed")]
+    #[schemars(with = "Option<Value>")]
+    pub result: Option<Json>,
     /// Executions of a workflow's tasks, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub children: Vec<Id>,
@@ -61,13 +63,13 @@ pub struct Execution {
 
 impl Execution {
     /// Converts the execution to a JSON object, without copying the result and the trigger instance.
-    pub fn into_object(mut self) -> Object {
+    pub fn into_fields(mut self) -> JsonMap {
         // Nulls keep their places among the attributes.
-        let result = self.result.as_mut().map(Value::take);
+        let result = self.result.as_mut().map(std::mem::take);
         let instance = self.trigger_instance.as_mut().map(|instance| std::mem::replace(instance, Value::Null.into()));
-        let mut object = to_object(&self);
+        let mut object = Json::fields_of(to_object(&self));
         object.extend(result.map(|result| ("result".to_owned(), result)));
-        object.extend(instance.map(|instance| ("trigger_instance".to_owned(), instance.into_value())));
+        object.extend(instance.map(|instance| ("trigger_instance".to_owned(), instance.into_json())));
         object
     }
 }

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use model::ResourceSnapshot;
+use model::{Json, ResourceSnapshot};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
@@ -18,14 +18,21 @@ pub struct Verbatim<T>(Source, PhantomData<T>);
 #[derive(Debug, Clone)]
 enum Source {
     Owned(Value),
+    /// Large, with its value once that is needed. Writing it doesn't need it.
+    Unparsed(Json, OnceLock<Box<Value>>),
     /// Shared with the cache of snapshots.
     Snapshot(Arc<ResourceSnapshot>),
 }
 
 impl<T> Verbatim<T> {
+    pub fn into_json(self) -> Json {
+        if let Source::Unparsed(json, _) = &self.0 { json.clone() } else { self.into_value().into() }
+    }
+
     pub fn into_value(self) -> Value {
         match self.0 {
             Source::Owned(value) => value,
+            Source::Unparsed(json, _) => json.into_value(),
             Source::Snapshot(snapshot) => Arc::unwrap_or_clone(snapshot).body,
         }
     }
@@ -43,12 +50,23 @@ impl<T> From<Arc<ResourceSnapshot>> for Verbatim<T> {
     }
 }
 
+impl<T> From<Json> for Verbatim<T> {
+    fn from(json: Json) -> Self {
+        if json.is_large() {
+            Self(Source::Unparsed(json, OnceLock::new()), PhantomData)
+        } else {
+            json.into_value().into()
+        }
+    }
+}
+
 impl<T> Deref for Verbatim<T> {
     type Target = Value;
 
     fn deref(&self) -> &Value {
         match &self.0 {
             Source::Owned(value) => value,
+            Source::Unparsed(json, value) => value.get_or_init(|| Box::new(json.to_value())),
             Source::Snapshot(snapshot) => &snapshot.body,
         }
     }
@@ -56,7 +74,10 @@ impl<T> Deref for Verbatim<T> {
 
 impl<T> Serialize for Verbatim<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Value::serialize(self, serializer)
+        match &self.0 {
+            Source::Unparsed(json, _) => json.serialize(serializer),
+            _ => Value::serialize(self, serializer),
+        }
     }
 }
 

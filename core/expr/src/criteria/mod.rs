@@ -162,7 +162,7 @@ impl CompiledCriteria {
     /// of `shown`, a copy of the payload in which secrets can be masked.
     pub fn explain(&self, input: &MatchInput<'_>, shown: &Value) -> Result<Vec<CriterionVerdict>, MatchError> {
         let has_payload = input.has_payload();
-        let item = input.root.get("item").map(|item| ("item", item.clone()));
+        let item = (input.name == "item").then(|| ("item", input.value.to_value()));
         let shown = Value::from_iter([("trigger", shown.clone())].into_iter().chain(item));
         let verdict = |criterion: &Criterion| -> Result<CriterionVerdict, MatchError> {
             let mut failures = Vec::new();

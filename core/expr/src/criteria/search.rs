@@ -66,7 +66,7 @@ impl Search {
         let (mut all, mut any) = (true, false);
         for element in elements {
             budget::check_time()?;
-            let inner = MatchInput::with_variable("item", &element, input.keys, input.now);
+            let inner = MatchInput::with_variable("item", element.into_owned(), input.keys, input.now);
             let (mut every, mut some) = (true, false);
             // No early exit: each child may record a failure for each element.
             for child in children {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 
 use budget::Budget;
-use model::{FlowControl, Object};
+use model::{FlowControl, Json, Object};
 use serde_json::Value;
 
 use super::{CompiledCriteria, CriteriaError, Criterion, CriterionError, MatchInput};
@@ -101,13 +101,23 @@ impl ListPath {
         Self { text: text.to_owned(), path: text.strip_prefix("trigger.").and_then(|path| JsonPath::parse(path).ok()) }
     }
 
-    fn items<'v>(&self, payload: &'v Value) -> Result<&'v [Value], String> {
+    /// Returns the items of the list from the index `from` on, at most `limit`.
+    fn items(&self, payload: &Json, from: usize, limit: usize) -> Result<Vec<Json>, String> {
         let text = &self.text;
-        match self.path.as_ref().map(|path| path.find(payload)).unwrap_or_default()[..] {
-            [] => Err(format!("for_each: the event has no {text}")),
-            [Cow::Borrowed(Value::Array(items))] if items.len() <= MAX_ITEMS => Ok(items),
+        let missing = || format!("for_each: the event has no {text}");
+        let check = |count: usize| match count {
+            0..=MAX_ITEMS => Ok(()),
+            _ => Err(format!("for_each: {text} has {count} elements, but the limit is {MAX_ITEMS}")),
+        };
+        let (part, rest) = self.path.as_ref().and_then(|path| path.descend(payload)).ok_or_else(missing)?;
+        if let (Json::List(items), true) = (part, rest.is_empty()) {
+            return check(items.len()).map(|()| items.iter().skip(from).take(limit).cloned().collect());
+        }
+        let part = part.value();
+        match rest.find(&part)[..] {
+            [] => Err(missing()),
             [Cow::Borrowed(Value::Array(items))] => {
-                Err(format!("for_each: {text} has {} elements, but the limit is {MAX_ITEMS}", items.len()))
+                check(items.len()).map(|()| items.iter().skip(from).take(limit).map(Json::from).collect())
             }
             _ => Err(format!("for_each: {text} is not a list")),
         }
@@ -154,8 +164,8 @@ impl Selector {
     }
 
     /// Returns an element of the list that `for_each` names.
-    pub fn item<'v>(&self, payload: &'v Value, index: usize) -> Option<&'v Value> {
-        self.for_each.as_ref()?.items(payload).ok()?.get(index)
+    pub fn item(&self, payload: &Json, index: usize) -> Option<Json> {
+        self.for_each.as_ref()?.items(payload, index, 1).ok()?.pop()
     }
 
     /// Returns the elements that match the criteria or `cancel_when`, and those with errors. `rule` is for messages.
@@ -164,7 +174,7 @@ impl Selector {
             let selection = Budget::transient(|| self.select_one(rule, criteria, input)).transpose()?;
             Some(Element { item, selection: selection.map_err(|error| error.chars().take(MAX_ERROR_CHARS).collect()) })
         };
-        match self.for_each.as_ref().map(|list| list.items(&input.root[input.name])) {
+        match self.for_each.as_ref().map(|list| list.items(&input.value, 0, MAX_ITEMS)) {
             None => element(None, input).into_iter().collect(),
             Some(Ok(items)) => {
                 let selected =

@@ -14,7 +14,7 @@ use super::lookups::{Answer, Lookup, Lookups};
 use super::names::context_names;
 use super::paths::{Path, continued_paths};
 use super::syntax_errors::{Source, syntax_error};
-use super::{complexity, dialect, errors, guards, mutable, placeholders};
+use super::{complexity, dialect, errors, guards, mutable, placeholders, unparsed};
 use crate::error::RawEvalError;
 use crate::placeholder;
 
@@ -148,6 +148,7 @@ impl Compiled {
         let lookups: Arc<Lookups> = Arc::default();
         let known = |name: &String| variable(name, &lookups).map(|value| (name.clone(), value));
         let variables = || Jinja::from_pairs(self.names.iter().filter_map(known));
+        unparsed::begin_evaluation();
         let mut root = variables();
         begin_rendering();
         let before = Budget::mark();
@@ -155,6 +156,7 @@ impl Compiled {
             before.refund();
             if repetition > 0 && self.changes {
                 // The evaluation before may have modified its variables.
+                unparsed::begin_evaluation();
                 root = variables();
             }
             let result = match &self.code {
@@ -163,6 +165,7 @@ impl Compiled {
                     env.get_template(TEMPLATE).and_then(|template| template.render(root.clone())).map(Jinja::from)
                 }
             };
+            unparsed::parsed_bytes()?;
             let must_repeat = lookups.settle(answer)?;
             if is_exhausted() || must_repeat && is_past_deadline() {
                 return Err(too_much_work());

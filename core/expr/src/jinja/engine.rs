@@ -88,7 +88,7 @@ impl Compiled {
             None if name == "system" => Some(datastore(lookups, vec![name.to_owned()])),
             value => value,
         };
-        Ok(self.evaluate(&variable, &|lookup| lookup.in_datastore(variables.keys))?)
+        Ok(self.evaluate(&variable, &|lookup| lookup.in_datastore(variables.keys).map(model::Json::from))?)
     }
 }
 

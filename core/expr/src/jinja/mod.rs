@@ -23,12 +23,12 @@ pub(crate) mod placeholders;
 pub(crate) mod syntax_errors;
 mod tokens;
 mod tree;
+pub(crate) mod unparsed;
 pub(crate) mod values;
 
-use model::Object;
 use serde_json::Value;
 
-use crate::error::RenderError;
+use crate::error::{RawEvalError, RenderError};
 use crate::keys::KeySource;
 use engine::{Compiled, LENIENT, Variables};
 use syntax_errors::Source;
@@ -40,7 +40,7 @@ pub use inspection::{TemplateNames, template_names};
 #[derive(Debug, Clone)]
 pub struct Context<'a> {
     /// Top-level names.
-    pub vars: &'a Object,
+    pub vars: &'a dyn crate::Variables,
     /// Source of `st2kv.system…` and `st2kv.user…`.
     pub keys: &'a dyn KeySource,
 }
@@ -48,7 +48,7 @@ pub struct Context<'a> {
 impl Context<'_> {
     /// Calls `then` with the variables as values of MiniJinja.
     pub(crate) fn with<T>(&self, then: impl FnOnce(&Variables<'_>) -> T) -> T {
-        let lookup = |name: &str| self.vars.get(name).map(values::to_jinja);
+        let lookup = |name: &str| self.vars.get(name).map(unparsed::data_to_jinja);
         then(&Variables { lookup: &lookup, keys: self.keys, user_keys: true })
     }
 }
@@ -67,7 +67,9 @@ pub(crate) fn render_value(template: &Value, variables: &Variables<'_>) -> Resul
                 // The error of the whole template names what is undefined.
                 value = engine::compile(text, false)?.value(variables)?;
             }
-            values::from_jinja(&value).map_err(|error| RenderError::Template(error.to_string()))
+            let converted = values::from_jinja(&value);
+            unparsed::parsed_bytes().map_err(RawEvalError::from)?;
+            converted.map_err(|error| RenderError::Template(error.to_string()))
         }
         Value::Array(items) => {
             let rendered = items.iter().map(|item| render_value(item, variables));

@@ -86,6 +86,17 @@ impl<'p, 'v> Place<'p, 'v> {
 type Visitor<'c, 'v> = &'c mut dyn FnMut(&Place<'_, 'v>) -> ControlFlow<()>;
 
 impl Step {
+    /// Adds the steps of a path that has only single names and indexes. Returns `false` for any other path.
+    pub(super) fn collect_plain<'s>(&'s self, steps: &mut Vec<&'s Self>) -> bool {
+        match self {
+            Self::Child(left, right) => return left.collect_plain(steps) && right.collect_plain(steps),
+            Self::Fields(names) if names.len() == 1 && names[0] != "*" => steps.push(self),
+            Self::Index(_) => steps.push(self),
+            _ => return false,
+        }
+        true
+    }
+
     /// Calls `found` for each match in order, until it breaks.
     pub(super) fn visit<'v>(&self, at: &Place<'_, 'v>, found: Visitor<'_, 'v>) -> ControlFlow<()> {
         at.walk.visits.set(at.walk.visits.get() + 1);

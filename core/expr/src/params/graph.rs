@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, LazyLock};
 
 use fancy_regex::Regex;
-use model::Object;
+use model::{Json, Object};
 use petgraph::Incoming;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
@@ -14,13 +14,15 @@ use serde_json::Value;
 
 use super::fragments::Fragments;
 use super::{GivenParameters, LiveParameters};
-use crate::error::{ParamError, RenderError};
+use crate::error::{ParamError, RawEvalError, RenderError};
 use crate::jinja::Context;
 use crate::jinja::engine::{Compiled, compile, is_global};
+use crate::jinja::unparsed::as_unparsed;
+use crate::variables::{Data, Variables};
 
 struct Node<'v> {
     name: String,
-    value: Option<&'v Value>,
+    value: Option<Data<'v>>,
     /// Takes precedence over the value.
     template: Option<Template<'v>>,
     /// Set if it may contain text from outside.
@@ -28,7 +30,8 @@ struct Node<'v> {
 }
 
 enum Template<'v> {
-    Text(Arc<Compiled>),
+    /// With its source.
+    Text(Arc<Compiled>, &'v str),
     /// The JSON of a list or object.
     Container(Arc<Compiled>),
     Fragments(Fragments<'v>),
@@ -37,6 +40,8 @@ enum Template<'v> {
 /// Variables and parameters in the order of their appearance, with edges to those that use them.
 pub(super) struct Graph<'v> {
     context: &'v Context<'v>,
+    schemas: [&'v Object; 2],
+    given: &'v Object,
     nodes: DiGraph<Node<'v>, ()>,
     index: HashMap<String, NodeIndex>,
     /// Names of global functions in templates, with the node that uses them: a parameter of that name takes precedence.
@@ -49,22 +54,32 @@ impl<'v> Graph<'v> {
         given: GivenParameters<'v>,
         context: &'v Context<'v>,
     ) -> Result<Self, ParamError> {
-        let mut graph = Self { context, nodes: DiGraph::new(), index: HashMap::new(), optional: Vec::new() };
-        for (name, value) in context.vars {
+        let mut graph = Self {
+            context,
+            schemas,
+            given: given.values,
+            nodes: DiGraph::new(),
+            index: HashMap::new(),
+            optional: Vec::new(),
+        };
+        for (name, value) in context.vars.iter() {
             graph.add_value(name, value);
         }
         for (name, value) in given.values {
             if !given.is_template(name, value) {
                 graph.add_value(name, value);
             } else if given.untrusted.contains(name) {
-                let scopes = [context.vars, given.values, schemas[0], schemas[1]];
+                let scopes = [given.values, schemas[0], schemas[1]];
                 let is_defined = |used: &str| {
                     used != name
-                        && (is_global(used) || used == "st2kv" || scopes.iter().any(|scope| scope.contains_key(used)))
+                        && (is_global(used)
+                            || used == "st2kv"
+                            || context.vars.get(used).is_some()
+                            || scopes.iter().any(|scope| scope.contains_key(used)))
                 };
                 let fragments = Fragments::compile(value, given.fragments_of(name), is_defined);
                 let node = graph.add_uses(name, fragments.names());
-                graph.nodes[node].value = Some(value);
+                graph.nodes[node].value = Some(value.into());
                 graph.nodes[node].template = Some(Template::Fragments(fragments));
             } else {
                 graph.add(name, value)?;
@@ -89,9 +104,9 @@ impl<'v> Graph<'v> {
         node
     }
 
-    fn add_value(&mut self, name: &str, value: &'v Value) {
+    fn add_value(&mut self, name: &str, value: impl Into<Data<'v>>) {
         let node = self.node(name);
-        self.nodes[node].value = Some(value);
+        self.nodes[node].value = Some(value.into());
     }
 
     /// Adds a value, or a template with its dependencies. Text with a syntax error is a plain value. A parameter can read
@@ -112,8 +127,10 @@ impl<'v> Graph<'v> {
         }
         let compiled = compiled.map_err(|error| failed(name, &error))?;
         let node = self.add_uses(name, compiled.names.iter());
-        self.nodes[node].template =
-            Some(if value.is_string() { Template::Text(compiled) } else { Template::Container(compiled) });
+        self.nodes[node].template = Some(match value.as_str() {
+            Some(source) => Template::Text(compiled, source),
+            None => Template::Container(compiled),
+        });
         Ok(())
     }
 
@@ -123,7 +140,7 @@ impl<'v> Graph<'v> {
         for used in names {
             if is_global(used) {
                 self.optional.push((used.clone(), node));
-            } else if used != "st2kv" && !(used == name && self.context.vars.contains_key(name)) {
+            } else if used != "st2kv" && !(used == name && self.context.vars.get(name).is_some()) {
                 let source = self.node(used);
                 self.nodes.update_edge(source, node, ());
             }
@@ -137,7 +154,7 @@ impl<'v> Graph<'v> {
         for (name, schema) in schemas.iter().flat_map(|schema| schema.iter()) {
             let present = self.index.get(name).copied();
             let value = present.and_then(|node| self.nodes[node].value);
-            if value.is_none_or(Value::is_null) || is_immutable(schema) {
+            if value.is_none_or(Data::is_null) || is_immutable(schema) {
                 if let Some(node) = present.filter(|_| is_immutable(schema)) {
                     self.nodes[node].template = None;
                 }
@@ -154,7 +171,7 @@ impl<'v> Graph<'v> {
         search.iter(Reversed(&self.nodes)).collect()
     }
 
-    /// Returns the values of all nodes, or `only` of some and those that they use. Fails if a dependency is missing or
+    /// Returns the values of all parameters, or `only` of some and those that they use. Fails if a dependency is missing or
     /// cyclic, or a template can't be rendered.
     pub(super) fn resolve(mut self, only: Option<&[&String]>) -> Result<LiveParameters, ParamError> {
         if let Some(missing) = self.nodes.node_weights().find(|node| node.value.is_none() && node.template.is_none()) {
@@ -189,17 +206,61 @@ impl<'v> Graph<'v> {
             if *is_untrusted {
                 untrusted.insert(name.clone());
             }
-            if let Some(hidden) = template.as_ref().and_then(|_| self.context.vars.get(name)) {
-                resolved.insert(name.clone(), hidden.clone());
+            if !self.given.contains_key(name) && !self.schemas.iter().any(|schemas| schemas.contains_key(name)) {
+                continue;
             }
-            let value = match template {
-                Some(template) => render(template, &Context { vars: &resolved, keys: self.context.keys })
-                    .map_err(|error| failed(name, &error))?,
-                None => value.cloned().unwrap_or_default(),
+            // A large variable that only shares its name with a parameter, as `trigger` does in `core.inject_trigger`.
+            if template.is_none() && matches!(value, Some(Data::Unparsed(_))) {
+                continue;
+            }
+            let context = Context {
+                vars: &Rendered { parameters: &resolved, outer: self.context.vars },
+                keys: self.context.keys,
             };
-            resolved.insert(name.clone(), value);
+            let limit = |limit: budget::LimitExceeded| RenderError::from(RawEvalError::from(limit));
+            let value = match (self.large_data(node, &context), template) {
+                (Some(data), _) => data.charged_value().map_err(limit),
+                (None, Some(template)) => render(template, &context),
+                (None, None) => value.map_or(Ok(Value::Null), Data::to_value).map_err(limit),
+            };
+            resolved.insert(name.clone(), value.map_err(|error| failed(name, &error))?);
         }
         Ok(LiveParameters { values: resolved, untrusted })
+    }
+
+    /// Returns the large list or mapping that a template only passes on, if its text would just be cast back.
+    fn large_data(&self, node: NodeIndex, context: &Context<'_>) -> Option<Json> {
+        let Node { name, template: Some(Template::Text(compiled, source)), .. } = &self.nodes[node] else {
+            return None;
+        };
+        let kind = &self.schemas.iter().rev().find_map(|schemas| schemas.get(name))?["type"];
+        let is_large = |used: &String| matches!(context.vars.get(used), Some(Data::Unparsed(_)));
+        // Other templates see its text.
+        let is_used = self.nodes.neighbors(node).next().is_some();
+        if !matches!(kind.as_str(), Some("array" | "object")) || is_used || !compiled.names.iter().any(is_large) {
+            return None;
+        }
+        let typed = compile(source, true).ok()?;
+        let value = budget::Budget::transient(|| context.with(|variables| typed.value(variables))).ok()?;
+        as_unparsed(&value).cloned()
+    }
+}
+
+/// The parameters that are rendered so far, in front of the variables of the context.
+#[derive(Debug)]
+struct Rendered<'a> {
+    parameters: &'a Object,
+    outer: &'a dyn Variables,
+}
+
+impl Variables for Rendered<'_> {
+    fn get(&self, name: &str) -> Option<Data<'_>> {
+        self.parameters.get(name).map(Data::from).or_else(|| self.outer.get(name))
+    }
+
+    fn iter(&self) -> Box<dyn Iterator<Item = (&String, Data<'_>)> + '_> {
+        let outer = self.outer.iter().filter(|(name, _)| !self.parameters.contains_key(*name));
+        Box::new(outer.chain(Variables::iter(self.parameters)))
     }
 }
 
@@ -211,7 +272,7 @@ static INSERTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#""\{\{([A-z0-9
 fn render(template: &Template<'_>, context: &Context<'_>) -> Result<Value, RenderError> {
     let text = |compiled: &Compiled| context.with(|variables| compiled.text(variables));
     match template {
-        Template::Text(compiled) => text(compiled).map(Value::String),
+        Template::Text(compiled, _) => text(compiled).map(Value::String),
         Template::Container(compiled) => {
             serde_json::from_str(&text(compiled)?).map_err(|error| RenderError::Template(error.to_string()))
         }

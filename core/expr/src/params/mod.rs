@@ -159,7 +159,7 @@ pub fn needs_context(schemas: Schemas<'_>, given: GivenParameters<'_>) -> bool {
     defaults.any(has_template) || given.templates().next().is_some()
 }
 
-/// Returns the given parameters and all defaults, rendered, maybe with the variables of the context. Defaults replace
+/// Returns the given parameters and all defaults, rendered. Defaults replace
 /// null, and whatever is given for an immutable parameter.
 fn resolve(
     schemas: Schemas<'_>,

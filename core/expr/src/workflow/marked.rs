@@ -2,16 +2,18 @@
 
 use std::ops::Range;
 
+use model::Json;
 use serde_json::Value;
 
 use super::TemplateFragment;
+use crate::error::RawEvalError;
 
 /// Maximum number of untrusted parts in a string. The last one extends over all further ones.
 const MAX_PARTS: usize = 256;
 
 /// The value of a text or an expression.
 pub(super) struct Marked {
-    pub value: Value,
+    pub value: Json,
     /// Set if an array is a list for Orquesta.
     pub is_list: bool,
     /// The untrusted parts of a string, in order. Another value is untrusted as a whole if there is any.
@@ -19,30 +21,47 @@ pub(super) struct Marked {
 }
 
 impl Marked {
-    pub fn new(value: Value, is_list: bool, is_untrusted: bool) -> Self {
-        let untrusted = Vec::from_iter(is_untrusted.then(|| 0..value.as_str().map_or(0, str::len)));
+    pub fn new(value: Json, is_list: bool, is_untrusted: bool) -> Self {
+        let untrusted =
+            Vec::from_iter(is_untrusted.then(|| 0..value.as_parsed().and_then(Value::as_str).map_or(0, str::len)));
         Self { value, is_list, untrusted }
     }
 
-    pub fn into_text(self) -> MarkedText {
-        match self.value {
+    pub fn into_text(self) -> Result<MarkedText, RawEvalError> {
+        Ok(match self.value.charged_value()? {
             Value::String(text) => MarkedText { text, untrusted: self.untrusted },
             other => MarkedText::new(pycompat::to_str(&other), !self.untrusted.is_empty()),
-        }
+        })
     }
 
     /// Returns the templates in the trusted parts.
     pub fn fragments(&self) -> Vec<TemplateFragment> {
-        fragments(&self.value, &self.untrusted)
+        match self.value.as_parsed() {
+            Some(value) => fragments(value, &self.untrusted),
+            None if self.untrusted.is_empty() => fragments_of_parts(&self.value),
+            None => Vec::new(),
+        }
     }
 }
 
+/// Like [`fragments`], for a trusted value. Parses only the parts that have a template.
+fn fragments_of_parts(json: &Json) -> Vec<TemplateFragment> {
+    let below = |key: &dyn ToString, member: &Json| with_parent(key, fragments_of_parts(member));
+    match json {
+        Json::List(items) => items.iter().enumerate().flat_map(|(index, item)| below(&index, item)).collect(),
+        Json::Object(fields) => fields.iter().flat_map(|(name, field)| below(name, field)).collect(),
+        Json::Text(text) if !crate::is_template(text.as_str()) => Vec::new(),
+        part => fragments(&part.value(), &[]),
+    }
+}
+
+fn with_parent(key: &dyn ToString, mut found: Vec<TemplateFragment>) -> Vec<TemplateFragment> {
+    found.iter_mut().for_each(|fragment| fragment.path.insert(0, key.to_string()));
+    found
+}
+
 fn fragments(value: &Value, untrusted: &[Range<usize>]) -> Vec<TemplateFragment> {
-    let below = |key: &dyn ToString, member: &Value| {
-        let mut found = fragments(member, &[]);
-        found.iter_mut().for_each(|fragment| fragment.path.insert(0, key.to_string()));
-        found
-    };
+    let below = |key: &dyn ToString, member: &Value| with_parent(key, fragments(member, &[]));
     match value {
         Value::String(text) => {
             let starts = std::iter::once(0).chain(untrusted.iter().map(|part| part.end));
@@ -90,6 +109,6 @@ impl MarkedText {
 
 impl From<MarkedText> for Marked {
     fn from(MarkedText { text, untrusted }: MarkedText) -> Self {
-        Self { value: Value::String(text), is_list: true, untrusted }
+        Self { value: text.into(), is_list: true, untrusted }
     }
 }

@@ -14,18 +14,19 @@ mod untrusted;
 
 use std::collections::BTreeSet;
 
-use model::Object;
+use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
 pub use crate::error::EvalError;
+pub use crate::variables::Variables;
 pub use inspection::{InvalidExpression, Variable, each_text, function_names, validate, variables};
 pub use model::execution::{TemplateFragment, UntrustedData};
-pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks, Variables};
+pub use scope::{CurrentTask, Dialect, NoTasks, Scope, Tasks};
 pub use text::{Language, is_expression};
 
 /// Result of an evaluation, and its origin.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Traced<T = Value> {
+pub struct Traced<T = Json> {
     pub value: T,
     /// Set if it was computed from [`UntrustedData`].
     pub is_untrusted: bool,
@@ -35,10 +36,14 @@ pub struct Traced<T = Value> {
 /// of its value; string results are evaluated again, except in Mistral and if they are computed from [`UntrustedData`].
 /// Returns the error of the first expression that fails.
 pub fn evaluate(value: &Value, scope: &Scope<'_>) -> Result<Value, EvalError> {
-    evaluate_traced(value, scope).map(|traced| traced.value)
+    parse(evaluate_traced(value, scope)?.value)
 }
 
-/// Like [`evaluate`], but also tells whether the result is untrusted.
+fn parse(value: Json) -> Result<Value, EvalError> {
+    value.charged_value().map_err(EvalError::from)
+}
+
+/// Like [`evaluate`], but also tells whether the result is untrusted. Large data that is only passed on stays unparsed.
 pub fn evaluate_traced(value: &Value, scope: &Scope<'_>) -> Result<Traced, EvalError> {
     Walk { scope, fragments: None }.value(value)
 }
@@ -46,7 +51,7 @@ pub fn evaluate_traced(value: &Value, scope: &Scope<'_>) -> Result<Traced, EvalE
 /// The evaluated input of a task.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TaskInput {
-    pub value: Value,
+    pub value: Json,
     /// Names of the untrusted parameters.
     pub untrusted: BTreeSet<String>,
     /// The authors' templates in these parameters.
@@ -57,10 +62,11 @@ pub struct TaskInput {
 pub fn evaluate_input(input: &Value, scope: &Scope<'_>) -> Result<TaskInput, EvalError> {
     let mut walk = Walk { scope, fragments: scope.tasks.untrusted().map(|_| Vec::new()) };
     let (value, untrusted) = if let Value::Object(fields) = input {
-        walk.fields(fields).map(|(fields, untrusted)| (Value::Object(fields), untrusted))?
+        walk.fields(fields).map(|(fields, untrusted)| (Json::from(fields), untrusted))?
     } else {
         let Traced { value, is_untrusted } = walk.value(input)?;
-        let names = value.as_object().filter(|_| is_untrusted).into_iter().flat_map(Object::keys).cloned().collect();
+        let fields = is_untrusted.then(|| value.clone().into_fields()).flatten();
+        let names = fields.into_iter().flat_map(JsonMap::into_keys).collect();
         (value, names)
     };
     let mut fragments = walk.fragments.unwrap_or_default();
@@ -86,19 +92,19 @@ impl Walk<'_> {
                 Traced { value: marked.value, is_untrusted }
             }
             Value::Array(items) => {
-                let (mut values, mut is_untrusted) = (Vec::with_capacity(items.len()), false);
+                let (mut values, mut is_untrusted) = (Vec::<Json>::with_capacity(items.len()), false);
                 for (index, item) in items.iter().enumerate() {
                     let item = self.member(&index, item)?;
                     is_untrusted |= item.is_untrusted;
                     values.push(item.value);
                 }
-                Traced { value: Value::Array(values), is_untrusted }
+                Traced { value: Json::from(values), is_untrusted }
             }
             Value::Object(fields) => {
                 let (fields, untrusted) = self.fields(fields)?;
-                Traced { value: Value::Object(fields), is_untrusted: !untrusted.is_empty() }
+                Traced { value: Json::from(fields), is_untrusted: !untrusted.is_empty() }
             }
-            other => Traced { value: other.clone(), is_untrusted: false },
+            other => Traced { value: Json::from(other), is_untrusted: false },
         })
     }
 
@@ -112,13 +118,13 @@ impl Walk<'_> {
     }
 
     /// Also returns the names of the untrusted fields.
-    fn fields(&mut self, fields: &Object) -> Result<(Object, BTreeSet<String>), EvalError> {
-        let (mut values, mut untrusted) = (Object::new(), BTreeSet::new());
+    fn fields(&mut self, fields: &Object) -> Result<(JsonMap, BTreeSet<String>), EvalError> {
+        let (mut values, mut untrusted) = (JsonMap::new(), BTreeSet::new());
         for (name, field) in fields {
             let (name, is_name_untrusted) = match text::language(name) {
                 Some(_) if !self.scope.is_mistral() => {
                     let Traced { value: name, is_untrusted } = text::evaluate(name, self.scope)?;
-                    (pycompat::to_str(&name.value), is_untrusted)
+                    (pycompat::to_str(&parse(name.value)?), is_untrusted)
                 }
                 _ => (name.clone(), false),
             };
@@ -142,7 +148,7 @@ pub fn evaluate_list(value: &Value, scope: &Scope<'_>) -> Result<Option<Traced<V
         }
         other => (evaluate_traced(other, scope)?, true),
     };
-    Ok(match value {
+    Ok(match parse(value)? {
         Value::Array(value) if is_list => Some(Traced { value, is_untrusted }),
         _ => None,
     })

@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 use fancy_regex::Regex;
 use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, Value as Jinja};
+use model::Json;
 use pycompat::TextCache;
 use serde_json::Value;
 
@@ -17,8 +18,13 @@ use crate::jinja::errors::explain;
 use crate::jinja::limits::{begin_rendering, is_exhausted, too_much_work};
 use crate::jinja::mutable::modifiable;
 use crate::jinja::syntax_errors::Source;
+use crate::jinja::unparsed::{as_unparsed, parsed_bytes};
 use crate::jinja::values::{charge_expansion, convert_charged, to_jinja};
 use crate::placeholder;
+use crate::variables::{pack_item, pass_on};
+
+/// Memory of parsed data up to which the result of an expression is converted as a whole.
+const MAX_EXPORTED_BYTES: usize = 1 << 20;
 
 static ENV: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut env = BASE.clone();
@@ -33,7 +39,7 @@ pub(super) fn global_names() -> impl Iterator<Item = &'static str> {
 
 /// Value of an inline expression. `is_list` is set if an array is a list for Orquesta.
 pub(super) struct Evaluated {
-    pub(super) value: Value,
+    pub(super) value: Json,
     pub(super) is_list: bool,
     /// Set if it may have modified values that other expressions read.
     pub(super) changes: bool,
@@ -83,7 +89,7 @@ pub(super) fn inline(text: &str, scope: &Scope<'_>) -> Result<Evaluated, RawEval
     }
     // A part of a list, such as `list[1:]`, is computed lazily.
     let is_list = value.kind() == ValueKind::Seq || value.kind() == ValueKind::Iterable && text.ends_with(']');
-    Ok(Evaluated { value: convert(&value)?, is_list, changes: template.compiled.changes })
+    Ok(Evaluated { value: export(&value)?, is_list, changes: template.compiled.changes })
 }
 
 /// Renders a text with blocks.
@@ -95,6 +101,25 @@ pub(super) fn block(text: &str, scope: &Scope<'_>) -> Result<String, RawEvalErro
 /// Compiles a text without evaluating it.
 pub(super) fn check(text: &str) -> Result<(), RawEvalError> {
     Template::new(Source::Template(text)).map(drop)
+}
+
+/// Like [`convert`], but large data stays unparsed, and a list that is made from it is converted item by item.
+fn export(value: &Jinja) -> Result<Json, RawEvalError> {
+    if let Some(data) = as_unparsed(value) {
+        return Ok(pass_on(data.clone())?);
+    }
+    let is_from_large_data = parsed_bytes()? > MAX_EXPORTED_BYTES && value.kind() == ValueKind::Seq;
+    let exported: Result<Json, RawEvalError> = if is_from_large_data {
+        let item = |item: Jinja| {
+            budget::check_time()?;
+            pack_item(|| convert(&item))
+        };
+        value.try_iter().into_iter().flatten().map(item).collect()
+    } else {
+        convert(value).map(Json::from)
+    };
+    parsed_bytes()?;
+    exported
 }
 
 /// Converts a result to JSON, and charges it.

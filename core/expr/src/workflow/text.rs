@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use std::sync::LazyLock;
 
 use fancy_regex::{Captures, Regex};
+use model::Json;
 use serde_json::Value;
 
 use super::marked::{Marked, MarkedText};
@@ -159,7 +160,7 @@ impl Evaluation<'_> {
         let Some(parts) = self.concatenated(expression, &text) else { return Ok(MarkedText::new(text, true).into()) };
         let mut joined = MarkedText::default();
         for (operand, part) in parts {
-            joined.push(&self.again(operand, part, depth)?.into_text());
+            joined.push(&self.again(operand, part, depth)?.into_text().map_err(self.failed(operand))?);
             self.check_length(joined.text.len(), expression)?;
         }
         Ok(joined.into())
@@ -173,7 +174,7 @@ impl Evaluation<'_> {
                 Language::Yaql => yaql::evaluate(operand, self.scope, false).ok()?.value,
                 Language::Jinja => template::inline(operand, self.scope).ok()?.value,
             };
-            let part = pycompat::to_str(&value);
+            let part = pycompat::to_str(&value.charged_value().ok()?);
             text = text.strip_prefix(&part)?;
             parts.push((operand, part));
         }
@@ -186,14 +187,14 @@ impl Evaluation<'_> {
             let expression = strip(piece, Language::Yaql);
             let result = yaql::evaluate(expression, self.scope, text != piece).map_err(self.failed(piece))?;
             let value = match result.value {
-                Value::String(inner) => self.again(expression, inner, depth)?,
+                inner if is_string(&inner) => self.again(expression, into_string(inner), depth)?,
                 other if text == piece => Marked::new(other, result.is_list, self.yields_untrusted(expression)),
                 _ => MarkedText::new(result.text, self.yields_untrusted(expression)).into(),
             };
             if text == piece {
                 return Ok(value);
             }
-            out = self.insert(&out, piece, value.into_text(), &mut withheld)?;
+            out = self.insert(&out, piece, value.into_text().map_err(self.failed(piece))?, &mut withheld)?;
         }
         self.restore(out, &withheld, text).map(Marked::from)
     }
@@ -229,13 +230,13 @@ impl Evaluation<'_> {
             let value = match result.value {
                 // It may have put untrusted text into the author's own data.
                 value if result.changes && self.reads_untrusted(expression) => Marked::new(value, result.is_list, true),
-                Value::String(inner) => self.again(expression, inner, depth)?,
+                inner if is_string(&inner) => self.again(expression, into_string(inner), depth)?,
                 other => Marked::new(other, result.is_list, self.yields_untrusted(expression)),
             };
             if whole == piece && raws.is_empty() {
                 return Ok(value);
             }
-            out = self.insert(&out, piece, value.into_text(), &mut withheld)?;
+            out = self.insert(&out, piece, value.into_text().map_err(self.failed(piece))?, &mut withheld)?;
         }
         let mut is_untrusted = false;
         if !raws.is_empty() {
@@ -341,6 +342,15 @@ impl Evaluation<'_> {
             EvalError { class, message }
         }
     }
+}
+
+/// The value of an expression is always parsed if it is a string.
+fn is_string(value: &Json) -> bool {
+    value.as_parsed().is_some_and(Value::is_string)
+}
+
+fn into_string(value: Json) -> String {
+    if let Value::String(text) = value.into_value() { text } else { String::new() }
 }
 
 /// Replaces raw sections by marks while the rest is evaluated.

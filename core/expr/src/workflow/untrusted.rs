@@ -97,8 +97,8 @@ mod tests {
             None
         }
 
-        fn record(&self, _: &str, _: u32) -> Option<Value> {
-            Some(json!({"result": "<% 6 * 7 %>"}))
+        fn record(&self, _: &str, _: u32) -> Option<model::Json> {
+            Some(json!({"result": "<% 6 * 7 %>"}).into())
         }
 
         fn untrusted(&self) -> Option<&UntrustedData> {
@@ -111,10 +111,11 @@ mod tests {
         let ctx = json!({"m": m, "key": "secret", "own": "<% 6 * 7 %>", "greeting": "<% ctx(m) %>!", "list": []});
         let [variables, tasks] = ["m", "ask"].map(|name| BTreeSet::from([name.to_owned()]));
         let (tasks, m) = (Marked(UntrustedData { variables, tasks, is_all: false }), json!(m));
-        let task = Some(CurrentTask { id: "ask", route: 0, result: Some(&m) });
+        let result = model::Json::from(&m);
+        let task = Some(CurrentTask { id: "ask", route: 0, result: Some(&result) });
         let scope = Scope { ctx: ctx.as_object().unwrap(), task, item: Some(&m), tasks: &tasks, keys: &EmptyKeySource };
         let traced = evaluate_traced(&json!(text), &scope).unwrap_or_else(|error| panic!("{text}: {error}"));
-        (traced.value, traced.is_untrusted)
+        (traced.value.into_value(), traced.is_untrusted)
     }
 
     #[test]

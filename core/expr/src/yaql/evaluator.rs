@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use model::Json;
 use serde_json::Value;
 
 use super::call::{call, call_mistral, no_match};
@@ -15,8 +16,10 @@ use super::expression::{Arg, Expr};
 use super::iterator::Cursor;
 use super::operators;
 use super::python_str;
+use super::stored::{self, Stored};
 use super::value::{YaqlResult, YaqlValue, fail};
 use crate::error::RawEvalError;
+use crate::variables::Data;
 use crate::workflow::scope::Scope;
 
 /// Maximum number of evaluated nodes and processed items.
@@ -27,6 +30,8 @@ const CLOCK_BITS: u32 = 8;
 const MAX_ALLOCATED_BYTES: usize = 64 << 20;
 /// Maximum nesting of evaluations.
 const MAX_DEPTH: usize = 120;
+/// Number of times that large lists are read item by item. An expression that reads them more often converts them once.
+const MAX_SCANS: usize = 8;
 
 /// Evaluation of a whole expression, with the resources that it has used.
 pub(super) struct Evaluator<'s> {
@@ -37,6 +42,11 @@ pub(super) struct Evaluator<'s> {
     deadline: Instant,
     /// Converted texts, lists and mappings of the workflow's data, by their addresses.
     converted: RefCell<HashMap<usize, YaqlValue>>,
+    /// Records of tasks, by their names.
+    pub records: RefCell<HashMap<Option<String>, Json>>,
+    scans: Cell<usize>,
+    /// Set once it has converted a large value, or begun to read one item by item.
+    pub has_read_large_data: Cell<bool>,
 }
 
 impl<'s> Evaluator<'s> {
@@ -48,27 +58,52 @@ impl<'s> Evaluator<'s> {
             depth: Cell::new(0),
             deadline: Instant::now() + EVALUATION_TIMEOUT,
             converted: RefCell::default(),
+            records: RefCell::default(),
+            scans: Cell::new(0),
+            has_read_large_data: Cell::new(false),
         }
     }
 
     /// Converts a value of the workflow's data. Texts, lists and mappings are converted only once.
-    pub(super) fn data(&self, value: &'s Value) -> YaqlResult {
-        if !matches!(value, Value::String(_) | Value::Array(_) | Value::Object(_)) {
-            return YaqlValue::from_json(value);
+    pub(super) fn data(&self, data: impl Into<Data<'s>>) -> YaqlResult {
+        let data: Data<'s> = data.into();
+        match data {
+            Data::Parsed(value @ (Value::String(_) | Value::Array(_) | Value::Object(_))) => {
+                self.convert_once(std::ptr::from_ref(value).addr(), || YaqlValue::from_json(value))
+            }
+            Data::Parsed(value) => YaqlValue::from_json(value),
+            Data::Unparsed(json) => self.shared(json),
         }
-        let place = std::ptr::from_ref(value) as usize;
+    }
+
+    /// Like [`Self::data`], for a value that the scope or `records` keeps alive.
+    fn shared(&self, json: &Json) -> YaqlResult {
+        let place = match json {
+            Json::Parsed(value) => Arc::as_ptr(value).addr(),
+            Json::Text(text) => text.as_str().as_ptr().addr(),
+            Json::List(items) => items.as_ptr().addr(),
+            Json::Object(fields) => Arc::as_ptr(fields).addr(),
+        };
+        self.convert_once(place, || self.copy(json))
+    }
+
+    fn convert_once(&self, place: usize, convert: impl FnOnce() -> YaqlResult) -> YaqlResult {
         if let Some(known) = self.converted.borrow().get(&place) {
             return Ok(known.clone());
         }
-        let converted = YaqlValue::from_json(value)?;
+        let converted = convert()?;
         self.converted.borrow_mut().insert(place, converted.clone());
         Ok(converted)
     }
 
     /// Converts a value that an expression can ask for again and again, and charges the copy.
-    pub(super) fn copy(&self, value: &Value) -> YaqlResult {
-        budget::charge(budget::json::footprint(value))?;
-        YaqlValue::from_json(value)
+    pub(super) fn copy(&self, json: &Json) -> YaqlResult {
+        budget::charge(json.parsed_footprint())?;
+        if !json.is_large() {
+            return YaqlValue::from_parts(json);
+        }
+        self.has_read_large_data.set(true);
+        budget::uninterruptible(|| YaqlValue::from_parts(json))
     }
 
     pub(super) fn visible_variables(&self) -> YaqlResult {
@@ -135,7 +170,13 @@ impl<'s> Evaluator<'s> {
 
     fn evaluate_node(&self, expression: &Expr, environment: &Rc<Environment>) -> YaqlResult {
         if let Some(found) = self.stored(expression, environment) {
-            return found.and_then(|found| self.data(found));
+            return match found? {
+                Stored::Parsed(value) => self.data(value),
+                Stored::Shared(json) => self.shared(&json),
+            };
+        }
+        if let Some(length) = self.large_length(expression, environment) {
+            return Ok(length);
         }
         match expression {
             Expr::Null => Ok(YaqlValue::Null),
@@ -186,49 +227,8 @@ impl<'s> Evaluator<'s> {
         }
     }
 
-    /// Returns a value of the workflow's data without converting it, if the expression is a variable, a result or a
-    /// field of either: reading one field then doesn't convert all others. Returns `None` for any other expression.
-    pub(super) fn stored(&self, expression: &Expr, environment: &Rc<Environment>) -> Option<YaqlResult<&'s Value>> {
-        let is_own = |name: &str| environment.function(name).is_none();
-        match expression {
-            Expr::Dot { left, right, .. } => {
-                let Expr::Word(key) = &**right else { return None };
-                let field = match &**left {
-                    Expr::Call(name, arguments) if &**name == "ctx" && arguments.is_empty() => {
-                        (!key.starts_with("__") && is_own(name)).then(|| self.scope.ctx.get(key))?
-                    }
-                    Expr::Variable(name) => {
-                        let is_context = self.scope.item.is_none()
-                            && !key.starts_with("__")
-                            && self.is_mistral_root(name)
-                            && environment.variable(name).is_none();
-                        is_context.then(|| self.scope.ctx.get(key))?
-                    }
-                    left => match self.stored(left, environment)? {
-                        Ok(Value::Object(fields)) => fields.get(&**key),
-                        Ok(_) => return None,
-                        Err(fault) => return Some(Err(fault)),
-                    },
-                };
-                Some(field.ok_or_else(|| RawEvalError::Key(key.to_string())))
-            }
-            Expr::Call(name, arguments) => match (&**name, arguments.as_slice()) {
-                ("ctx", [Arg::Plain(argument)]) => match &**argument {
-                    Expr::Word(key) | Expr::Text(key) if !key.is_empty() => {
-                        is_own(name).then(|| self.scope.variable(key))
-                    }
-                    _ => None,
-                },
-                ("result", []) => is_own(name).then(|| self.scope.result()),
-                ("item", []) => is_own(name).then(|| Ok(self.scope.whole_item())),
-                _ => None,
-            },
-            _ => None,
-        }
-    }
-
     /// Returns `true` if a variable stands for the workflow's data unless a function has set it.
-    fn is_mistral_root(&self, name: &str) -> bool {
+    pub(super) fn is_mistral_root(&self, name: &str) -> bool {
         self.scope.is_mistral() && variable_name(name) == "1"
     }
 
@@ -257,8 +257,17 @@ impl<'s> Evaluator<'s> {
     }
 
     fn index(&self, base: &Expr, arguments: &[Arg], environment: &Rc<Environment>) -> YaqlResult {
-        let base = self.evaluate(base, environment)?;
-        let arguments = self.positional(arguments, environment, "#indexer")?;
+        let subscript = || self.positional(arguments, environment, "#indexer");
+        let (base, arguments) = match self.large(base, environment) {
+            Some(large) => {
+                let subscript = subscript()?;
+                if let Some(member) = stored::member(&large, &subscript) {
+                    return self.shared(&member);
+                }
+                (self.shared(&large)?, subscript)
+            }
+            None => (self.evaluate(base, environment)?, subscript()?),
+        };
         match (&base, arguments.as_slice()) {
             (YaqlValue::Dict(dict), [key]) => {
                 key.check_hashable()?;
@@ -282,7 +291,15 @@ impl<'s> Evaluator<'s> {
     }
 
     fn dot(&self, left: &Expr, right: &Expr, is_safe: bool, environment: &Rc<Environment>) -> YaqlResult {
-        let receiver = self.evaluate(left, environment)?;
+        let may_scan = self.scans.get() < MAX_SCANS && stored::takes_iterator(right);
+        let receiver = match may_scan.then(|| self.large(left, environment)).flatten() {
+            Some(Json::List(items)) => {
+                self.scans.set(self.scans.get() + 1);
+                self.has_read_large_data.set(true);
+                stored::scan(items)?
+            }
+            _ => self.evaluate(left, environment)?,
+        };
         if is_safe && matches!(receiver, YaqlValue::Null) {
             return Ok(YaqlValue::Null);
         }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use budget::json::VALUE_BYTES;
+use model::Json;
 use serde_json::{Map, Number, Value};
 
 use super::dict::Dict;
@@ -14,6 +15,25 @@ impl YaqlValue {
     /// Converts data of the workflow, whose lists and mappings can be keys.
     pub(super) fn from_json(value: &Value) -> YaqlResult {
         Self::convert(value, false)
+    }
+
+    /// Like [`Self::from_json`], but parses one part at a time.
+    pub(super) fn from_parts(json: &Json) -> YaqlResult {
+        match json {
+            Json::List(items) => {
+                let items: Vec<Self> = items.iter().map(Self::from_parts).collect::<YaqlResult<_>>()?;
+                Ok(Self::Sequence(Sequence::new(items, Kind::Tuple, true)?))
+            }
+            Json::Object(fields) => {
+                let mut dict = Dict::new(false);
+                for (name, field) in fields.iter() {
+                    dict.insert(Self::text(name), Self::from_parts(field)?)?;
+                }
+                dict.size.check(true)?;
+                Ok(Self::Dict(Rc::new(dict)))
+            }
+            part => Self::from_json(&part.value()),
+        }
     }
 
     /// Converts the result of a Python function, whose lists and mappings can't be keys.
@@ -38,6 +58,7 @@ impl YaqlValue {
             }
             Value::Object(fields) => {
                 let mut dict = Dict::new(is_python);
+                dict.entries.reserve_exact(fields.len());
                 for (name, field) in fields {
                     dict.insert(Self::text(name), Self::convert(field, is_python)?)?;
                 }
@@ -54,7 +75,7 @@ impl YaqlValue {
     }
 
     /// Returns the memory that the value takes as JSON, where its parts aren't shared.
-    fn json_footprint(&self) -> usize {
+    pub(super) fn json_footprint(&self) -> usize {
         let size = self.size();
         size.weight.saturating_add(size.json_overhead).saturating_add(VALUE_BYTES)
     }

@@ -23,6 +23,7 @@ mod placeholders;
 mod python_str;
 mod registry;
 mod signature;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod value;
@@ -31,16 +32,22 @@ use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
 
 use budget::Budget;
+use model::Json;
+use model::resource::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use pycompat::TextCache;
-use serde_json::Value;
 
 use crate::error::RawEvalError;
+use crate::variables::{pack_item, pass_on};
 use crate::workflow::scope::Scope;
+use evaluator::Evaluator;
 use expression::Expr;
+use iterator::{Cursor, materialize};
 pub(crate) use registry::function_names;
+use stored::Stored;
+use value::{YaqlResult, YaqlValue};
 
 pub(crate) struct Evaluated {
-    pub(crate) value: Value,
+    pub(crate) value: Json,
     /// Python's `str()` of it.
     pub(crate) text: String,
     /// Set if an array is a list and not a set.
@@ -56,21 +63,50 @@ fn compile(text: &str) -> Result<Arc<Expr>, RawEvalError> {
 pub(crate) fn evaluate(text: &str, scope: &Scope<'_>, as_text: bool) -> Result<Evaluated, RawEvalError> {
     let expr = compile(text)?;
     budget::check_time()?;
-    let evaluator = evaluator::Evaluator::new(scope);
+    let evaluator = Evaluator::new(scope);
     let environment = Rc::default();
     // Data that is only passed on needn't be converted there and back, which would take a further copy.
-    if !as_text
-        && let Some(Ok(data)) = evaluator.stored(&expr, &environment)
-        && !model::resource::stored_json::is_deeper(data, model::resource::stored_json::MAX_INPUT_DEPTH)
-    {
-        budget::charge(budget::json::footprint(data))?;
-        return Ok(Evaluated { value: data.clone(), text: String::new(), is_list: data.is_array() });
+    let whole = |value: Json| Evaluated { is_list: value.is_array(), value, text: String::new() };
+    match evaluator.stored(&expr, &environment).filter(|_| !as_text) {
+        Some(Ok(Stored::Parsed(data))) if !is_deeper(data, MAX_INPUT_DEPTH) => {
+            budget::charge(budget::json::footprint(data))?;
+            return Ok(whole(data.into()));
+        }
+        Some(Ok(Stored::Shared(data))) if !data.is_deeper(MAX_INPUT_DEPTH) => return Ok(whole(pass_on(data)?)),
+        _ => {}
     }
-    let value = Budget::transient(|| iterator::materialize(evaluator.evaluate(&expr, &environment)?, &evaluator))?;
-    let is_list = matches!(&value, value::YaqlValue::Sequence(sequence) if !sequence.kind.is_set());
+    let computed = Budget::transient(|| {
+        let value = evaluator.evaluate(&expr, &environment)?;
+        let is_list = matches!(&value, YaqlValue::Iterator(_))
+            || matches!(&value, YaqlValue::Sequence(sequence) if sequence.kind.is_indexed());
+        if is_list && !as_text && evaluator.has_read_large_data.get() {
+            return pack_list(value, &evaluator).map(Computed::Packed);
+        }
+        materialize(value, &evaluator).map(Computed::Value)
+    });
+    let value = match computed? {
+        Computed::Packed(list) => return Ok(whole(pass_on(list)?)),
+        Computed::Value(value) => value,
+    };
+    let is_list = matches!(&value, YaqlValue::Sequence(sequence) if !sequence.kind.is_set());
     let json = value.to_json()?;
     let text = if as_text { python_str::to_exported_str(&value) } else { String::new() };
-    Ok(Evaluated { value: json, text, is_list })
+    Ok(Evaluated { value: json.into(), text, is_list })
+}
+
+enum Computed {
+    Value(YaqlValue),
+    Packed(Json),
+}
+
+/// Converts a list that is made from large data item by item, so that it is never parsed as a whole.
+fn pack_list(list: YaqlValue, evaluator: &Evaluator<'_>) -> YaqlResult<Json> {
+    let (mut cursor, mut items) = (Cursor::new(list)?, Vec::<Json>::new());
+    while let Some(item) = cursor.next(evaluator)? {
+        let item = materialize(item, evaluator)?;
+        items.push(pack_item(|| item.to_json())?);
+    }
+    Ok(items.into())
 }
 
 /// Parses an expression without evaluating it.

@@ -40,14 +40,14 @@ impl Tasks for Recorded<'_> {
         state["sequence"][index as usize]["status"].as_str().map(str::to_owned)
     }
 
-    fn record(&self, task: &str, route: u32) -> Option<Value> {
+    fn record(&self, task: &str, route: u32) -> Option<model::Json> {
         let all = self.0["task_executions"].as_array()?;
         let found = all.iter().rfind(|one| one["task_id"] == task && one["route"] == route)?;
         let mut found = found.clone();
         if found.get("task_name").is_none() {
             found["task_name"] = found["task_id"].clone();
         }
-        Some(found)
+        Some(found.into())
     }
 }
 
@@ -95,12 +95,13 @@ fn check(case: &Value) -> Result<(), String> {
     let empty = Map::new();
     let current = case.get("current_task").filter(|task| task.is_object());
     let keys = Keys(case.get("kv").and_then(Value::as_object).cloned().unwrap_or_default());
+    let result = current.and_then(|task| task.get("result")).map(model::Json::from);
     let scope = Scope {
         ctx: case["context"].as_object().unwrap_or(&empty),
         task: current.map(|task| CurrentTask {
             id: task["id"].as_str().unwrap_or_default(),
             route: task["route"].as_u64().unwrap_or(0) as u32,
-            result: task.get("result"),
+            result: result.as_ref(),
         }),
         item: case.get("current_item"),
         tasks: &Recorded(case),

@@ -1,6 +1,7 @@
 //! Common properties of stored resources: an id, a collection, and the keys by which they are found.
 
 pub mod id;
+pub mod json;
 pub(crate) mod json_schema;
 pub(crate) mod names;
 pub mod stored_json;

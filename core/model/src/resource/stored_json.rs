@@ -10,6 +10,8 @@ use memchr::memmem::Finder;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::json::{InputLimits, Json};
+
 /// Maximum depth of a value from outside, such as a sensor's payload or a command's output.
 pub const MAX_INPUT_DEPTH: usize = 64;
 /// Maximum depth of a result, which may contain input and the results of other executions.
@@ -51,12 +53,10 @@ pub fn check(text: &str, max_depth: usize) -> Result<(), Excess> {
     }
 }
 
-/// Parses a text from outside; `None` if it isn't JSON, is deeper than [`MAX_INPUT_DEPTH`], or would take more memory
-/// than a unit of work may.
-pub fn parse_input(text: &str) -> Option<Value> {
-    let shape = budget::json::measure(text.as_bytes());
-    let is_within_limits = shape.depth <= MAX_INPUT_DEPTH && shape.bytes <= budget::limits().work_memory;
-    is_within_limits.then(|| serde_json::from_str(text).ok()).flatten()
+/// Reads the output of a command or server; `None` if it isn't JSON, is deeper than [`MAX_INPUT_DEPTH`], or has a part
+/// that would take more memory than a unit of work may.
+pub fn parse_input(text: &str) -> Option<Json> {
+    Json::from_input(text.as_bytes(), InputLimits::of_result(MAX_INPUT_DEPTH)).ok()
 }
 
 /// Parses a stored text. If it is too deep for that, its deepest lists and objects become their JSON text.
@@ -69,7 +69,12 @@ pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> serde_json::Result<T> {
 
 /// Returns a text that is too deep to be parsed with its deepest lists and objects as strings; `None` for other texts.
 pub fn repair(text: &str) -> Option<String> {
-    if text_depth(text) <= MAX_READABLE_DEPTH {
+    flatten_text(text, MAX_READABLE_DEPTH)
+}
+
+/// Returns a text of more than `max_depth` levels with its deepest lists and objects as strings; `None` for other texts.
+pub fn flatten_text(text: &str, max_depth: usize) -> Option<String> {
+    if text_depth(text) <= max_depth {
         return None;
     }
     let (mut repaired, mut copied) = (String::with_capacity(text.len()), 0);

@@ -1,10 +1,13 @@
 //! JSON that a document carries along without parsing it.
 
+use std::sync::Arc;
+
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
+use crate::resource::json::Json;
 use crate::resource::stored_json::{self, Excess, MAX_READABLE_DEPTH};
 
 /// Levels of a document around its unparsed part.
@@ -13,9 +16,22 @@ const OUTER_DEPTH: usize = 2;
 /// A part of a document that few readers need. Parsed, it would take up to 60 times the memory.
 #[derive(Debug, Clone, Serialize)]
 #[serde(transparent)]
-pub struct UnparsedJson(Box<RawValue>);
+pub struct UnparsedJson(Arc<RawValue>);
 
 impl UnparsedJson {
+    pub(super) fn from_text(text: &str) -> serde_json::Result<Self> {
+        RawValue::from_string(text.to_owned()).map(|text| Self(text.into()))
+    }
+
+    pub fn as_str(&self) -> &str {
+        self.0.get()
+    }
+
+    /// Like [`Self::to_value`], but a large value stays unparsed.
+    pub fn to_json(&self) -> Json {
+        Json::from_stored(self.as_str().as_bytes()).unwrap_or_else(|_| self.as_str().into())
+    }
+
     pub fn parse<T: DeserializeOwned>(&self) -> serde_json::Result<T> {
         stored_json::parse(self.0.get().as_bytes())
     }
@@ -34,7 +50,13 @@ impl UnparsedJson {
 impl From<Value> for UnparsedJson {
     fn from(value: Value) -> Self {
         // Every `Value` can be serialized.
-        Self(to_raw_value(&value).unwrap_or_default())
+        Self(to_raw_value(&value).unwrap_or_default().into())
+    }
+}
+
+impl From<Json> for UnparsedJson {
+    fn from(json: Json) -> Self {
+        Self(to_raw_value(&json).unwrap_or_default().into())
     }
 }
 
@@ -49,7 +71,7 @@ impl<'de> Deserialize<'de> for UnparsedJson {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = Box::<RawValue>::deserialize(deserializer)?;
         match stored_json::check(text.get(), MAX_READABLE_DEPTH - OUTER_DEPTH) {
-            Ok(()) => Ok(Self(text)),
+            Ok(()) => Ok(Self(text.into())),
             Err(Excess { size, limit, unit }) => Err(D::Error::custom(format!("{size} {unit}; the limit is {limit}"))),
         }
     }

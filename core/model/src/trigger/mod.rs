@@ -170,7 +170,7 @@ pub struct TriggerInstance {
     /// Trigger ref.
     pub trigger: String,
     #[serde(default)]
-    pub payload: Value,
+    pub payload: crate::Json,
     /// Truncated to milliseconds.
     pub occurrence_time: Timestamp,
     pub status: InstanceStatus,
@@ -183,6 +183,8 @@ pub struct TriggerInstance {
     pub failure_reason: Option<String>,
     /// The execution that caused the event, if that is known; not shown by the API.
     pub caused_by: Option<Id>,
+    /// For an event of the node itself: the team whose execution, key or action it reports on; not shown by the API.
+    pub team: Option<String>,
 }
 
 impl TriggerInstance {
@@ -202,7 +204,7 @@ impl TriggerInstance {
 }
 
 resource!(TriggerInstance: "trigger_instances", |instance| {
-    trigger: Text,
+    trigger team: Text,
     occurrence_time check_at: Int,
     "status": Text = instance.status.as_str(),
     "trace": Text = trace::named(instance.trace_context.as_ref()),
@@ -211,6 +213,7 @@ resource!(TriggerInstance: "trigger_instances", |instance| {
 }, [
     index(&["occurrence_time"]).constant(),
     index(&["trigger", "occurrence_time"]).constant(),
+    index(&["team", "occurrence_time"]).covering(&["trigger"]).constant().sparse(),
     index(&["check_at"]).sparse(),
     index(&["trace"]).constant().sparse(),
     index(&["trace_start"]).constant().sparse(),

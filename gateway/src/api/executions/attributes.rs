@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use api::executions::{Execution, GetExecution};
-use model::Object;
+use model::Json;
 use serde::Serialize;
 
 use crate::http::{Attributes, Projection, Route};
@@ -38,7 +38,7 @@ pub fn add_masking_keys(projection: &mut Projection) {
 #[serde(untagged)]
 pub enum ChosenAttributes {
     All(Box<Execution>),
-    Part(Object),
+    Part(Json),
 }
 
 impl ChosenAttributes {
@@ -46,6 +46,19 @@ impl ChosenAttributes {
         if projection.include.is_empty() && projection.exclude.is_empty() {
             return Self::All(Box::new(execution));
         }
-        Self::Part(projection.apply(execution.into_object()))
+        let mut fields = execution.into_fields();
+        let is_cut = |name: &str| {
+            ATTRIBUTES.cut.contains(&name)
+                && projection.include.iter().any(|path| path.split_once('.').is_some_and(|(top, _)| top == name))
+        };
+        // Nulls stand for the large attributes, which stay unparsed.
+        let large = fields.iter_mut().filter(|(name, field)| field.is_large() && !is_cut(name));
+        let large: Vec<(String, Json)> = large.map(|(name, field)| (name.clone(), std::mem::take(field))).collect();
+        let mut chosen =
+            Json::from(projection.apply(fields.into_iter().map(|(name, field)| (name, field.into_value())).collect()));
+        for (name, field) in large.into_iter().filter(|(name, _)| projection.shows(name)) {
+            chosen.insert(&name, field);
+        }
+        Self::Part(chosen)
     }
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use budget::Budget;
 use domain::executions::view::{self, ViewOptions};
-use model::{Execution, Id, Versioned};
+use model::{Execution, Id, Json, Versioned};
 use serde_json::Value;
 use store::Condition;
 
@@ -107,8 +107,9 @@ impl FieldFilter {
         // Secrets are masked here, so nobody can guess them by filtering.
         let options = ViewOptions { with_blobs: true, ..ViewOptions::default() };
         let wants = |name: &str| self.0.iter().any(|term| term.attribute == name);
-        let shown = view::execution_parts(ctx.services(), execution, options, &wants).await?.into_object();
-        let holds = |term: &Term| shown.get(&term.attribute).is_some_and(|value| has(value, &term.path, &term.value));
+        let shown = view::execution_parts(ctx.services(), execution, options, &wants).await?.into_fields();
+        let holds =
+            |term: &Term| shown.get(&term.attribute).is_some_and(|value| has_in_parts(value, &term.path, &term.value));
         Ok(self.0.iter().all(holds))
     }
 }
@@ -118,6 +119,19 @@ fn too_many(read: u64) -> ApiError {
         "The filter didn't fill the page within {read} executions, and there are more: narrow the search with \
          \"action\", \"status\" or \"timestamp_gt\"."
     ))
+}
+
+/// Like [`has`], but parses one part at a time.
+fn has_in_parts(json: &Json, path: &[String], wanted: &str) -> bool {
+    let below = |member: Option<&Json>| member.is_some_and(|member| has_in_parts(member, &path[1..], wanted));
+    match json {
+        Json::List(items) => {
+            below(path.first().and_then(|index| items.get(index.parse::<usize>().ok()?)))
+                || items.iter().any(|item| has_in_parts(item, path, wanted))
+        }
+        Json::Object(members) => below(path.first().and_then(|name| members.get(name))),
+        part => has(&part.value(), path, wanted),
+    }
 }
 
 /// Returns `true` if the value at the path is spelled like `wanted`. In an array, any element may match, or the one

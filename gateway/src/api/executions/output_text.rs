@@ -108,8 +108,7 @@ impl Handler for GetExecutionResult {
         let ResultQuery { download, compress, pretty_format, secrets } = Self::query(&ctx)?;
         let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
         let value = view::shown_result(ctx.services(), &execution, ctx.shows_secrets(secrets)).await?;
-        let text = if pretty_format { serde_json::to_vec_pretty(&value) } else { serde_json::to_vec(&value) };
-        let text = text.map_err(ApiError::internal)?;
+        let text = if pretty_format { value.to_pretty_text() } else { value.to_text() }.into_bytes();
         let mut name = format!("execution_{}_result.json", execution.id);
         let mut reply = if compress {
             name.push_str(".gz");

@@ -50,15 +50,15 @@ impl Handler for GetExecutionAttribute {
         let execution = find(&ctx, &self.id, Permission::ExecutionView).await?;
         let show_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let value = match name {
-            "status" => Value::from(execution.status.as_str()),
+            "status" => model::Json::from(execution.status.as_str()),
             "result" => view::shown_result(ctx.services(), &execution, show_secrets).await?,
             _ => {
                 let options = ViewOptions { show_secrets, ..ViewOptions::default() };
                 let wants = |part: &str| part == name;
                 let shown = view::execution_parts(ctx.services(), &execution, options, &wants).await?;
-                shown.trigger_instance.map_or_else(|| Object::new().into(), Verbatim::into_value)
+                shown.trigger_instance.map_or_else(|| Object::new().into(), Verbatim::into_json)
             }
         };
-        Response::json(&value)
+        Ok(Response::shared(&value))
     }
 }

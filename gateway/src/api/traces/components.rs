@@ -10,18 +10,25 @@ use serde_json::Value;
 use store::{Condition, Query as Find, StoreExt};
 
 use super::roots::Root;
+use crate::auth::team_events::TeamEvents;
 use crate::http::pages::summaries;
 use crate::http::{RequestContext, Result};
 
-/// Returns the traces that start with these roots, with everything that belongs to them.
-pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>) -> Result<Vec<Trace>> {
+/// Returns the traces that start with these roots, with everything that belongs to them. `events` is set for a caller who
+/// sees only the parts of its teams.
+pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>, events: Option<&TeamEvents>) -> Result<Vec<Trace>> {
     let if_visible = |row: Execution| {
-        ctx.isolated_user().is_none_or(|user| row.user() == Some(user)).then(|| (row.trace_id(), of_execution(&row)))
+        let is_own = ctx.isolated_user().is_none_or(|user| row.user() == Some(user));
+        (is_own && (events.is_none() || ctx.can_view(&row))).then(|| (row.trace_id(), of_execution(&row)))
     };
     let executions = parts_of(ctx, &roots, if_visible).await?;
-    let instances = parts_of(ctx, &roots, |row: TriggerInstance| Some((row.trace_id(), of_instance(&row)))).await?;
+    let if_visible = |row: TriggerInstance| {
+        events.is_none_or(|events| events.has(&row)).then(|| (row.trace_id(), of_instance(&row)))
+    };
+    let instances = parts_of(ctx, &roots, if_visible).await?;
     let trace_of: HashMap<Id, Id> = instances.iter().map(|(trace, instance)| (instance.object_id, *trace)).collect();
-    let enforcements = matches(ctx, trace_of.keys()).await?;
+    let mut enforcements = matches(ctx, trace_of.keys()).await?;
+    enforcements.retain(|row| events.is_none() || ctx.shows_ref(&row.rule.reference));
     let mut executions = by_trace(executions.into_iter());
     let mut instances = by_trace(instances.into_iter());
     let mut rules =
@@ -60,11 +67,11 @@ fn of_execution(row: &Execution) -> TraceComponent {
 }
 
 fn of_instance(row: &TriggerInstance) -> TraceComponent {
-    let caused_by = match row.payload.get("execution_id") {
+    let caused_by = match row.payload.get("execution_id").map(model::Json::into_value) {
         Some(Value::String(id))
             if [ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER].contains(&row.trigger.as_str()) =>
         {
-            TraceCause::new(TraceCauseKind::ActionExecution, id.clone())
+            TraceCause::new(TraceCauseKind::ActionExecution, id)
         }
         _ => TraceCause::default(),
     };

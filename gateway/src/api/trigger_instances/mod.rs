@@ -1,6 +1,7 @@
 //! Trigger instances: what has happened, and events that people send.
 
 mod row;
+mod visibility;
 
 use std::sync::Arc;
 
@@ -8,19 +9,20 @@ use api::trigger_instances::{
     self as shown, CreateTriggerInstance, GetTriggerInstance, ListTriggerInstances, ReEmitTriggerInstance,
     ReEmittedTriggerInstance, TriggerInstanceEntry,
 };
-use auth::Permission;
+use auth::{Permission, Target};
 use domain::Services;
-use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use domain::triggers::ownership::{EventOwner, owner_of};
 use domain::triggers::{NewTriggerInstance, dispatch, mask_credentials};
-use model::{Id, Key, Object, Trigger, TriggerInstance, Versioned};
+use model::{Id, Json, Key, Object, Trigger, TriggerInstance, Versioned};
 use serde_json::Value;
 use store::{Condition, Order, Query as Find, StoreExt};
 
-use super::executions::visibility;
+pub(crate) use self::visibility::EventFilter;
 use crate::http::{
     ApiError, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec, View,
     continue_after,
 };
+use crate::lookup;
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -33,45 +35,17 @@ const LIST: ListSpec = ListSpec {
     ..ListSpec::DEFAULT
 };
 
-/// Triggers whose payloads contain data of a user: parameters and results of executions, values of keys. Trigger
-/// instances don't name that user, so under isolation only administrators see these.
-const OF_SOMEBODY: [&str; 7] = [
-    FAILURE_TRIGGER,
-    ACTION_TRIGGER,
-    NOTIFY_TRIGGER,
-    "core.st2.key_value_pair.create",
-    "core.st2.key_value_pair.update",
-    "core.st2.key_value_pair.value_change",
-    "core.st2.key_value_pair.delete",
-];
-
-/// Returns the triggers whose instances the caller doesn't see.
-fn hidden_triggers(ctx: &RequestContext) -> &'static [&'static str] {
-    if ctx.identity.isolated {
-        &OF_SOMEBODY
-    } else if visibility::is_filtered(ctx) {
-        // No index says which action they are about.
-        &[ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER]
-    } else {
-        &[]
-    }
-}
-
-pub(crate) fn is_seen(ctx: &RequestContext, instance: &TriggerInstance) -> bool {
-    ctx.identity.grants.can(Permission::TriggerList) && !hidden_triggers(ctx).contains(&instance.trigger.as_str())
-}
-
 /// Converts a trigger instance for the API, without credentials that a webhook received.
 pub(crate) fn show(services: &Services, mut instance: TriggerInstance, shows_secrets: bool) -> shown::TriggerInstance {
-    let payload = masked(services, instance.payload.take(), shows_secrets);
+    let payload = masked(services, std::mem::take(&mut instance.payload), shows_secrets);
     shown::TriggerInstance::new(&instance, payload)
 }
 
-fn masked(services: &Services, mut payload: Value, shows_secrets: bool) -> Value {
+fn masked(services: &Services, mut payload: Json, shows_secrets: bool) -> Value {
     if services.settings.mask_secrets && !shows_secrets {
         mask_credentials(&mut payload);
     }
-    payload
+    payload.into_value()
 }
 
 impl Handler for ListTriggerInstances {
@@ -86,13 +60,14 @@ impl Handler for ListTriggerInstances {
             (Filter::Text("trigger"), &query.trigger),
         ];
         let mut list = List::new(&ctx, &query.list, &filters)?;
-        list.find.conds.extend(hidden_triggers(&ctx).iter().map(|trigger| Condition::Ne("trigger", (*trigger).into())));
+        let filter = EventFilter::new(&ctx).await?;
+        list.find.conds.extend(filter.conditions());
         if let Some(trigger_type) = query.trigger_type.as_deref() {
             let triggers = ctx.services().store.find_all::<Trigger>(&Find::eq("type", trigger_type)).await?;
             let refs = triggers.iter().map(|trigger| Key::from(trigger.reference.as_str())).collect();
             list.find.conds.push(Condition::In("trigger", refs));
         }
-        let is_visible = |last: &TriggerInstance| is_seen(&ctx, last);
+        let is_visible = |last: &TriggerInstance| filter.shows(last);
         continue_after(&ctx, &mut list, query.after.as_deref(), "trigger instance", is_visible).await?;
         let shows_secrets = ctx.shows_secrets(query.secrets);
         if query.view.as_deref() == Some("row") {
@@ -110,7 +85,7 @@ impl Handler for GetTriggerInstance {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<shown::TriggerInstance>> {
         let instance = ctx.by_id::<TriggerInstance>().await?;
-        if !is_seen(&ctx, &instance) {
+        if !EventFilter::new(&ctx).await?.shows(&instance) {
             return Err(ApiError::unknown_id(&self.id));
         }
         Response::json(&show(ctx.services(), instance.doc, ctx.shows_secrets(Self::query(&ctx)?)))
@@ -126,7 +101,7 @@ impl Handler for CreateTriggerInstance {
         let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let event = NewTriggerInstance {
             trigger: body.trigger,
-            payload: Value::Object(body.payload.unwrap_or_default()),
+            payload: Value::Object(body.payload.unwrap_or_default()).into(),
             occurrence_time: ctx.services().now(),
             id: ctx.derived_id,
             validate: true,
@@ -149,14 +124,33 @@ async fn stored(ctx: &RequestContext, id: Id) -> Result<TriggerInstance> {
     found.map(|found| found.doc).ok_or_else(|| ApiError::unknown_id(&id.to_string()))
 }
 
+/// Returns `true` for administrators, and for the operators of the event's team. A shared event would also fire the rules
+/// of other teams.
+async fn can_re_emit(ctx: &RequestContext, id: &str) -> Result<bool> {
+    let (services, identity) = (ctx.services(), &ctx.identity);
+    if identity.permissions.is_some() || identity.is_admin() {
+        return Ok(identity.permissions.is_none());
+    }
+    let Some(instance) = lookup::by_id::<TriggerInstance>(services, id).await? else { return Ok(false) };
+    let Some(trigger) = services.catalog.trigger(&instance.trigger).await? else { return Ok(false) };
+    let teams = services.rbac.teams().await?;
+    let EventOwner::Team(team) = owner_of(&teams, &trigger, &instance) else { return Ok(false) };
+    let target = Target { team: Some(team.to_owned()), ..Target::default() };
+    Ok(identity.grants.can_on(Permission::TriggerAll, &target) && EventFilter::new(ctx).await?.shows(&instance))
+}
+
 impl Handler for ReEmitTriggerInstance {
-    const SPEC: Spec = Spec::new("Re-emit a trigger instance.", RouteAccess::Admin);
+    const SPEC: Spec = Spec::new("Re-emit a trigger instance.", RouteAccess::CheckedByHandler(Permission::TriggerAll));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<ReEmittedTriggerInstance>> {
+        if !can_re_emit(&ctx, &self.id).await? {
+            return Err(ApiError::forbidden("Administrator access required"));
+        }
+        ctx.note_permitted(Permission::TriggerAll);
         let TriggerInstance { id, trigger, payload, .. } = ctx.by_id::<TriggerInstance>().await?.doc;
         let shows_secrets = ctx.shows_secrets(Self::query(&ctx)?);
         let mut payload = if payload.is_object() { payload } else { Object::new().into() };
-        payload["__context"] = Value::from_iter([("original_id", id.to_string())]);
+        payload.insert("__context", Value::from_iter([("original_id", id.to_string())]));
         let event = NewTriggerInstance {
             trigger,
             payload: payload.clone(),

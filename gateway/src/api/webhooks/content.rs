@@ -1,8 +1,8 @@
 //! The body of a delivery as rules see it: JSON, the fields of a form, or else text.
 
 use http::StatusCode;
-use model::Object;
 use model::trigger::webhook::WebhookSender;
+use model::{Json, Object};
 use pycompat::to_repr;
 use serde_json::Value;
 
@@ -14,14 +14,14 @@ use crate::http::{ApiError, RequestContext, Result, media_type};
 pub const NOT_STRUCTURED: &str = "is not of type 'object', 'array'";
 const GZIP_START: &[u8] = b"\x1f\x8b";
 
-pub fn parse(ctx: &RequestContext) -> Result<Value> {
+pub fn parse(ctx: &RequestContext) -> Result<Json> {
     if ctx.body.starts_with(GZIP_START) {
         return Err(ApiError::bad_request("The body is compressed. Send the header Content-Encoding: gzip."));
     }
     let content_type = ctx.header("content-type").unwrap_or_default();
-    let json = || match lossy_json::parse(&body::decoded(content_type, &ctx.body))? {
-        body @ (Value::Object(_) | Value::Array(_)) => Ok(body),
-        other => Err(ApiError::bad_request(format!("{} {NOT_STRUCTURED}", to_repr(&other)))),
+    let json = || match lossy_json::event(&body::decoded(content_type, &ctx.body))? {
+        body if body.is_object() || body.is_array() => Ok(body),
+        other => Err(ApiError::bad_request(format!("{} {NOT_STRUCTURED}", to_repr(&other.value())))),
     };
     // `curl -d` labels every body as a form. Forms encode braces and angle brackets, so none begins with one.
     let first = ctx.body.iter().find(|byte| !byte.is_ascii_whitespace() && **byte != b'[');
@@ -29,12 +29,23 @@ pub fn parse(ctx: &RequestContext) -> Result<Value> {
         _ if ctx.body.trim_ascii().is_empty() => Ok(Object::new().into()),
         essence if essence == "application/json" || essence.ends_with("+json") => json(),
         "application/x-www-form-urlencoded" | "" if first == Some(&b'{') => json(),
-        "application/x-www-form-urlencoded" if first != Some(&b'<') && ctx.body.contains(&b'=') => form(ctx),
-        "multipart/form-data" => form(ctx),
+        "application/x-www-form-urlencoded" if first != Some(&b'<') && ctx.body.contains(&b'=') => {
+            form(ctx).map(Json::from)
+        }
+        "multipart/form-data" => form(ctx).map(Json::from),
         _ => match json() {
-            Err(error) if error.status == StatusCode::BAD_REQUEST => text(content_type, &ctx.body),
+            Err(error) if error.status == StatusCode::BAD_REQUEST => text(content_type, &ctx.body).map(Json::from),
             parsed => parsed,
         },
+    }
+}
+
+/// Parses the body for the webhook `st2`, which follows the rules of the other requests.
+pub fn parse_named(ctx: &RequestContext) -> Result<Json> {
+    let content_type = ctx.header("content-type").unwrap_or("application/json");
+    match body::essence(content_type).as_str() {
+        "application/json" => body::event(&body::decoded(content_type, &ctx.body)),
+        _ => ctx.parsed_body().map(Json::from),
     }
 }
 

@@ -5,7 +5,7 @@ use domain::triggers::webhooks::{self, DeliveredEvent, DeliveryOutcome};
 use http::StatusCode;
 use http::header::CONTENT_TYPE;
 use model::trigger::webhook::{WebhookResponse, WebhookSender};
-use model::{Id, WebhookDelivery};
+use model::{Id, Json, WebhookDelivery};
 use serde_json::{Value, json};
 
 use super::cloud_events::{self, CloudEvent};
@@ -17,15 +17,15 @@ use crate::http::{Reply, RequestContext, Response, Result, idempotency};
 /// An event of a request.
 enum Event {
     /// The body of a request that has no CloudEvents.
-    Plain(Value),
+    Plain(Json),
     Cloud(CloudEvent),
 }
 
 impl Event {
-    fn body(&self) -> &Value {
+    fn body(&self) -> Json {
         match self {
-            Self::Plain(body) => body,
-            Self::Cloud(event) => &event.data,
+            Self::Plain(body) => body.clone(),
+            Self::Cloud(event) => Json::from(&event.data),
         }
     }
 }
@@ -34,7 +34,8 @@ impl Event {
 pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>> {
     let events = parse(ctx)?;
     let is_slack = ctx.signed.as_ref().is_some_and(|signed| signed.sender == WebhookSender::Slack);
-    let plain = if let [Event::Plain(body)] = events.as_slice() { Some(body) } else { None };
+    // Handshakes are small, and so are parsed.
+    let plain = if let [Event::Plain(body)] = events.as_slice() { body.as_parsed() } else { None };
     if let Some(answer) = plain.filter(|_| is_slack).and_then(handshake::answer_slack) {
         return Response::json(&answer);
     }
@@ -46,11 +47,11 @@ pub async fn deliver(ctx: &RequestContext, hook: &str) -> Result<Response<Value>
         // Slack expects 200 for a slash command, and shows the response to the user.
         _ if is_slack => Response::rendered(Reply::text("")),
         _ if is_empty => Response::rendered(Reply::text("").without_header(&CONTENT_TYPE)).status(StatusCode::ACCEPTED),
-        (None, [event]) => Response::json(event.body())?.status(StatusCode::ACCEPTED),
+        (None, [event]) => Response::shared(&event.body()).status(StatusCode::ACCEPTED),
         _ => Response::json(&json!({}))?.status(StatusCode::ACCEPTED),
     };
     let record = ctx.signed.as_ref().and_then(|signed| delivery_id(signed, &events));
-    let record = record.map(|id| record_id(hook, &[id]));
+    let record = record.map(|id| record_id(hook, &[&id]));
     let events = to_instances(ctx, hook, events).await?;
     Ok(match webhooks::dispatch(ctx.services(), record, events).await? {
         DeliveryOutcome::Dispatched => response,
@@ -69,15 +70,15 @@ fn parse(ctx: &RequestContext) -> Result<Vec<Event>> {
 }
 
 /// Returns the text that stays the same when the sender repeats a delivery.
-fn delivery_id<'a>(signed: &'a SignedDelivery, events: &'a [Event]) -> Option<&'a str> {
+fn delivery_id(signed: &SignedDelivery, events: &[Event]) -> Option<String> {
     let in_body = match (signed.sender, events) {
-        (WebhookSender::Stripe, [event]) => event.body()["id"].as_str(),
-        (WebhookSender::Slack, [event]) => event.body()["event_id"].as_str(),
+        (WebhookSender::Stripe, [event]) => event.body().get("id").map(Json::into_value),
+        (WebhookSender::Slack, [event]) => event.body().get("event_id").map(Json::into_value),
         _ => None,
     };
     // CloudEvents of the binary mode may differ in nothing but their headers.
     let fingerprint = signed.fingerprint.as_deref().filter(|_| matches!(events, [Event::Plain(_)]));
-    in_body.or(signed.id.as_deref()).or(fingerprint)
+    in_body.as_ref().and_then(Value::as_str).or(signed.id.as_deref()).or(fingerprint).map(str::to_owned)
 }
 
 fn record_id(hook: &str, parts: &[&str]) -> Id {
@@ -88,16 +89,16 @@ fn record_id(hook: &str, parts: &[&str]) -> Id {
 async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> Result<Vec<DeliveredEvent>> {
     let triggers = require_triggers(ctx.services(), hook).await?;
     let now = ctx.services().now();
-    let payloads = copies(envelope::of(ctx), events.len())?;
-    let convert = |(event, mut payload): (Event, Value)| {
+    let payloads = copies(envelope::of(ctx).into(), events.len())?;
+    let convert = |(event, mut payload): (Event, Json)| {
         let (body, record) = match event {
             Event::Plain(body) => (body, None),
             Event::Cloud(event) => {
-                payload["cloudevent"] = event.attributes.into();
-                (event.data, Some(record_id(hook, &[&event.source, &event.id])))
+                payload.insert("cloudevent", event.attributes);
+                (Json::from(event.data), Some(record_id(hook, &[&event.source, &event.id])))
             }
         };
-        payload["body"] = body;
+        payload.insert("body", body);
         let (trace, is_plain) = (trace_context(ctx, hook), record.is_none());
         let instances =
             triggers.iter().zip(copies(payload, triggers.len())?).map(|(trigger, payload)| NewTriggerInstance {
@@ -116,9 +117,9 @@ async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> R
 }
 
 /// Repeats a value, and charges the copies to the budget.
-fn copies(value: Value, count: usize) -> Result<impl Iterator<Item = Value>> {
+fn copies(value: Json, count: usize) -> Result<impl Iterator<Item = Json>> {
     if count > 1 {
-        budget::charge(budget::json::footprint(&value) * (count - 1)).map_err(over)?;
+        budget::charge(value.footprint() * (count - 1)).map_err(over)?;
     }
     Ok(std::iter::repeat_n(value, count))
 }

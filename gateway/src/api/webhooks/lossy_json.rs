@@ -1,5 +1,6 @@
 //! JSON of senders that shorten texts by UTF-16 units, and so cut an emoji in half.
 
+use model::Json;
 use serde_json::Value;
 
 use crate::http::{Result, body};
@@ -9,7 +10,16 @@ const ESCAPE_BYTES: usize = REPLACEMENT.len();
 
 /// Like [`body::json`], but reads the escape of an unpaired surrogate as U+FFFD.
 pub fn parse(bytes: &[u8]) -> Result<Value> {
-    body::json(bytes).or_else(|error| {
+    repairing(bytes, body::json)
+}
+
+/// Like [`parse`], but a large event stays unparsed.
+pub fn event(bytes: &[u8]) -> Result<Json> {
+    repairing(bytes, body::event)
+}
+
+fn repairing<T>(bytes: &[u8], parse: fn(&[u8]) -> Result<T>) -> Result<T> {
+    parse(bytes).or_else(|error| {
         if next_unpaired(bytes, 0).is_none() {
             return Err(error);
         }
@@ -19,7 +29,7 @@ pub fn parse(bytes: &[u8]) -> Result<Value> {
             from = at + ESCAPE_BYTES;
             repaired[at..from].copy_from_slice(REPLACEMENT);
         }
-        body::json(&repaired)
+        parse(&repaired)
     })
 }
 

@@ -22,7 +22,7 @@ use domain::triggers::{self, NewTriggerInstance, webhook_rejections};
 use domain::{DomainError, Services};
 use http::StatusCode;
 use model::trigger::webhook::GENERIC_URL;
-use model::{Object, Rule, Trigger, WebhookSettings};
+use model::{Json, Object, Rule, Trigger, WebhookSettings};
 use pycompat::to_repr;
 use serde_json::Value;
 use store::{Query, StoreError, StoreExt};
@@ -78,9 +78,12 @@ impl Handler for ListWebhooks {
     /// Returns the first trigger of each URL.
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ShownTrigger>>> {
         let triggers = ctx.services().catalog.triggers_of_type(Trigger::WEBHOOK_TYPE).await?;
+        let is_visible = |url: &str| ctx.scope().is_none_or(|scope| scope.webhooks.iter().any(|own| own.matches(url)));
         let mut urls = HashSet::new();
-        let mut triggers: Vec<_> =
-            triggers.iter().filter(|row| row.webhook_url().is_some_and(|url| urls.insert(url))).collect();
+        let mut triggers: Vec<_> = triggers
+            .iter()
+            .filter(|row| row.webhook_url().is_some_and(|url| is_visible(url) && urls.insert(url)))
+            .collect();
         triggers.sort_by_key(|trigger| trigger.id);
         Response::json(&triggers.into_iter().map(|trigger| ShownTrigger::from(&**trigger)).collect())
     }
@@ -114,7 +117,7 @@ impl Handler for SendWebhook {
     async fn handle(self, mut ctx: RequestContext) -> Result<Response<Value>> {
         ctx.body = content_coding::decode(&ctx).await?;
         match self.hook.as_str() {
-            GENERIC_URL => dispatch_named(&ctx, ctx.parsed_body()?).await,
+            GENERIC_URL => dispatch_named(&ctx, content::parse_named(&ctx)?).await,
             hook => delivery::deliver(&ctx, hook).await,
         }
     }
@@ -127,24 +130,25 @@ fn trace_context(ctx: &RequestContext, hook: &str) -> Object {
 }
 
 /// Dispatches the trigger that the body names, for the webhook `st2`.
-async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Value>> {
-    let Value::Object(object) = &body else {
-        let kind = match body {
-            Value::Array(_) => "array",
-            Value::String(_) => "string",
+async fn dispatch_named(ctx: &RequestContext, body: Json) -> Result<Response<Value>> {
+    let Some(object) = body.is_object().then(|| body.clone().into_fields()).flatten() else {
+        let kind = match body.as_parsed() {
+            _ if body.is_array() => "array",
+            Some(Value::String(_)) => "string",
             _ => "scalar",
         };
         return Err(ApiError::bad_request(format!("Webhook body needs to be an object, got: {kind}")));
     };
-    let Some(trigger) = object.get("trigger").and_then(Value::as_str).filter(|trigger| !trigger.is_empty()) else {
+    let trigger = object.get("trigger").filter(|trigger| !trigger.is_large()).map(Json::to_value);
+    let Some(trigger) = trigger.as_ref().and_then(Value::as_str).filter(|trigger| !trigger.is_empty()) else {
         return Err(ApiError::bad_request("Trigger not specified."));
     };
-    let payload = object.get("payload").unwrap_or(&Value::Null);
+    let payload = object.get("payload").cloned().unwrap_or_default();
     let refused = |reason: &str| {
         ApiError::bad_request(format!(
             "Trigger payload validation failed and validation is enabled, not dispatching a trigger \"{trigger}\" \
              ({}): {reason}",
-            to_repr(payload)
+            to_repr(&payload.value())
         ))
     };
     if ctx.services().catalog.trigger(trigger).await?.is_none() {
@@ -165,7 +169,7 @@ async fn dispatch_named(ctx: &RequestContext, body: Value) -> Result<Response<Va
         fence: None,
     };
     match triggers::dispatch(ctx.services(), event).await {
-        Ok(_) => Ok(Response::json(&body)?.status(StatusCode::ACCEPTED)),
+        Ok(_) => Ok(Response::shared(&body).status(StatusCode::ACCEPTED)),
         Err(DomainError::NotFound(missing)) => Err(refused(&missing.to_string())),
         Err(error) => Err(error.into()),
     }

@@ -33,7 +33,7 @@ impl JobDocument for TriggerInstance {
     const MAX_HINT_BYTES: usize = 16 << 10;
 
     fn footprint(&self) -> usize {
-        footprint(&self.payload)
+        self.payload.footprint()
     }
 }
 
@@ -96,8 +96,16 @@ pub async fn load_for_rules(
         return Ok(hint);
     }
     let read = || services.store.get(TriggerInstance::COLLECTION, id);
+    let before = Budget::mark();
     let found = budget::wait::load(read, memory_for_job, Headroom::Equal).await?;
-    Ok(found.as_ref().map(parse).transpose()?.map(Arc::new))
+    let instance = found.as_ref().map(parse::<TriggerInstance>).transpose()?;
+    if let Some(large) = instance.as_ref().filter(|instance| instance.payload.is_large()) {
+        // The rest stays set aside for the parts that rules parse.
+        let bytes = before.charged().min(WORKING_COPIES * large.payload.footprint());
+        before.refund();
+        budget::wait::charge(bytes).await;
+    }
+    Ok(instance.map(Arc::new))
 }
 
 fn memory_for_job(found: &Option<Document>) -> usize {

@@ -210,7 +210,7 @@ pub async fn respond(
     }
     // The workflow knows the secrets before it can pass them on.
     if let Some(parent) = inquiry.parent {
-        store_texts(services, parent, &mask::marked_texts(RUNNER, None, None, &result)).await?;
+        store_texts(services, parent, &mask::marked_texts(RUNNER, None, None, &model::Json::from(&result))).await?;
     }
     store_response(services, inquiry, Status::Succeeded, result, user).await
 }

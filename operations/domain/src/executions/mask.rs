@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::executions::ExecutionParameters;
 use model::execution::context::Field;
 use model::schema::{MASK, mask};
-use model::{Execution, Object, ResourceSnapshot, has_text};
+use model::{Execution, Json, Object, ResourceSnapshot, has_text};
 use serde_json::{Value, json};
 
 use crate::Services;
@@ -79,16 +79,16 @@ impl<'a> ExecutionMask<'a> {
 
     /// Masks the parts of a result that the action's `output_schema` marks as secret, below the runner's output key,
     /// and all secrets by value.
-    pub fn result(&self, mut result: Value) -> Value {
+    pub fn result(&self, mut result: Json) -> Json {
         if self.masked.is_none() {
             return result;
         }
         let key = self.runner.body.get("output_key").and_then(Value::as_str);
         let schema = self.action.body.get("output_schema").and_then(Value::as_object);
         if let Some((name, masked)) = mask_marked(&self.execution.runner_type, key, schema, &result) {
-            result[name] = masked;
+            result.insert(name, masked);
         }
-        self.masker.mask(result)
+        self.masker.mask_json(result)
     }
 
     /// Masks the beginning of a large result.
@@ -103,9 +103,9 @@ impl<'a> ExecutionMask<'a> {
         }
     }
 
-    pub fn trigger_instance(&self, instance: Value) -> Value {
+    pub fn trigger_instance(&self, instance: Json) -> Json {
         match self.masked {
-            Some(_) => self.masker.mask(masked_instance(instance)),
+            Some(_) => self.masker.mask_json(masked_instance(instance)),
             None => instance,
         }
     }
@@ -133,19 +133,19 @@ fn mask_marked<'k>(
     runner: &str,
     output_key: Option<&'k str>,
     output_schema: Option<&Object>,
-    result: &Value,
+    result: &Json,
 ) -> Option<(&'k str, Value)> {
     if runner == inquiry::RUNNER
         && let (Some(schema), Some(response)) = (result.get("schema"), result.get("response"))
     {
-        return Some(("response", mask(schema, response)));
+        return Some(("response", mask(&schema.value(), &response.value())));
     }
     let (key, schema) = (output_key?, output_schema.filter(|schema| !schema.is_empty())?);
     // The old form is a map from properties to schemas.
     let is_old = !schema.get("type").is_some_and(Value::is_string);
     let schema = if is_old { json!({"type": "object", "properties": schema}) } else { Value::Object(schema.clone()) };
-    let output = result.get(key).filter(|_| can_mark(&schema))?;
-    Some((key, mask(&schema, output)))
+    let output = can_mark(&schema).then(|| result.get(key))??;
+    Some((key, output.bounded_value().map_or_else(|_| MASK.into(), |output| mask(&schema, &output))))
 }
 
 /// Returns the texts that a schema marks as secret in a result, so that they can be masked wherever they are passed on.
@@ -153,11 +153,14 @@ pub(crate) fn marked_texts(
     runner: &str,
     output_key: Option<&str>,
     output_schema: Option<&Object>,
-    result: &Value,
+    result: &Json,
 ) -> SecretTexts {
     let mut texts = SecretTexts::default();
-    if let Some((name, masked)) = mask_marked(runner, output_key, output_schema, result) {
-        texts.add_hidden(&masked, &result[name]);
+    if let Some((name, masked)) = mask_marked(runner, output_key, output_schema, result)
+        && let Some(output) = result.get(name)
+        && let Ok(clear) = output.bounded_value()
+    {
+        texts.add_hidden(&masked, &clear);
     }
     texts
 }
@@ -196,7 +199,7 @@ pub(crate) fn mask_declared([of_action, of_runner]: [Option<&Object>; 2], given:
 }
 
 /// Returns `true` if a schema may mark something as secret, perhaps in a schema that it refers to.
-fn can_mark(schema: &Value) -> bool {
+pub(super) fn can_mark(schema: &Value) -> bool {
     has_text(schema, &|text| matches!(text, "secret" | "$ref"))
 }
 
@@ -226,9 +229,10 @@ pub(crate) fn hide(action: &str, schemas: [Option<&Object>; 2], given: &Object) 
 }
 
 /// Masks the credentials that a webhook's trigger instance has received.
-fn masked_instance(mut instance: Value) -> Value {
-    if let Some(payload) = instance.get_mut("payload") {
-        crate::triggers::mask_credentials(payload);
+fn masked_instance(mut instance: Json) -> Json {
+    if let Some(mut payload) = instance.get("payload") {
+        crate::triggers::mask_credentials(&mut payload);
+        instance.insert("payload", payload);
     }
     instance
 }

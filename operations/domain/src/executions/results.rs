@@ -1,7 +1,7 @@
 //! Storage of results: small ones in their executions, large ones as blobs.
 
 use model::resource::stored_json::{self, MAX_RESULT_DEPTH};
-use model::{Execution, Id, ResultValue};
+use model::{Execution, Id, Json, ResultValue};
 use serde_json::Value;
 use store::{StoreError, StoreExt};
 
@@ -89,23 +89,25 @@ impl StoredResult {
 pub async fn store_result(
     services: &Services,
     execution: &Execution,
-    mut result: Value,
+    mut result: Json,
 ) -> Result<Result<StoredResult, ResultSizeError>> {
     if result.is_null() {
         return Ok(Ok(StoredResult { value: None, size: 0 }));
     }
     let (inline, limit) = (services.settings.inline_result_limit, services.settings.max_result_size);
-    if !is_heavier(&result, inline) {
-        stored_json::flatten_result(&mut result);
-        let size = result.to_string().len();
+    if is_light(&result, inline) {
+        let mut value = result.into_value();
+        stored_json::flatten_result(&mut value);
+        let size = value.to_string().len();
         if size <= inline {
-            return Ok(Ok(StoredResult { value: Some(ResultValue::Inline(result)), size: size as u64 }));
+            return Ok(Ok(StoredResult { value: Some(ResultValue::Inline(value)), size: size as u64 }));
         }
+        result = value.into();
     }
     let (start, id, attempt) = (execution.start_timestamp, execution.id.to_string(), execution.attempt.to_string());
     let serialise = move || {
-        stored_json::flatten_result(&mut result);
-        let text = result.to_string();
+        let text = result.to_text();
+        let text = stored_json::flatten_text(&text, MAX_RESULT_DEPTH).unwrap_or(text);
         let blob = (text.len() <= limit).then(|| Id::derive("result", start, &[&id, &attempt, &text]));
         stored_json::check(&text, MAX_RESULT_DEPTH).map(|()| (text, blob))
     };
@@ -124,6 +126,12 @@ pub(crate) async fn delete_blob(services: &Services, execution: Id, blob: Id) {
     if let Err(error) = services.store.delete_blob(blob).await {
         tracing::warn!(%execution, %blob, %error, "can't delete an unused result from the store");
     }
+}
+
+/// Returns `true` if the text of a result may have at most `limit` bytes.
+fn is_light(result: &Json, limit: usize) -> bool {
+    // An unparsed value takes a few times its length.
+    result.as_parsed().map_or_else(|| result.footprint() / 4 <= limit, |value| !is_heavier(value, limit))
 }
 
 /// Returns `true` if the texts and members of a value take more than `limit` bytes. Stops as soon as they do, so that a

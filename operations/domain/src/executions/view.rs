@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionParameters, LiveAction, RunnerInfo, Verbatim};
 use api::stream::LiveActionEvent;
-use model::{Execution, Id, Object, Resource, ResourceSnapshot, ResultValue, StatusChange};
+use model::{Execution, Id, Json, Object, Resource, ResourceSnapshot, ResultValue, StatusChange};
 use serde_json::{Value, json};
 use store::chunks::corrupt;
 use store::{Order, Query};
@@ -57,11 +57,11 @@ pub async fn execution_parts(
         false => Vec::new(),
     };
     let result = match execution.result.as_ref().filter(|_| wants("result")) {
-        Some(ResultValue::Inline(value)) => Some(value.clone()),
-        Some(ResultValue::Blob { .. }) if options.with_blobs => Some(result(services, execution).await?),
+        Some(ResultValue::Inline(value)) => Some(Json::from(value)),
+        Some(ResultValue::Blob { .. }) if options.with_blobs => Some(shared_result(services, execution).await?),
         _ => None,
     };
-    let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.to_value()));
+    let instance = cause("trigger_instance").map(|cause| mask.trigger_instance(cause.trigger_instance.to_json()));
     Ok(ShownExecution {
         id: execution.id,
         status: execution.status,
@@ -84,8 +84,8 @@ pub async fn execution_parts(
         rule,
         trigger,
         trigger_type,
-        trigger_instance: instance.and_then(unless_empty),
-        result: result.map(|result| mask.result(result)).filter(pycompat::is_truthy),
+        trigger_instance: instance.filter(Json::is_truthy).map(Verbatim::from),
+        result: result.map(|result| mask.result(result)).filter(Json::is_truthy),
         children,
     })
 }
@@ -113,7 +113,7 @@ pub(super) fn web_url(services: &Services, execution: Id) -> String {
 pub async fn liveaction(services: &Services, execution: &Execution) -> Result<LiveActionEvent> {
     let mask = mask_of(services, execution, false).await?;
     let result = match &execution.result {
-        Some(ResultValue::Inline(value)) => mask.result(value.clone()).to_string(),
+        Some(ResultValue::Inline(value)) => mask.result(value.into()).to_text(),
         Some(ResultValue::Blob { preview, .. }) => json!({"preview": mask.preview(preview)}).to_string(),
         None => "{}".to_owned(),
     };
@@ -132,10 +132,10 @@ pub async fn liveaction(services: &Services, execution: &Execution) -> Result<Li
 
 /// Returns the whole result as the API shows it; an empty object if there is none. Secrets in it are masked, unless
 /// `show_secrets` is set or the node masks none.
-pub async fn shown_result(services: &Services, execution: &Execution, show_secrets: bool) -> Result<Value> {
-    let value = result(services, execution).await?;
+pub async fn shown_result(services: &Services, execution: &Execution, show_secrets: bool) -> Result<Json> {
+    let value = shared_result(services, execution).await?;
     let shown = mask_of(services, execution, show_secrets).await?.result(value);
-    Ok(if shown.is_null() { json!({}) } else { shown })
+    Ok(if shown.is_null() { json!({}).into() } else { shown })
 }
 
 /// Masks the beginning of an execution's large result.
@@ -173,15 +173,25 @@ async fn mask_of<'a>(
 }
 
 /// Returns the unmasked result, also if it is a blob; null if there is none.
-pub async fn result(services: &Services, execution: &Execution) -> Result<Value> {
+pub async fn shared_result(services: &Services, execution: &Execution) -> Result<Json> {
     match &execution.result {
-        None => Ok(Value::Null),
-        Some(ResultValue::Inline(value)) => Ok(value.clone()),
+        None => Ok(Json::default()),
+        Some(ResultValue::Inline(value)) => Ok(value.into()),
         Some(ResultValue::Blob { blob, .. }) => {
             let bytes = services.store.get_blob(*blob).await?.ok_or_else(|| corrupt(*blob, "missing".to_owned()))?;
-            Ok(model::resource::stored_json::parse(&bytes).map_err(|error| corrupt(*blob, error.to_string()))?)
+            Ok(budget::uninterruptible(|| Json::from_stored(&bytes))
+                .map_err(|error| corrupt(*blob, error.to_string()))?)
         }
     }
+}
+
+/// Like [`shared_result`], but parses all of it. Fails if that takes more memory than a unit of work may.
+pub async fn result(services: &Services, execution: &Execution) -> Result<Value> {
+    let result = shared_result(services, execution).await?;
+    let value = result
+        .bounded_value()
+        .map_err(|limit| crate::DomainError::Invalid(format!("The result is too large: {limit}.")))?;
+    Ok(value.into_owned())
 }
 
 /// Returns a snapshot. A missing one is shown as null, so that the execution can still be shown.

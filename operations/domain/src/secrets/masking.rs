@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use model::Json;
 use model::schema::MASK;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -122,9 +123,14 @@ impl SecretTexts {
 
     /// Returns the texts that occur in a value.
     #[must_use]
-    pub fn found_in(&self, value: &Value) -> Self {
-        let occurs = |text: &&String| Masker::new(&Self(BTreeSet::from([(*text).clone()]))).finds(value);
-        Self(self.0.iter().filter(occurs).cloned().collect())
+    pub fn found_in(&self, value: &Json) -> Self {
+        let mut missing: Vec<_> =
+            self.0.iter().map(|text| (text, Masker::new(&Self(BTreeSet::from([text.clone()]))))).collect();
+        let mut found = BTreeSet::new();
+        value.for_each_part(&mut |part| {
+            missing.retain(|(text, masker)| !(masker.finds(part) && found.insert(String::clone(text))))
+        });
+        Self(found)
     }
 }
 
@@ -166,6 +172,17 @@ impl Masker {
                 fields.into_iter().map(|(name, field)| (self.mask_text(&name), self.mask(field))).collect()
             }
             other => other,
+        }
+    }
+
+    /// Like [`mask`](Self::mask), but parses only one part of a large value at a time.
+    #[must_use]
+    pub fn mask_json(&self, json: Json) -> Json {
+        match json {
+            json if self.is_empty() => json,
+            json if !json.is_large() => self.mask(json.into_value()).into(),
+            _ if self.hides_all => MASK.into(),
+            json => budget::uninterruptible(|| json.map_parts(&|part| self.mask(part))),
         }
     }
 
@@ -347,6 +364,6 @@ mod tests {
         let masked = json!({"a": ["https://********@h/p?key=********"], "b": MASK, "d": "public"});
         texts.add_hidden(&masked, &clear);
         assert_eq!(texts.0.iter().map(String::as_str).collect::<Vec<_>>(), ["TOKEN1", "secret2", "secret3"]);
-        assert_eq!(texts.found_in(&json!(["with secret2", {"secret3": 1}])).0.len(), 2);
+        assert_eq!(texts.found_in(&json!(["with secret2", {"secret3": 1}]).into()).0.len(), 2);
     }
 }

@@ -1,5 +1,6 @@
 //! Dispatch of trigger instances, and registration of trigger types.
 
+pub mod ownership;
 pub mod webhook_rejections;
 pub mod webhooks;
 
@@ -7,7 +8,7 @@ use std::sync::Arc;
 
 use model::resource::stored_json::{MAX_INPUT_DEPTH, is_deeper};
 use model::schema::{MASK, validate};
-use model::{Id, InstanceStatus, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
+use model::{Id, InstanceStatus, Json, Object, Timestamp, Trigger, TriggerInstance, TriggerType, Versioned};
 use serde_json::{Value, json};
 use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
 
@@ -22,7 +23,7 @@ pub struct NewTriggerInstance {
     /// Ref of the trigger.
     pub trigger: String,
     /// An object, or null.
-    pub payload: Value,
+    pub payload: Json,
     pub occurrence_time: Timestamp,
     /// Id derived from the cause; random if absent. If an instance with this id exists, nothing is dispatched.
     pub id: Option<Id>,
@@ -75,8 +76,8 @@ pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) 
     let Some(trigger) = services.catalog.trigger(&event.trigger).await? else {
         return Err(Missing::Trigger(event.trigger).into());
     };
-    let mut parts = std::iter::once(&event.payload).chain(event.trace_context.iter().flat_map(Object::values));
-    if parts.any(|part| is_deeper(part, MAX_PAYLOAD_DEPTH)) {
+    let mut parts = event.trace_context.iter().flat_map(Object::values);
+    if event.payload.is_deeper(MAX_PAYLOAD_DEPTH) || parts.any(|part| is_deeper(part, MAX_PAYLOAD_DEPTH)) {
         let text = format!("The event is nested more than {MAX_PAYLOAD_DEPTH} levels deep: send such a value as text.");
         return Err(DomainError::InvalidField { field: "payload".to_owned(), text });
     }
@@ -84,8 +85,9 @@ pub(crate) async fn instance_of(services: &Services, event: NewTriggerInstance) 
         check_payload(services, &trigger, &event.payload).await?;
     }
     let id = event.id.unwrap_or_else(|| Id::fresh(services.now()));
-    let payload = if event.payload.is_null() { json!({}) } else { event.payload };
-    Ok(pending_instance(services, id, &event.trigger, payload, event.occurrence_time, event.trace_context))
+    let payload = if event.payload.is_null() { Json::from(json!({})) } else { event.payload };
+    let instance = pending_instance(services, id, &event.trigger, payload, event.occurrence_time, event.trace_context);
+    Ok(TriggerInstance { team: ownership::team_of_subject(services, &instance).await?, ..instance })
 }
 
 /// Creates an instance of a trigger that is known to exist. The caller stores it, and then enqueues it with
@@ -94,31 +96,36 @@ pub fn pending_instance(
     services: &Services,
     id: Id,
     trigger: &str,
-    payload: Value,
+    payload: impl Into<Json>,
     occurrence_time: Timestamp,
     trace_context: Option<Object>,
 ) -> TriggerInstance {
     TriggerInstance {
         id,
         trigger: trigger.to_owned(),
-        payload,
+        payload: payload.into(),
         occurrence_time: occurrence_time.to_millis_precision(),
         status: InstanceStatus::Pending,
         trace_context,
         check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
         failure_reason: None,
         caused_by: crate::rules::flow_control::lineage::current_cause(),
+        team: None,
     }
 }
 
-async fn check_payload(services: &Services, trigger: &Trigger, payload: &Value) -> Result<()> {
+async fn check_payload(services: &Services, trigger: &Trigger, payload: &Json) -> Result<()> {
     // The trigger type has StackStorm's schema, which allows no text as the body.
-    if trigger.type_ref == Trigger::WEBHOOK_TYPE && payload["body"].is_string() {
+    if trigger.type_ref == Trigger::WEBHOOK_TYPE
+        && payload.get("body").is_some_and(|body| !body.is_large() && body.value().is_string())
+    {
         return Ok(());
     }
     let trigger_type = services.catalog.trigger_type(&trigger.type_ref).await?;
     let schema = trigger_type.map(|found| found.payload_schema.clone()).filter(|schema| !schema.is_empty());
-    let Some(Err(error)) = schema.map(|schema| validate(&Value::Object(schema), payload)) else { return Ok(()) };
+    let Some(Err(error)) = schema.map(|schema| validate(&Value::Object(schema), &payload.value())) else {
+        return Ok(());
+    };
     if !services.settings.validate_trigger_payload {
         tracing::warn!(trigger = trigger.reference, %error, "payload does not match the trigger type's schema");
         return Ok(());
@@ -127,7 +134,7 @@ async fn check_payload(services: &Services, trigger: &Trigger, payload: &Value) 
         "Trigger payload validation failed and validation is enabled, not dispatching a trigger \"{}\" ({}): \
          {error}",
         trigger.reference,
-        pycompat::to_repr(payload)
+        pycompat::to_repr(&payload.value())
     )))
 }
 
@@ -231,13 +238,14 @@ pub fn is_credential_header(name: &str) -> bool {
 }
 
 /// Masks the credentials in the headers of a webhook's payload. Rules get them in clear: some compare them.
-pub fn mask_credentials(payload: &mut Value) {
+pub fn mask_credentials(payload: &mut Json) {
     for place in ["headers", "headers_lower"] {
-        let Some(Value::Object(headers)) = payload.get_mut(place) else { continue };
-        for (name, value) in headers {
+        let Some(mut headers) = payload.get(place).and_then(Json::into_fields) else { continue };
+        for (name, value) in &mut headers {
             if is_credential_header(&name.to_lowercase()) {
                 *value = MASK.into();
             }
         }
+        payload.insert(place, headers);
     }
 }

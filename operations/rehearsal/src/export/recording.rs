@@ -110,7 +110,10 @@ impl Recorder<'_> {
         let (action, runner) = (plan.action_snapshot.clone(), plan.runner_snapshot.clone());
         let mask = ExecutionMask::new(self.services, execution, action, runner, true);
         let shown = |masked: Value, clear: &Value| self.with_placeholders(self.masker.mask(masked), clear);
-        Ok((shown(mask.parameters_by_name().into(), &parameters), shown(mask.result(result.clone()), &result)))
+        Ok((
+            shown(mask.parameters_by_name().into(), &parameters),
+            shown(mask.result(result.clone().into()).into_value(), &result),
+        ))
     }
 
     fn with_placeholders(&self, masked: Value, clear: &Value) -> Value {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::test_files::{RuleTest, TestDuration};
 use model::rule::key::EventRef;
-use model::{ConfigDuration, Id, Object, Timestamp};
+use model::{ConfigDuration, Id, Json, Object, Timestamp};
 use serde_json::Value;
 
 use crate::{Result, TestedPack};
@@ -13,7 +13,7 @@ use crate::{Result, TestedPack};
 pub(super) struct Event {
     /// Ascends in the order of the test, even among events of the same time.
     pub reference: EventRef,
-    pub payload: Value,
+    pub payload: Json,
 }
 
 pub(super) fn read(pack: &TestedPack, test: &RuleTest, start: Timestamp, is_webhook: bool) -> Result<Vec<Event>> {

@@ -3,8 +3,7 @@
 use content::checks;
 use domain::rules::{RuleInput, check_criteria};
 use expr::criteria::{CompiledCriteria, Element, MatchInput, Selection, Selector};
-use model::{Object, Rule, Trigger};
-use serde_json::Value;
+use model::{Json, Object, Rule, Trigger};
 
 use crate::{Result, TestedPack};
 
@@ -71,13 +70,13 @@ impl Matcher {
     }
 
     /// Returns the reason why nothing was selected. Of a list, the first element is explained.
-    pub fn explain(&self, input: &MatchInput<'_>, payload: &Value) -> String {
+    pub fn explain(&self, input: &MatchInput<'_>, payload: &Json) -> String {
         if let Some(other) = self.preferred_rule(input) {
             return format!("yields to the standard rule {}", other.rule.reference);
         }
         let verdicts = match self.selector.item(payload, 0) {
-            Some(item) => self.criteria.explain(&input.with_item(item), payload),
-            None => self.criteria.explain(input, payload),
+            Some(item) => self.criteria.explain(&input.with_item(item), &payload.value()),
+            None => self.criteria.explain(input, &payload.value()),
         };
         let unmet = verdicts.unwrap_or_default().into_iter().find(|verdict| !verdict.matched);
         let reason = unmet.map(|verdict| format!(": {} is {}", verdict.key, verdict.value)).unwrap_or_default();

@@ -39,7 +39,8 @@ impl Renderer<'_> {
         }
         let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];
         let given = GivenParameters { untrusted_variables, ..GivenParameters::new(&parameters, false) };
-        let context = Context { vars: &self.variables(key, firing), keys: self.keys };
+        let variables = self.variables(key, firing);
+        let context = Context { vars: &variables, keys: self.keys };
         let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
         if let Some(plan) = plan {
             // Tests read no external secrets, so the type of such a default is unknown.
@@ -50,7 +51,7 @@ impl Renderer<'_> {
         let Some(pool) = &action.pool else { return Ok((rendered, None)) };
         let schemas = plan.into_iter().flat_map(|plan| &plan.parameters);
         let defaults = schemas.filter_map(|(name, schema)| Some((name, schema.get("default")?)));
-        let vars = defaults.filter(|(_, default)| !has_template(default)).chain(&rendered).chain(context.vars);
+        let vars = defaults.filter(|(_, default)| !has_template(default)).chain(&rendered).chain(&variables);
         let pool = self.render_pool(pool, &vars.map(|(name, value)| (name.clone(), value.clone())).collect())?;
         Ok((rendered, Some(pool)))
     }
@@ -88,6 +89,9 @@ impl Renderer<'_> {
     fn value(&self, event: EventRef) -> Option<Value> {
         let index = self.events.binary_search_by_key(&event.instance, |known| known.reference.instance).ok()?;
         let payload = &self.events[index].payload;
-        event.item.map_or(Some(payload), |item| self.matcher.selector.item(payload, item)).cloned()
+        event
+            .item
+            .map_or(Some(payload.clone()), |item| self.matcher.selector.item(payload, item))
+            .map(model::Json::into_value)
     }
 }

@@ -12,7 +12,7 @@ use api::test_files::WorkflowTest;
 use budget::json::footprint;
 use domain::executions::{approval, inquiry};
 use domain::services::catalog::Plan;
-use model::{Id, Object, Status, Timestamp};
+use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
 
@@ -39,7 +39,7 @@ pub(crate) struct Rehearsal {
 impl Rehearsal {
     /// Returns the workflow's output, with secrets masked.
     pub fn output(&self) -> Option<Object> {
-        let mut output = self.conductor.state().output.clone()?;
+        let mut output = model::resource::to_object(self.conductor.state().output.as_ref()?);
         // Only the start of an action rejects a transformed secret.
         let _ = PLACEHOLDER.resolve(&mut output);
         Some(output)
@@ -160,7 +160,7 @@ impl Driver<'_> {
     fn start(&mut self, TaskRequest { id: task, route, actions, items_count, .. }: TaskRequest) -> Result<()> {
         if items_count.is_some() && actions.iter().all(|action| action.action.is_null()) {
             self.apply(&task, route, TaskEvent::new(None, Status::Running.into(), None));
-            self.apply(&task, route, TaskEvent::new(None, Status::Succeeded.into(), Some(Arc::new(json!([])))));
+            self.apply(&task, route, TaskEvent::new(None, Status::Succeeded.into(), Some(Json::from(json!([])))));
             return Ok(());
         }
         for action in &actions {
@@ -170,7 +170,8 @@ impl Driver<'_> {
     }
 
     fn call(&mut self, task: &Arc<str>, route: u32, request: ActionRequest) -> Result<()> {
-        let ActionRequest { action, mut input, untrusted, item, pool, .. } = request;
+        let ActionRequest { action, input, untrusted, item, pool, .. } = request;
+        let mut input = input.bounded_value().map_err(|limit| limit.to_string())?.into_owned();
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
         let checked = domain::cluster::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
         let admitted = checked.and_then(|()| self.check(task, plan, &mut input));
@@ -190,7 +191,7 @@ impl Driver<'_> {
         let seq = conductor.find_task(task, route).map_or(0, |(seq, _)| seq);
         let mock = self.mocks.take(task, route, item, seq);
         let (status, result) = match &mock {
-            _ if error.is_some() => (Status::Failed, Some(Arc::new(json!({"error": error})))),
+            _ if error.is_some() => (Status::Failed, Some(Json::from(json!({"error": error})))),
             Some(mock) => self
                 .outcome(plan, &input, mock)
                 .map_err(|error| format!("mock_action_executions[{}]: {error}", mock.index))?,
@@ -201,12 +202,12 @@ impl Driver<'_> {
         let (status, result, duration) = match wait {
             // A mock stands for the signal, which may come too late.
             Some(wait) if mock.is_none() || duration > Some(wait.duration) => {
-                (wait.status, Some(Arc::new(wait.result)), Some(wait.duration))
+                (wait.status, Some(Json::from(wait.result)), Some(wait.duration))
             }
             Some(wait) if !is_for_signal => (status, result, duration.or(Some(wait.duration))),
             _ => (status, result, duration),
         };
-        let bytes = footprint(&input) + result.as_deref().map_or(0, footprint);
+        let bytes = footprint(&input) + result.as_ref().map_or(0, Json::footprint);
         budget::charge(bytes).and_then(|()| budget::check_time()).map_err(|limit| limit.to_string())?;
         let event = TaskEvent::new(item, status.into(), Some(result.unwrap_or_default()));
         if (order.is_some() || duration.is_some()) && !action.is_null() {
@@ -239,7 +240,7 @@ impl Driver<'_> {
         Ok(ApprovalRequest { plan, written, input, known: &known, lacks_results }.check(&self.user).err())
     }
 
-    fn outcome(&self, plan: Option<&Plan>, input: &Value, mock: &Mock<'_>) -> Result<(Status, Option<Arc<Value>>)> {
+    fn outcome(&self, plan: Option<&Plan>, input: &Value, mock: &Mock<'_>) -> Result<(Status, Option<Json>)> {
         let (status, result) = match (plan, &mock.given.response) {
             (Some(plan), _) if is_inquiry(plan) && mock.result.is_none() => {
                 inquiries::outcome(plan, input, mock.given, self.env.now)?
@@ -247,7 +248,7 @@ impl Driver<'_> {
             (_, Some(_)) => return Err("the task's action isn't known to be an inquiry: use result".to_owned()),
             (_, None) => return Ok((mock.given.status.unwrap_or(Status::Succeeded), mock.result.clone())),
         };
-        Ok((status, Some(Arc::new(result))))
+        Ok((status, Some(Json::from(result))))
     }
 
     /// Passes an event to the conductor. An error fails the workflow, as it does in the engine.

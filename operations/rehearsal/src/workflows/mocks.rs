@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::test_files::MockExecution;
-use model::Status;
-use serde_json::Value;
+use model::{Json, Status};
 
 use super::TestedWorkflow;
 use crate::rules::events::duration;
@@ -17,7 +16,7 @@ pub(super) struct Mock<'a> {
     /// Position in the test.
     pub index: usize,
     pub given: &'a MockExecution,
-    pub result: Option<Arc<Value>>,
+    pub result: Option<Json>,
     pub duration: Option<Duration>,
     remaining: u32,
 }
@@ -33,7 +32,7 @@ impl<'a> Mocks<'a> {
             let with_place = |error: String| format!("mock_action_executions[{index}]: {error}");
             check(workflow, given).map_err(with_place)?;
             let read = given.result_path.as_deref().map(|file| pack.read_value(file)).transpose();
-            let result = read.map_err(with_place)?.or_else(|| given.result.clone()).map(Arc::new);
+            let result = read.map_err(with_place)?.or_else(|| given.result.clone()).map(Json::from);
             let duration = duration("duration", given.duration.as_ref()).map_err(with_place)?;
             let mock = Mock { index, given, result, duration, remaining: given.num_iter.unwrap_or(1) };
             all.0.entry((given.task_id.as_str().into(), given.item_id)).or_default().push(mock);

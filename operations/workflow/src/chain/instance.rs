@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use expr::{KeySource, ViewedSecrets};
-use model::{Id, Object, Timestamp};
+use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workflow_state::WorkflowChanges;
@@ -52,7 +52,13 @@ impl Begin {
     }
 
     /// Renders all values. `what` describes a value in error messages, with `{}` for its name.
-    fn render_all(&self, values: &Object, scope: &Object, keys: &dyn KeySource, what: &str) -> Result<Object, String> {
+    fn render_all(
+        &self,
+        values: &Object,
+        scope: &dyn expr::Variables,
+        keys: &dyn KeySource,
+        what: &str,
+    ) -> Result<Object, String> {
         let viewed = ViewedSecrets::new(keys);
         let keys = if self.has_limited_authors { &viewed } else { keys };
         let mut rendered = Object::new();
@@ -139,7 +145,7 @@ impl Chain {
         chain
     }
 
-    fn take_status(&mut self, status: Status, result: Value, env: Env<'_>) {
+    fn take_status(&mut self, status: Status, result: Json, env: Env<'_>) {
         let Some(current) = &mut self.current else { return };
         let is_waiting = |status| matches!(status, Status::Paused | Status::Pending);
         let waits = is_waiting(status);
@@ -307,7 +313,7 @@ impl Chain {
             route: 0,
             item: None,
             action: node.action.clone(),
-            input: Value::Object(parameters),
+            input: parameters.into(),
             untrusted,
             fragments: Vec::new(),
             empty_literals: ChildExecutionRequest::empty_literals_of(Some(node.parameters())),
@@ -328,8 +334,8 @@ impl Chain {
     /// Returns the parameters and the pool of a node.
     fn render_node(&self, node: &Node, keys: &dyn KeySource) -> Result<(Object, Option<Box<str>>), String> {
         let mut scope = self.scope();
-        scope.insert("action_context".to_owned(), json!({"parent": self.begin.parent}));
-        scope.insert("config_context".to_owned(), Value::Object(self.begin.config.clone()));
+        scope.insert("action_context".to_owned(), json!({"parent": self.begin.parent}).into());
+        scope.insert("config_context".to_owned(), self.begin.config.clone().into());
         let what = format!("\"{{}}\" in task \"{}\"", node.name);
         let parameters = self.begin.render_all(node.parameters(), &scope, keys, &format!("action parameter {what}"))?;
         let pool: Object = node.pool.iter().map(|pool| ("pool".to_owned(), pool.as_str().into())).collect();
@@ -354,24 +360,22 @@ impl Chain {
 
     /// Returns the variables for templates. Later ones replace earlier ones: parameters, results, variables, reserved
     /// names.
-    fn scope(&self) -> Object {
-        let mut results = Object::new();
+    fn scope(&self) -> JsonMap {
+        let mut results = JsonMap::new();
         for entry in &self.entries {
             let mut seen = entry.result.clone();
             // As in StackStorm, the result of a node that was paused or pending is also available as `result`, for
             // example `<node>.result.response` for an inquiry.
-            if entry.has_waited
-                && let Value::Object(fields) = &mut seen
-            {
-                fields.insert("result".to_owned(), entry.result.clone());
+            if entry.has_waited {
+                seen.insert("result", &entry.result);
             }
             results.insert(entry.name.clone(), seen);
         }
-        let mut scope = self.begin.parameters.clone();
+        let mut scope = Json::fields_of(self.begin.parameters.clone());
         scope.extend(results.clone());
-        scope.extend(self.variables.vars.clone());
-        scope.insert("__results".to_owned(), Value::Object(results));
-        scope.insert("__context".to_owned(), Value::Object(self.begin.context.clone()));
+        scope.extend(Json::fields_of(self.variables.vars.clone()));
+        scope.insert("__results".to_owned(), results.into());
+        scope.insert("__context".to_owned(), self.begin.context.clone().into());
         scope
     }
 
@@ -385,7 +389,7 @@ impl Chain {
         self.effects.report(self.status, result, now);
     }
 
-    pub fn result(&self) -> Value {
+    pub fn result(&self) -> Json {
         let published = self.begin.display_published.then_some(&self.variables.published);
         of_chain(&self.entries, published, self.variables.error.as_ref())
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use expr::params::reads_variable;
-use expr::{Context, KeySource, RenderError, render_text};
+use expr::{Context, KeySource, RenderError, Variables, render_text};
 use model::Object;
 use serde_json::Value;
 
@@ -20,7 +20,7 @@ pub fn readers(values: &Object, variables: &BTreeSet<String>) -> BTreeSet<String
 
 /// Renders a value. A string always gives a string. Mappings and lists are rendered as one JSON text, which is then
 /// parsed again. Other values stay unchanged.
-pub fn render(value: &Value, vars: &Object, keys: &dyn KeySource) -> Result<Value, RenderError> {
+pub fn render(value: &Value, vars: &dyn Variables, keys: &dyn KeySource) -> Result<Value, RenderError> {
     let text = match value {
         Value::String(text) => text.clone(),
         Value::Array(_) | Value::Object(_) => value.to_string(),

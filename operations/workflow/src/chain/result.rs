@@ -1,8 +1,8 @@
 //! Results of action chains.
 
-use model::{Execution, Id, Object, Timestamp};
+use model::{Execution, Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::orquesta::Status;
 
@@ -15,7 +15,7 @@ pub struct Entry {
     pub created: Timestamp,
     pub updated: Timestamp,
     pub status: Status,
-    pub result: Value,
+    pub result: Json,
     /// Set if the execution was ever paused or pending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_waited: bool,
@@ -24,11 +24,11 @@ pub struct Entry {
 impl Entry {
     /// Creates the entry of a node whose execution could not be requested.
     pub fn not_requested(name: String, created: Timestamp, updated: Timestamp, error: &Error) -> Self {
-        Self { name, created, updated, status: Status::Failed, result: json!(error), ..Self::default() }
+        Self { name, created, updated, status: Status::Failed, result: json!(error).into(), ..Self::default() }
     }
 
-    fn shown(&self) -> Value {
-        json!({
+    fn shown(&self) -> Json {
+        let mut shown = Json::from(json!({
             "id": self.name,
             "name": self.name,
             "execution_id": self.execution,
@@ -37,8 +37,9 @@ impl Entry {
             "created_at": spelled(self.created),
             "updated_at": spelled(self.updated),
             "state": self.status,
-            "result": self.result,
-        })
+        }));
+        shown.insert("result", &self.result);
+        shown
     }
 }
 
@@ -61,15 +62,15 @@ impl Error {
 }
 
 /// Returns the result of a chain's execution. `published` is left out if it is `None`.
-pub fn of_chain(entries: &[Entry], published: Option<&Object>, error: Option<&Error>) -> Value {
-    let mut result = Object::new();
+pub fn of_chain(entries: &[Entry], published: Option<&Object>, error: Option<&Error>) -> Json {
+    let mut result = JsonMap::new();
     result.insert("tasks".to_owned(), entries.iter().map(Entry::shown).collect());
     if let Some(published) = published {
-        result.insert("published".to_owned(), Value::Object(published.clone()));
+        result.insert("published".to_owned(), published.clone().into());
     }
     if let Some(Error { error, traceback }) = error {
-        result.insert("error".to_owned(), json!(error));
-        result.insert("traceback".to_owned(), json!(traceback));
+        result.insert("error".to_owned(), error.as_str().into());
+        result.insert("traceback".to_owned(), traceback.as_str().into());
     }
-    Value::Object(result)
+    result.into()
 }

@@ -57,7 +57,7 @@ impl Bench {
     }
 
     fn ends(&mut self, status: Status, result: Value) {
-        self.take(MessageBody::Status { status, result: Some(result), has_waited: false, obstacle: None });
+        self.take(MessageBody::Status { status, result: Some(result.into()), has_waited: false, obstacle: None });
     }
 
     fn control(&mut self, operation: ControlOperation) {
@@ -69,7 +69,7 @@ impl Bench {
     }
 
     fn result(&self) -> &Value {
-        self.reports.last().unwrap().result.as_ref().unwrap()
+        self.reports.last().unwrap().result.as_ref().unwrap().as_parsed().unwrap()
     }
 }
 
@@ -261,7 +261,7 @@ fn responded_inquiry_has_result_under_result() {
 #[test]
 fn an_answer_may_come_before_the_question_is_known() {
     let mut bench = Bench::new(asking(), json!({}));
-    let result = Some(json!({"response": {"go": "on"}}));
+    let result = Some(json!({"response": {"go": "on"}}).into());
     bench.take(MessageBody::Status { status: Status::Succeeded, result, has_waited: true, obstacle: None });
     assert_eq!(bench.orders[1].input, json!({"long": "on", "short": "on"}));
 }

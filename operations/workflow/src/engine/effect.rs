@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::execution::TemplateFragment;
-use model::{Id, Object, Timestamp};
+use model::{Id, Json, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -27,7 +27,7 @@ pub enum Effect {
 
 impl Effect {
     /// Reports a status of a workflow to its execution.
-    pub const fn report(execution: Id, status: Status, result: Option<Value>, at: Timestamp, first: bool) -> Self {
+    pub const fn report(execution: Id, status: Status, result: Option<Json>, at: Timestamp, first: bool) -> Self {
         Self::Report(StatusReport { execution, status, result, at, first, revision: 0, is_untrusted: false })
     }
 }
@@ -70,7 +70,7 @@ impl Effects {
     }
 
     /// Reports the workflow's status to its execution, if it has changed.
-    pub fn report(&mut self, status: Status, result: Option<Value>, at: Timestamp) {
+    pub fn report(&mut self, status: Status, result: Option<Json>, at: Timestamp) {
         if status != self.reported {
             let is_first = std::mem::replace(&mut self.reported, status) == Status::Unset;
             self.note("status", json!({ "status": status }));
@@ -86,8 +86,8 @@ impl Effects {
     }
 
     /// Fails an execution that was to continue the workflow. The workflow stays as it is.
-    pub fn reject_rerun(&mut self, execution: Id, result: Value, at: Timestamp) {
-        self.push(Effect::report(execution, Status::Failed, Some(result), at, true));
+    pub fn reject_rerun(&mut self, execution: Id, result: impl Into<Json>, at: Timestamp) {
+        self.push(Effect::report(execution, Status::Failed, Some(result.into()), at, true));
     }
 
     /// Lets another execution represent the workflow. It gets the next report, whatever the status.
@@ -147,7 +147,7 @@ pub struct ChildExecutionRequest {
     pub item: Option<u32>,
     pub action: String,
     /// Mapping or null.
-    pub input: Value,
+    pub input: Json,
     /// Parameters in `input` that may contain text from outside.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
@@ -199,7 +199,7 @@ pub struct StatusReport {
     pub execution: Id,
     pub status: Status,
     /// Result of a completed workflow. A Mistral workflow also has one when it pauses, and when it continues.
-    pub result: Option<Value>,
+    pub result: Option<Json>,
     /// Set if the result may contain text from outside.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,

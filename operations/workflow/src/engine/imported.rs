@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use model::resource::Object;
-use model::{Id, Timestamp};
+use model::{Id, Json, Timestamp};
 use serde::Deserialize;
 use serde_json::Value;
 use workflow_state::{NewWorkflow, StateError};
@@ -212,7 +212,7 @@ impl ImportedWorkflow {
             next_staged: staged.len() as u64,
             staged,
             errors,
-            output: self.output,
+            output: self.output.map(Json::fields_of),
             ..State::default()
         };
 
@@ -265,7 +265,7 @@ fn task_state(task: StoredTask, execution: Option<&ImportedTask>, lists: &mut Co
         items: completed
             .filter(|execution| execution.has_items)
             .map(|task| task.items().iter().map(status_of).collect()),
-        result: completed.map(|execution| Arc::new(execution.task_result())),
+        result: completed.map(|execution| execution.task_result().into()),
     }
 }
 
@@ -277,7 +277,7 @@ fn staged_task(staged: StoredStaged, instances: &Instances<'_>, lists: &mut Cont
             items.set(number, status_of(&item));
             let result = execution.and_then(|execution| execution.items().get(number)?.get("result"));
             if let Some(result) = result {
-                items.set_result(number, Arc::new(result.clone()));
+                items.set_result(number, result.into());
             }
         }
         items

@@ -1,7 +1,7 @@
 //! Messages for the inbox of a workflow.
 
 use model::resource::Object;
-use model::{Id, Timestamp};
+use model::{Id, Json, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use workflow_state::limits::MAX_BODY_BYTES;
@@ -24,7 +24,8 @@ pub enum MessageBody {
     /// Status of an execution. `result` is absent if the execution hasn't completed or if its result is too large.
     Status {
         status: Status,
-        result: Option<Value>,
+        #[serde(default, deserialize_with = "Json::deserialize_parsed")]
+        result: Option<Json>,
         /// Set if the execution has waited, for an answer or as a paused workflow. The message that said so may come
         /// later than this one.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -120,7 +121,7 @@ pub fn status_after(
     at: Timestamp,
 ) -> Message {
     let small = result.filter(|result| result.to_string().len() <= MAX_RESULT_BYTES);
-    let content = MessageBody::Status { status, result: small.cloned(), has_waited, obstacle };
+    let content = MessageBody::Status { status, result: small.map(Json::from), has_waited, obstacle };
     message(execution, attempt, &format!("status:{status}"), &content, at)
 }
 

@@ -421,7 +421,7 @@ impl Engine {
                 && status.is_completed()
             {
                 let fetched = result.insert(self.host.result(message.source).await?);
-                budget::charge_stored(budget::json::footprint(fetched))?;
+                budget::charge_stored(fetched.footprint().saturating_mul(budget::json::WORKING_COPIES))?;
             }
             read.push((message.source, body));
         }

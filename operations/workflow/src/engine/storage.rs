@@ -1,7 +1,6 @@
 //! Rows of workflows: writing the changes of a step, and loading. Bodies that are too large for a row are documents.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use model::Id;
@@ -282,7 +281,7 @@ impl<'a> Loader<'a> {
                 let status = Status::parse(&item.status).ok_or_else(|| self.corrupt("an item's status"))?;
                 items.set(item.item as usize, status);
                 if !item.body.is_empty() {
-                    items.set_result(item.item as usize, Arc::new(self.body(&item.body).await?));
+                    items.set_result(item.item as usize, self.body(&item.body).await?);
                 }
             }
             if page.len() < MAX_PAGE as usize {

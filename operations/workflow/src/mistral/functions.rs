@@ -23,7 +23,8 @@ impl ExpressionScope<'_> {
             ("execution", _) => Ok(instance.workflow_record(self.invocation)),
             ("executions", [id, root, state, from, to]) => instance.workflow_records(id, root, state, from, to),
             ("global", [Value::String(name)]) => {
-                Ok(instance.global_variables(self.invocation).get(name).cloned().unwrap_or_default())
+                let value = instance.global_variables(self.invocation).get(name).cloned().unwrap_or_default();
+                value.charged_value().map_err(|limit| limit.to_string())
             }
             ("global", _) => Err("\"global\" needs the name of a variable.".to_owned()),
             ("json_pp", [data]) => {
@@ -33,7 +34,8 @@ impl ExpressionScope<'_> {
             }
             ("tasks", [workflow, is_recursive, state, is_flat]) => {
                 let [is_recursive, is_flat] = [is_recursive, is_flat].map(pycompat::is_truthy);
-                Ok(instance.task_records(workflow.as_str(), is_recursive, state.as_str(), is_flat))
+                let records = instance.task_records(workflow.as_str(), is_recursive, state.as_str(), is_flat);
+                records.charged_value().map_err(|limit| limit.to_string())
             }
             ("uuid", _) => Ok(instance.next_uuid().into()),
             _ => Err(format!("There is no function \"{name}\".")),
@@ -75,7 +77,13 @@ impl Instance {
 
     /// Returns the tasks that `tasks()` selects: those of one workflow, with `is_recursive` also of those that it runs,
     /// or else all. `is_flat` leaves out tasks whose state is that of the workflow that they ran.
-    fn task_records(&self, workflow: Option<&str>, is_recursive: bool, state: Option<&str>, is_flat: bool) -> Value {
+    fn task_records(
+        &self,
+        workflow: Option<&str>,
+        is_recursive: bool,
+        state: Option<&str>,
+        is_flat: bool,
+    ) -> model::Json {
         let workflow = workflow.map(|id| id.parse::<Id>().ok());
         let is_chosen = |invocation| workflow.is_none_or(|id| self.belongs_to(invocation, id, is_recursive));
         let chosen: Vec<bool> = (0..number(self.invocations.len())).map(is_chosen).collect();

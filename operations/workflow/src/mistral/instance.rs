@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use expr::workflow::UntrustedData;
-use model::{Id, Object, Timestamp};
-use serde_json::{Value, json};
+use model::{Id, Json, JsonMap, Object, Timestamp};
+use serde_json::json;
 use workflow_state::WorkflowChanges;
 
 use super::index::Index;
@@ -154,7 +154,7 @@ impl Instance {
         self.running.values().all(|execution| execution.waits == Some(Status::Paused))
     }
 
-    fn take_status(&mut self, source: Id, status: Status, result: Option<Value>, env: Env<'_>) {
+    fn take_status(&mut self, source: Id, status: Status, result: Option<Json>, env: Env<'_>) {
         let Some(execution) = self.running.get_mut(&source) else { return };
         execution.waits = Some(status).filter(|status| matches!(status, Status::Paused | Status::Pending));
         let execution = execution.clone();
@@ -170,7 +170,7 @@ impl Instance {
         if status.is_completed() {
             let ActiveExecution { caller, ad_hoc, mut output, .. } = execution;
             let known = output.pop().filter(|_| status == Status::Succeeded);
-            let result = known.or(result).unwrap_or_default();
+            let result = known.map(Json::from).or(result).unwrap_or_default();
             let (status, result) = self.convert_result(&ad_hoc, caller.task, status, result, env);
             self.take_result(caller, status, result, None, env);
         }
@@ -403,7 +403,7 @@ impl WorkflowInstance for Instance {
 
     fn fail(&mut self, source: Id, body: &MessageBody, reason: &str, now: Timestamp) {
         self.effects.note("failure", json!({"source": source, "reason": reason}));
-        let result = failure_result(reason);
+        let result = Json::from(failure_result(reason));
         let is_over = match body {
             MessageBody::Rerun { execution, .. } => return self.effects.reject_rerun(*execution, result, now),
             MessageBody::Status { status, .. } => status.is_completed(),
@@ -421,7 +421,7 @@ impl WorkflowInstance for Instance {
         {
             main.status = Status::Failed;
             main.info = Some(reason.to_owned());
-            main.output = Object::from_iter([("result".to_owned(), reason.into())]);
+            main.output = JsonMap::from([("result".to_owned(), Json::from(reason))]);
             self.unstored.invocations.insert(0);
         }
         self.cancel_inquiries();

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::Object;
+use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
 use super::instance::number;
@@ -125,7 +125,7 @@ impl Instance {
             self.cancel_invocations(seq, env);
         }
         if let Some(caller) = caller {
-            self.take_result(caller, status, Value::Object(output), info, env);
+            self.take_result(caller, status, output.into(), info, env);
         }
     }
 
@@ -147,19 +147,18 @@ impl Instance {
         status: Status,
         info: Option<String>,
         env: Env<'_>,
-    ) -> (Status, Option<String>, Object) {
+    ) -> (Status, Option<String>, JsonMap) {
         let plan = &self.plans[invocation as usize].workflow;
         let ctx = self.final_variables(invocation);
-        let evaluate = |output: &Object| -> Result<Object> {
-            match self.scope_of_workflow(invocation).evaluate(&Value::Object(output.clone()), &ctx, None, env)? {
-                Value::Object(output) => Ok(output),
-                _ => Ok(Object::new()),
-            }
+        let evaluate = |output: &Object| -> Result<JsonMap> {
+            let output =
+                self.scope_of_workflow(invocation).evaluate_shared(&Value::Object(output.clone()), &ctx, env)?;
+            Ok(output.into_fields().unwrap_or_default())
         };
-        let failure = |info: &str| Object::from_iter([("result".to_owned(), info.into())]);
+        let failure = |info: &str| JsonMap::from([("result".to_owned(), Json::from(info))]);
         match status {
             Status::Succeeded => match evaluate(&plan.output) {
-                Ok(output) if output.is_empty() => (status, info, ctx.into_object()),
+                Ok(output) if output.is_empty() => (status, info, ctx.into_fields()),
                 Ok(output) => (status, info, output),
                 Err(error) => {
                     let output = failure(&error);
@@ -175,7 +174,7 @@ impl Instance {
                 }
                 (status, info, output)
             }
-            _ => (status, info, Object::new()),
+            _ => (status, info, JsonMap::new()),
         }
     }
 }

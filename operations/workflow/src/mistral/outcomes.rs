@@ -1,8 +1,6 @@
 //! Outcomes of tasks: the policies after a run, published variables, and what follows.
 
-use std::sync::Arc;
-
-use model::Object;
+use model::{Json, JsonMap, Object};
 use serde_json::Value;
 
 use super::{AppliedPolicy, Caller, Instance, Policies, Result, Stage, Successor, Target, Task, TaskInstance};
@@ -15,7 +13,7 @@ impl Instance {
         &mut self,
         caller: Caller,
         status: Status,
-        result: Value,
+        result: Json,
         info: Option<String>,
         env: Env<'_>,
     ) {
@@ -26,17 +24,17 @@ impl Instance {
         let status = if status.is_abended() { Status::Failed } else { status };
         let Some(item) = caller.item else { return self.take_outcome(caller.task, status, result, info, env) };
         if let Some(items) = self.items.get_mut(&caller.task) {
-            items.set_result(item as usize, Arc::new(result));
+            items.set_result(item as usize, result);
         }
         self.set_item(caller.task, item, status);
         self.index.with_items.insert(caller.task);
     }
 
     /// Applies the policies after a run, and completes the task or runs it again.
-    pub(super) fn take_outcome(&mut self, seq: u32, status: Status, result: Value, info: Option<String>, env: Env<'_>) {
+    pub(super) fn take_outcome(&mut self, seq: u32, status: Status, result: Json, info: Option<String>, env: Env<'_>) {
         let task = &mut self.tasks[seq as usize];
         task.status = status;
-        task.result = Some(Arc::new(result));
+        task.result = Some(result);
         task.info = info;
         let route = task.route;
         if status == Status::Canceled || self.is_over(route) {
@@ -133,7 +131,11 @@ impl Instance {
         let evaluate = |values: &Object| -> Result<Object> {
             values.iter().map(|(name, value)| Ok((name.clone(), self.evaluate(value, &ctx, seq, env)?))).collect()
         };
-        let (published, globals) = (evaluate(&publish.branch)?, evaluate(&publish.global)?);
+        let mut published = JsonMap::new();
+        for (name, value) in &publish.branch {
+            published.insert(name.clone(), self.scope_of_task(seq).evaluate_shared(value, &*ctx, env)?);
+        }
+        let globals = evaluate(&publish.global)?;
         if !globals.is_empty() {
             merge(&mut self.invocations[route as usize].globals, &globals);
             self.unstored.invocations.insert(route);

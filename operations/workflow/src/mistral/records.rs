@@ -1,6 +1,6 @@
 //! Records of tasks and of the workflow, as expressions and the result show them.
 
-use model::{Execution, Id, Object, Timestamp};
+use model::{Execution, Id, Json, Object, Timestamp};
 use serde_json::{Value, json};
 
 use super::{Call, Instance, Stage, TaskInstance};
@@ -75,7 +75,7 @@ impl Instance {
             "state": state_name(workflow.status),
             "state_info": workflow.info,
             "input": input,
-            "output": workflow.output,
+            "output": Json::from(workflow.output.clone()).bounded_value().ok(),
             "params": {"env": self.environment(), "task_name": workflow.target},
             "created_at": created,
             "updated_at": updates.max().unwrap_or(created),
@@ -88,7 +88,7 @@ impl Instance {
     fn given_inputs(&self, invocation: u32) -> Object {
         let ctx = self.contexts.merged(self.invocations[invocation as usize].ctx);
         let inputs = self.plans[invocation as usize].workflow.inputs.iter();
-        inputs.filter_map(|(name, _)| Some((name.clone(), ctx.get(name)?.clone()))).collect()
+        inputs.filter_map(|(name, _)| Some((name.clone(), ctx.get(name)?.to_value()))).collect()
     }
 
     /// Returns the definition of a workflow as it is in the file.
@@ -104,22 +104,22 @@ impl Instance {
     }
 
     /// Returns the record of a task, as expressions show it.
-    pub(super) fn detailed_task_record(&self, seq: u32) -> Value {
+    pub(super) fn detailed_task_record(&self, seq: u32) -> Json {
         let task = &self.tasks[seq as usize];
         let plan = &self.plans[task.route as usize].workflow;
         let runs_workflow = plan.tasks.get(&*task.id).is_some_and(|task| matches!(task.call, Call::Workflow(_)));
         let tasks = self.definition_of_workflow(task.route).and_then(|workflow| workflow.get("tasks"));
         let mut record = self.task_record(seq);
-        record["spec"] = specification(&task.id, tasks.and_then(|tasks| tasks.get(&*task.id)));
-        record["type"] = if runs_workflow { "WORKFLOW" } else { "ACTION" }.into();
+        record.insert("spec", specification(&task.id, tasks.and_then(|tasks| tasks.get(&*task.id))));
+        record.insert("type", if runs_workflow { "WORKFLOW" } else { "ACTION" });
         record
     }
 
     /// Returns the record of a task, as the result shows it.
-    fn task_record(&self, seq: u32) -> Value {
+    fn task_record(&self, seq: u32) -> Json {
         let task = &self.tasks[seq as usize];
         let published = task.published.and_then(|context| self.contexts.values().get(context as usize));
-        json!({
+        let mut record = Json::from(json!({
             "id": self.identity().task_execution(seq),
             "name": task.id,
             "workflow_execution_id": self.workflow_id(task.route),
@@ -129,27 +129,31 @@ impl Instance {
             "state": self.task_state(seq),
             "state_info": task.info,
             "input": null,
-            "result": task.result,
-            "published": published.map_or_else(|| json!({}), |published| json!(published)),
-        })
+        }));
+        record.insert("result", task.result.clone().unwrap_or_default());
+        record.insert(
+            "published",
+            published.map(|published| published.as_ref().clone().into_fields()).unwrap_or_default(),
+        );
+        record
     }
 
     /// Returns the result of the workflow's execution: its output, its state and its tasks, on one level as in
     /// StackStorm. Tasks of the workflows that it runs aren't part of it.
-    pub(super) fn result(&self) -> Value {
-        let Some(main) = self.invocations.first() else { return Value::Null };
+    pub(super) fn result(&self) -> Json {
+        let Some(main) = self.invocations.first() else { return Json::default() };
         let mut result = main.output.clone();
         let status = self.status();
-        result.insert("extra".to_owned(), json!({"state": state_name(status), "state_info": main.info}));
+        result.insert("extra".to_owned(), json!({"state": state_name(status), "state_info": main.info}).into());
         let tasks = self.index.members(0).iter().map(|seq| {
             let mut record = self.task_record(*seq);
             if status == Status::Paused && self.tasks[*seq as usize].stage == Stage::Running {
-                record["state"] = state_name(status).into();
+                record.insert("state", state_name(status));
             }
             record
         });
         result.insert("tasks".to_owned(), tasks.collect());
-        Value::Object(result)
+        result.into()
     }
 
     /// Returns the environment that StackStorm gives to a workflow.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use expr::workflow::{TemplateFragment, UntrustedData, each_text};
-use model::Object;
+use model::{Json, Object};
 use serde_json::{Value, json};
 
 use super::standard_actions::{self, StandardAction};
@@ -24,7 +24,7 @@ pub(super) enum Request {
         target: Option<String>,
         inputs: Object,
     },
-    Result(Status, Value),
+    Result(Status, Json),
     /// Nothing: the task ends with its timeout.
     Nothing,
 }
@@ -124,7 +124,7 @@ impl Instance {
             let Some(Value::String(reference)) = input.remove("ref") else {
                 return Err("The action \"st2.action\" is missing the input \"ref\".".to_owned());
             };
-            (name, input) = (reference, mapping(input.remove("parameters").unwrap_or_default())?);
+            (name, input) = (reference, mapping(input.remove("parameters").unwrap_or_default().into())?);
             written = &written["parameters"];
             untrusted = input.keys().filter(|_| untrusted.contains("parameters")).cloned().collect();
         }
@@ -135,7 +135,7 @@ impl Instance {
         }
         Ok(match StandardAction::new(&name, input)? {
             StandardAction::Result(status, result) => {
-                let (status, result) = self.convert_result(&ad_hoc, seq, status, result, env);
+                let (status, result) = self.convert_result(&ad_hoc, seq, status, result.into(), env);
                 Request::Result(status, result)
             }
             StandardAction::Delayed(output, delay) => Request::Action(ActionCall {
@@ -169,9 +169,16 @@ impl Instance {
         ad_hoc: &[String],
         seq: u32,
         status: Status,
-        mut result: Value,
+        result: Json,
         env: Env<'_>,
-    ) -> (Status, Value) {
+    ) -> (Status, Json) {
+        if ad_hoc.is_empty() {
+            return (status, result);
+        }
+        let mut result = match result.bounded_value() {
+            Ok(result) => result.into_owned(),
+            Err(limit) => return (Status::Failed, limit.to_string().into()),
+        };
         for name in ad_hoc.iter().rev() {
             let Some(action) = self.workbook.actions.get(name) else {
                 result = standard_actions::convert_result(name, status, result);
@@ -183,12 +190,12 @@ impl Instance {
                 Err(error) => return (Status::Failed, error.into()),
             }
         }
-        (status, result)
+        (status, Context::compact(result.into()))
     }
 }
 
-fn mapping(input: Value) -> Result<Object> {
-    match input {
+fn mapping(input: Json) -> Result<Object> {
+    match input.charged_value().map_err(|limit| limit.to_string())? {
         Value::Object(input) => Ok(input),
         Value::Null => Ok(Object::new()),
         other => Err(format!("The input of the task is not a mapping: {other}.")),

@@ -1,8 +1,9 @@
 //! Evaluation of expressions, and the data of the workflow that they read with functions.
 
 use expr::workflow::{
-    CurrentTask, Dialect, Scope, TaskInput, Tasks, UntrustedData, Variables, evaluate, evaluate_input,
+    CurrentTask, Dialect, Scope, TaskInput, Tasks, UntrustedData, Variables, evaluate, evaluate_input, evaluate_traced,
 };
+use model::Json;
 use serde_json::Value;
 
 use super::{Instance, Result};
@@ -44,6 +45,12 @@ impl ExpressionScope<'_> {
         evaluate(value, &self.scope(ctx, item, env)).map_err(|error| error.to_string())
     }
 
+    /// Like [`Self::evaluate`], for a value that is kept. Large data that is only passed on stays unparsed.
+    pub fn evaluate_shared(self, value: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<Json> {
+        let traced = evaluate_traced(value, &self.scope(ctx, None, env)).map_err(|error| error.to_string())?;
+        Ok(Context::compact(traced.value))
+    }
+
     /// Evaluates the input of an action.
     pub fn evaluate_input(self, input: &Value, ctx: &dyn Variables, env: Env<'_>) -> Result<TaskInput> {
         evaluate_input(input, &self.scope(ctx, None, env)).map_err(|error| error.to_string())
@@ -82,7 +89,7 @@ impl Tasks for ExpressionScope<'_> {
     }
 
     /// Returns null for a task that hasn't run.
-    fn record(&self, task: &str, route: u32) -> Option<Value> {
-        Some(self.find(task, route).map_or(Value::Null, |seq| self.instance.detailed_task_record(seq)))
+    fn record(&self, task: &str, route: u32) -> Option<Json> {
+        Some(self.find(task, route).map_or_else(Json::default, |seq| self.instance.detailed_task_record(seq)))
     }
 }

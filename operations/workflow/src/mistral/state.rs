@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Id, Object, Timestamp};
+use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -46,7 +46,7 @@ pub struct Invocation {
     pub status: Status,
     /// Reason for the status.
     pub info: Option<String>,
-    pub output: Object,
+    pub output: JsonMap,
 }
 
 /// Run of a task, or of one of its items, that waits for a result.
@@ -139,7 +139,7 @@ pub struct TaskInstance {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub items: Option<Vec<Status>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub result: Option<Arc<Value>>,
+    pub result: Option<Json>,
     pub created: Timestamp,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<Timestamp>,

@@ -100,7 +100,7 @@ impl Instance {
             route: task.route,
             item: caller.item,
             action,
-            input: Value::Object(input),
+            input: input.into(),
             untrusted,
             fragments,
             empty_literals,

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use model::Object;
+use model::{JsonMap, Object};
 
 use super::{Instance, Stage};
 use crate::orquesta::{Context, ListId};
@@ -51,7 +51,7 @@ impl Instance {
 
     /// Returns all that the tasks of an invocation have published, even in branches that haven't ended. Later values
     /// replace earlier ones.
-    pub(super) fn published_variables(&self, invocation: u32) -> Object {
+    pub(super) fn published_variables(&self, invocation: u32) -> JsonMap {
         let members = self.index.members(invocation).iter();
         let mut contexts: Vec<u32> = members.filter_map(|seq| self.tasks[*seq as usize].published).collect();
         contexts.sort_unstable();
@@ -59,6 +59,6 @@ impl Instance {
         for context in contexts {
             published.merge(&self.contexts.values()[context as usize]);
         }
-        published.into_object()
+        published.into_fields()
     }
 }

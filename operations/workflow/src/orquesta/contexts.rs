@@ -275,11 +275,12 @@ mod tests {
         for n in 0..5 {
             list = contexts.push(list, context(n)).1;
             let merged = contexts.merged(list);
-            assert!(std::ptr::eq(merged.get("large").unwrap(), contexts.values[1].get("large").unwrap()));
+            let address = |context: &Context| std::ptr::from_ref(context.get("large").unwrap().as_parsed().unwrap());
+            assert_eq!(address(&merged), address(&contexts.values[1]));
         }
         for n in 0..5 {
             list = contexts.push(list, variable("large", json!({ "n": n }))).1;
-            assert_eq!(contexts.merged(list).get("large").unwrap()["n"], n);
+            assert_eq!(contexts.merged(list).get("large").unwrap().value()["n"], n);
         }
         assert_eq!(contexts.merged.lock().len(), 1);
     }

@@ -5,8 +5,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 
 use expr::workflow::UntrustedData;
-use model::Timestamp;
-use model::resource::Object;
+use model::{Json, JsonMap, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -28,7 +27,7 @@ pub struct State {
     pub staged: BTreeMap<u64, StagedTask>,
     pub next_staged: u64,
     pub errors: Vec<ErrorEntry>,
-    pub output: Option<Object>,
+    pub output: Option<JsonMap>,
     pub reruns: Vec<Vec<u32>>,
     #[serde(default, skip_serializing_if = "UntrustedData::is_empty")]
     pub untrusted: UntrustedData,
@@ -124,7 +123,7 @@ pub struct TaskState {
     pub items: Option<Vec<Status>>,
     /// Result of the last completion; for a with-items task the list of results.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub result: Option<Arc<Value>>,
+    pub result: Option<Json>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -171,11 +170,14 @@ impl StagedTask {
     }
 }
 
+/// Memory of an item's parsed result from which it is kept as text. A task may have thousands.
+const MAX_PARSED_ITEM_BYTES: usize = 8 << 10;
+
 /// Items of a staged with-items task.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Items {
     statuses: Vec<Status>,
-    results: Vec<Option<Arc<Value>>>,
+    results: Vec<Option<Json>>,
     tally: StatusCounts,
     /// No item before this index is unset.
     cursor: usize,
@@ -201,7 +203,7 @@ impl Items {
         &self.statuses
     }
 
-    pub fn result(&self, item: usize) -> Option<&Arc<Value>> {
+    pub fn result(&self, item: usize) -> Option<&Json> {
         self.results.get(item)?.as_ref()
     }
 
@@ -220,15 +222,15 @@ impl Items {
         true
     }
 
-    pub fn set_result(&mut self, item: usize, result: Arc<Value>) {
+    pub fn set_result(&mut self, item: usize, result: Json) {
         if let Some(known) = self.results.get_mut(item) {
-            *known = Some(result);
+            *known = Some(result.packed(MAX_PARSED_ITEM_BYTES));
         }
     }
 
     /// Returns the results of all items, with null for those that haven't run.
-    pub fn accumulated(&self) -> Value {
-        self.results.iter().map(|result| result.as_deref().cloned().unwrap_or_default()).collect()
+    pub fn accumulated(&self) -> Json {
+        self.results.iter().map(|result| result.clone().unwrap_or_default()).collect()
     }
 
     /// Returns the first items that haven't run, at most `limit`.
@@ -254,7 +256,7 @@ pub struct ErrorEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task_transition_id: Option<Arc<str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub result: Option<Arc<Value>>,
+    pub result: Option<Json>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Value>,
     /// Set for errors of the cleanup.
@@ -268,8 +270,18 @@ impl ErrorEntry {
     }
 
     /// Returns the result of a workflow that failed with this error alone.
-    pub fn as_result(&self) -> Value {
-        json!({"output": null, "errors": [self]})
+    pub fn as_result(&self) -> Json {
+        json!({"output": null, "errors": [self]}).into()
+    }
+
+    /// Converts it without parsing its result.
+    pub fn to_json(&self) -> Json {
+        let mut entry =
+            Json::from(json!(Self { result: self.result.as_ref().map(|_| Json::default()), ..self.clone() }));
+        if let Some(result) = &self.result {
+            entry.insert("result", result);
+        }
+        entry
     }
 
     /// Returns a hash, to find equal entries.

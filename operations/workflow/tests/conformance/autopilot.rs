@@ -184,7 +184,7 @@ impl Run<'_> {
                 }
             }
             for (id, route, items) in at_once {
-                let result = items.then(|| Arc::new(json!([])));
+                let result = items.then(|| model::Json::from(json!([])));
                 let event = TaskEvent::new(None, Status::Succeeded, result);
                 let status = self.conductor.task_event(&id, route, event, self.env)?;
                 self.events.push(json!({
@@ -219,7 +219,7 @@ impl Run<'_> {
         });
         *attempt += 1;
         let status = mock.map_or(Status::Succeeded, |mock| trace::status(&json!(mock.status)));
-        let result = Some(Arc::new(mock.map(|mock| mock.result.clone()).unwrap_or_default()));
+        let result = Some(model::Json::from(mock.map(|mock| mock.result.clone()).unwrap_or_default()));
         let event = TaskEvent::new(item, status, result);
         let task_status = self.conductor.task_event(&task, route, event, self.env)?;
         self.completions += 1;

@@ -93,7 +93,7 @@ pub fn status(value: &Value) -> Status {
 }
 
 fn event(event: &Value) -> TaskEvent {
-    let result = event.get("result").cloned().map(Arc::new);
+    let result = event.get("result").map(model::Json::from);
     match event["type"].as_str().unwrap_or_default() {
         "item" => TaskEvent::Item {
             item: event["item_id"].as_u64().and_then(|item| u32::try_from(item).ok()).unwrap_or_default(),

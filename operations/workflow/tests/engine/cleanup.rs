@@ -38,7 +38,7 @@ async fn failed_rollout() -> Run {
 #[tokio::test]
 async fn failure_runs_both_sections_and_a_rerun_repeats_those_that_are_due() {
     let mut run = failed_rollout().await;
-    let input = run.order("undo").input;
+    let input = run.order("undo").input.into_value();
     assert_eq!(input["lock"], "lock");
     let items = json!({"status": "failed", "succeeded": ["a"], "failed": ["b"], "not_started": ["c"]});
     assert_eq!(input["outcome"]["tasks"]["patch"], items);
@@ -93,7 +93,9 @@ async fn error_in_any_expression_runs_the_cleanup_and_stays_text() {
         let mut run = Run::start(&FLOW.replace(from, to)).await;
         run.set(before, Succeeded).await;
         let undo = run.order("undo");
-        assert!(undo.input["text"].as_str().unwrap().contains("<% 1 / 0 %>") && undo.untrusted.contains("text"));
+        assert!(
+            undo.input.value()["text"].as_str().unwrap().contains("<% 1 / 0 %>") && undo.untrusted.contains("text")
+        );
         run.set("undo verify report", Succeeded).await;
         assert_eq!(run.status(), Failed);
     }
@@ -104,7 +106,7 @@ async fn step_that_exceeds_a_limit_runs_the_cleanup() {
     let keys = "'<% range(100000).select(st2kv(str($))).toList() %>'";
     let mut run = Run::start(&FLOW.replace("<% result() %>", keys)).await;
     run.set("lock", Succeeded).await;
-    assert!(run.order("undo").input["text"].as_str().unwrap().contains("can't continue"));
+    assert!(run.order("undo").input.value()["text"].as_str().unwrap().contains("can't continue"));
     run.set("undo verify report", Succeeded).await;
     assert_eq!(run.status(), Failed);
 }
@@ -115,7 +117,7 @@ async fn cancellation_runs_only_finally_until_it_is_forced() {
     run.control(Pause).await;
     run.control(Cancel).await;
     run.set("lock", Succeeded).await;
-    assert_eq!(run.order("report").input["status"], "canceled");
+    assert_eq!(run.order("report").input.value()["status"], "canceled");
     run.control(Cancel).await;
     assert_eq!(run.canceled(), "");
     assert_eq!(run.status(), Canceling);
@@ -207,7 +209,7 @@ async fn item_is_not_started_only_if_no_attempt_began() {
         run.reject("patch2").await;
     }
     let items = json!({"status": "failed", "succeeded": [], "failed": ["a", "b"], "not_started": ["c"]});
-    assert_eq!(run.order("undo").input["outcome"]["tasks"]["patch"], items);
+    assert_eq!(run.order("undo").input.value()["outcome"]["tasks"]["patch"], items);
 }
 
 #[tokio::test]

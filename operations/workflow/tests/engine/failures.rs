@@ -19,7 +19,12 @@ async fn failed_launch_fails_the_workflow() {
     engine.begin(begin(text, json!({}))).await.unwrap();
     let end = play(&engine, &world, |_| (Status::Succeeded, json!(1))).await;
     assert_eq!(end.status, Status::Failed);
-    assert!(end.result.unwrap()["errors"][0]["message"].as_str().unwrap().starts_with("Action \"no.such\" cannot"));
+    assert!(
+        end.result.unwrap().into_value()["errors"][0]["message"]
+            .as_str()
+            .unwrap()
+            .starts_with("Action \"no.such\" cannot")
+    );
     assert!(world.orders.lock().is_empty(), "nothing follows");
 }
 
@@ -33,7 +38,7 @@ async fn inputs_and_variables_that_cannot_be_rendered_are_all_that_is_told() {
         engine.begin(begin(&text, json!({}))).await.unwrap();
         let end = play(&engine, &world, |_| (Status::Succeeded, json!(1))).await;
         assert_eq!(end.status, Status::Failed);
-        let result = end.result.unwrap();
+        let result = end.result.unwrap().into_value();
         assert_eq!(result["output"], json!(null));
         let errors = result["errors"].as_array().unwrap();
         assert_eq!(errors.len(), 1, "{errors:?}");

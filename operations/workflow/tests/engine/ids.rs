@@ -46,7 +46,7 @@ async fn expressions_see_the_ids_that_executions_carry() {
             assert_eq!(item.input, json!({"yaql": a, "jinja": a, "workflow": id(1)}));
         }
         let output = json!({"yaql": a, "jinja": a, "workflow": id(1), "items": items[0].task_execution});
-        assert_eq!(end.result, Some(json!({ "output": output })));
+        assert_eq!(end.result.map(model::Json::into_value), Some(json!({ "output": output })));
     }
 }
 

@@ -80,9 +80,12 @@ async fn imported_workflow_continues_when_its_inquiry_is_answered() {
     let answer = message::status(id(12), 1, Status::Succeeded, Some(&json!({"response": {}})), now());
     engine.deliver(id(1), &answer).await.unwrap();
     let last = world.orders.lock().values().next().cloned().unwrap();
-    assert_eq!((last.task.as_str(), &last.input), ("last", &json!({"found": ["a", "b"]})));
+    assert_eq!((last.task.as_str(), &last.input.to_value()), ("last", &json!({"found": ["a", "b"]})));
     let end = play(&engine, &world, |_| (Status::Succeeded, json!(1))).await;
-    assert_eq!((end.status, end.result), (Status::Succeeded, Some(json!({"output": {"found": ["a", "b"]}}))));
+    assert_eq!(
+        (end.status, end.result.map(model::Json::into_value)),
+        (Status::Succeeded, Some(json!({"output": {"found": ["a", "b"]}})))
+    );
 }
 
 #[test]

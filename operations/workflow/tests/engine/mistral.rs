@@ -54,11 +54,11 @@ async fn mistral_workflow_continues_from_its_stored_state() {
                 *failed.lock() += 1;
                 (Status::Failed, json!("boom"))
             }
-            _ => (Status::Succeeded, order.input.clone()),
+            _ => (Status::Succeeded, order.input.to_value()),
         })
         .await;
         assert_eq!(end.status, Status::Succeeded, "{end:?}");
-        assert_eq!(end.result.unwrap()["all"], json!(list));
+        assert_eq!(end.result.unwrap().into_value()["all"], json!(list));
         assert_eq!(world.orders.lock().len(), 10 + 3 + 1);
         let head = state.head(id(1)).await.unwrap().unwrap();
         assert!(head.finished.is_some());
@@ -85,7 +85,7 @@ async fn uuids_of_different_steps_differ() {
     let end = play(&engine, &world, |_| (Status::Succeeded, json!(1))).await;
     assert_eq!(end.status, Status::Succeeded, "{end:?}");
     let last = world.orders.lock().values().find(|order| order.task == "c").cloned().unwrap();
-    let [one, two] = ["one", "two"].map(|name| last.input[name].as_str().unwrap().to_owned());
+    let [one, two] = ["one", "two"].map(|name| last.input.value()[name].as_str().unwrap().to_owned());
     assert!(one.len() == 36 && one != two, "{one} {two}");
 }
 
@@ -104,7 +104,7 @@ acme.flow:
 async fn global_variables_are_stored_and_leave_running_items_alone() {
     let (_database, _state, world, engine) = setup(World::default(), 0).await;
     engine.begin_mistral(begin_mistral(GLOBALS, Object::new())).await.unwrap();
-    let end = play(&engine, &world, |order| (Status::Succeeded, order.input.clone())).await;
-    let result = end.result.unwrap();
+    let end = play(&engine, &world, |order| (Status::Succeeded, order.input.to_value())).await;
+    let result = end.result.unwrap().into_value();
     assert_eq!((&result["list"], &result["items"]), (&json!([]), &json!([1, 2, 3])), "{result}");
 }

@@ -45,12 +45,12 @@ async fn a_workflow_comes_to_its_end_with_each_result_used_once() {
                 *failed.lock() += 1;
                 (Status::Failed, json!("boom"))
             }
-            "c" => (Status::Succeeded, order.input["v"].clone()),
+            "c" => (Status::Succeeded, order.input.value()["v"].clone()),
             _ => (Status::Succeeded, json!("ok")),
         })
         .await;
         assert_eq!(end.status, Status::Succeeded, "{end:?}");
-        assert_eq!(end.result, Some(json!({"output": {"p": "ok", "all": list}})));
+        assert_eq!(end.result.map(model::Json::into_value), Some(json!({"output": {"p": "ok", "all": list}})));
         let launched = world.orders.lock().len();
         assert_eq!(launched, 1 + 3 + 20);
         let events = state.events(id(1), 0, 1_000).await.unwrap();
@@ -123,9 +123,11 @@ async fn two_engines_share_a_workflow() {
         .collect();
     let list: Vec<u32> = (0..40).collect();
     one.begin(begin(DIAMOND, json!({"list": list}))).await.unwrap();
-    let end = play(&two, &world, |order| (Status::Succeeded, order.input.get("v").cloned().unwrap_or_default())).await;
+    let end =
+        play(&two, &world, |order| (Status::Succeeded, order.input.value().get("v").cloned().unwrap_or_default()))
+            .await;
     assert_eq!(end.status, Status::Succeeded);
-    assert_eq!(end.result.unwrap()["output"]["all"], json!(list));
+    assert_eq!(end.result.unwrap().into_value()["output"]["all"], json!(list));
     stop.send(true).unwrap();
     for task in loops {
         task.await.unwrap();

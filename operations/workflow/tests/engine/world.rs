@@ -75,11 +75,11 @@ impl WorkflowHost for World {
         Ok(())
     }
 
-    async fn result(&self, execution: Id) -> Result<Value, HostError> {
+    async fn result(&self, execution: Id) -> Result<model::Json, HostError> {
         if self.without_results {
             return Err(HostError("not now".to_owned()));
         }
-        Ok(json!({"of": execution}))
+        Ok(json!({"of": execution}).into())
     }
 
     async fn fetch_keys(&self, _: &Object, keys: &[KeyRequest]) -> Result<DatastoreValues, HostError> {

@@ -129,7 +129,7 @@ impl Player {
                 }
                 Effect::Report(report) => {
                     self.statuses.push(report.status);
-                    self.result = report.result.unwrap_or_default();
+                    self.result = report.result.unwrap_or_default().into_value();
                 }
                 Effect::Timer(timer) => {
                     self.timers.insert((timer.due, timer.number), timer);
@@ -162,13 +162,13 @@ impl Player {
         }
         let status = Status::parse(status).unwrap_or(Status::Succeeded);
         let result = completion.and_then(|completion| completion.result.clone());
-        let result = result.unwrap_or_else(|| order.input.clone());
+        let result = result.unwrap_or_else(|| order.input.to_value());
         if status == Status::Pending {
             self.pending.push_back(order.id);
         } else {
             self.completions += 1;
         }
-        let result = status.is_completed().then_some(result);
+        let result = status.is_completed().then(|| result.into());
         self.send(order.id, MessageBody::Status { status, result, has_waited: false, obstacle: None });
     }
 
@@ -181,7 +181,7 @@ impl Player {
             "cancel" => self.send(source, control(ControlOperation::Cancel)),
             "respond" => {
                 let inquiry = self.pending.pop_front().unwrap();
-                let result = Some(json!({"response": {}}));
+                let result = Some(json!({"response": {}}).into());
                 self.send(
                     inquiry,
                     MessageBody::Status { status: Status::Succeeded, result, has_waited: true, obstacle: None },
@@ -318,7 +318,7 @@ fn paused_workflow_lists_its_tasks() {
         ("c", Status::Running, json!(["RUNNING", ["SUCCESS", "SUCCESS", "RUNNING"]])),
     ] {
         send_status(&mut instance, task, status);
-        let result = last_report(&mut instance).result.unwrap();
+        let result = last_report(&mut instance).result.unwrap().into_value();
         let states: Vec<&Value> = result["tasks"].as_array().unwrap().iter().map(|task| &task["state"]).collect();
         assert_eq!(json!([result["extra"]["state"], states]), expected);
     }

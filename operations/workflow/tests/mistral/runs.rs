@@ -101,7 +101,8 @@ fn play(instance: &mut dyn WorkflowInstance, seed: Option<u64>) -> Run {
                 Effect::Launch(order) => {
                     // Templates in parameters are rendered when the execution is requested.
                     let context = expr::Context { vars: &Object::new(), keys: &Datastore };
-                    let mut input = expr::render(&order.input, &context).unwrap_or(order.input);
+                    let mut input =
+                        expr::render(&order.input.value(), &context).unwrap_or_else(|_| order.input.to_value());
                     if input.is_null() {
                         input = json!({});
                     }
@@ -118,7 +119,12 @@ fn play(instance: &mut dyn WorkflowInstance, seed: Option<u64>) -> Run {
                         Some(json!({"n": hash / 4 % 4, "map": {format!("k{}", hash / 16 % 3): 1}, "input": input}));
                     messages.push_back((
                         order.id,
-                        MessageBody::Status { status, result, has_waited: false, obstacle: None },
+                        MessageBody::Status {
+                            status,
+                            result: result.map(model::Json::from),
+                            has_waited: false,
+                            obstacle: None,
+                        },
                     ));
                     actions.push(action);
                 }
@@ -126,7 +132,7 @@ fn play(instance: &mut dyn WorkflowInstance, seed: Option<u64>) -> Run {
                     let body = MessageBody::Timer { task: timer.task, number: timer.number };
                     messages.push_back((Id::of_content(b"timer"), body));
                 }
-                Effect::Report(report) => result = report.result,
+                Effect::Report(report) => result = report.result.map(model::Json::into_value),
                 Effect::Control(_) | Effect::Note(..) => {}
             }
         }

@@ -190,7 +190,7 @@ async fn hints_are_sent_through_the_broker() {
     });
     let doc: TriggerInstance = serde_json::from_value(doc).unwrap();
     let mut large = doc.clone();
-    large.payload = json!("x".repeat(70_000));
+    large.payload = json!("x".repeat(70_000)).into();
     for (doc, travels) in [(doc, true), (large, false)] {
         let sent = std::sync::Arc::new(Versioned { rev: 9, doc });
         bus.enqueue(

@@ -181,6 +181,7 @@ fn loop_items(state: &State<'_, '_>, value: &Jinja) -> Result<Jinja, Error> {
 /// Returns `true` if a value is a mapping of data, and not another object of MiniJinja.
 pub(crate) fn is_mapping(value: &Jinja) -> bool {
     value.as_object().is_some_and(|object| object.is::<Dict>() || object.type_name() == *PLAIN_MAP)
+        || super::unparsed::as_unparsed(value).is_some_and(model::Json::is_object)
 }
 
 /// Makes a value modifiable that a template binds to a name.

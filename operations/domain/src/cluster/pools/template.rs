@@ -1,7 +1,6 @@
 //! Templates that yield the name of a pool. The name is shown to users, so they read no secrets.
 
-use model::{Object, PoolName};
-use serde_json::Value;
+use model::{JsonMap, PoolName};
 
 use super::{invalid, parse};
 use crate::datastore::DatastoreCaller;
@@ -18,11 +17,11 @@ pub(super) struct PoolTemplate<'a> {
 }
 
 impl PoolTemplate<'_> {
-    pub async fn render(self, services: &Services, mut vars: Object) -> Result<PoolName> {
+    pub async fn render(self, services: &Services, mut vars: JsonMap) -> Result<PoolName> {
         let Self { text, pack, user, authors } = self;
         if text.contains("config_context") {
             let config = limited_config_context(services, pack, user, authors).await?;
-            vars.insert("config_context".to_owned(), Value::Object(config));
+            vars.insert("config_context".to_owned(), config.into());
         }
         let reader = DatastoreCaller { user, trusted: false };
         let render = |context: &expr::Context<'_>| expr::render_text(text, context);

@@ -2,12 +2,12 @@
 
 use budget::Budget;
 use expr::{Context, EmptyKeySource, render_text};
-use model::{Object, has_text};
+use model::{JsonMap, Object, has_text};
 
 const NONE: &str = "None";
 
 /// Returns a sentence about the parameters to which that has happened. It quotes neither templates nor values.
-pub(super) fn describe(templates: &Object, rendered: &Object, vars: &Object) -> Option<String> {
+pub(super) fn describe(templates: &Object, rendered: &Object, vars: &JsonMap) -> Option<String> {
     let context = Context { vars, keys: &EmptyKeySource };
     let has_null = |template: &str| {
         let mut tags = template.split("{{").skip(1).filter_map(|rest| rest.split_once("}}"));

@@ -5,9 +5,8 @@ use std::sync::{Arc, LazyLock};
 
 use expr::workflow::{EvalError, Traced, UntrustedData, evaluate_traced};
 use expr::{KeySource, TextCache};
-use model::Timestamp;
 use model::resource::Object;
-use serde_json::Value;
+use model::{Json, JsonMap, Timestamp};
 
 use super::super::machines::{task, workflow};
 use super::index::{self, Delta, Index};
@@ -133,13 +132,13 @@ impl Conductor {
         for (Assignment { name, value, .. }, is_input) in assignments {
             let evaluated = match given.get(name).filter(|_| is_input) {
                 Some(given) if self.state.untrusted.variables.contains(name) => {
-                    Ok(Traced { value: given.clone(), is_untrusted: true })
+                    Ok(Traced { value: Json::from(given), is_untrusted: true })
                 }
                 given => evaluate_traced(given.unwrap_or(value), &self.scope(&context, None, env)),
             };
             match evaluated {
                 Ok(value) => {
-                    context.merge(&Object::from_iter([(name.clone(), self.assign(name, value))]).into());
+                    context.merge(&JsonMap::from([(name.clone(), self.assign(name, value))]).into());
                 }
                 Err(failure) => failures.push(failure),
             }
@@ -148,11 +147,11 @@ impl Conductor {
     }
 
     /// Returns the new value of a variable, and records if it is untrusted.
-    pub(super) fn assign(&mut self, name: &str, value: Traced) -> Value {
+    pub(super) fn assign(&mut self, name: &str, value: Traced) -> Json {
         if value.is_untrusted {
             self.state.untrusted.variables.insert(name.to_owned());
         }
-        value.value
+        Context::compact(value.value)
     }
 
     /// Records that the items or results of a task may contain text from outside.

@@ -1,11 +1,9 @@
 //! Data for expressions: the scope, tasks for `task_status()` and `task()`, the output of a completed workflow, and the
 //! data that expressions had in the past.
 
-use std::sync::Arc;
-
 use expr::workflow::{CurrentTask, EvalError, Scope, Tasks, UntrustedData, evaluate, evaluate_traced};
 use expr::{DecryptError, KeyLookup, KeyRequest, KeySource};
-use model::resource::Object;
+use model::{Json, JsonMap};
 use serde_json::{Value, json};
 
 use super::base::{ConductError, Conductor, Env, Result};
@@ -45,22 +43,16 @@ impl Conductor {
     }
 
     /// Returns the value of `task().result`. For a with-items task it includes the status of each item.
-    pub fn shown_result(&self, task: &TaskState) -> Value {
-        let result = task.result.as_deref();
-        match (&task.items, result) {
-            (Some(statuses), Some(Value::Array(results))) => {
-                let items: Vec<Value> = statuses
-                    .iter()
-                    .zip(results)
-                    .map(|(status, result)| match status {
-                        Status::Unset => Value::Null,
-                        status => json!({ "status": status, "result": result }),
-                    })
-                    .collect();
-                json!({ "items": items })
-            }
-            (_, result) => result.cloned().unwrap_or_default(),
-        }
+    pub fn shown_result(&self, task: &TaskState) -> Json {
+        let result = task.result.clone().unwrap_or_default();
+        let Some(statuses) = task.items.as_ref().filter(|_| result.is_array()) else { return result };
+        let show = |(status, result): (&Status, Json)| {
+            let mut item = Json::from(if *status == Status::Unset { Value::Null } else { json!({ "status": status }) });
+            item.insert("result", result);
+            item
+        };
+        let items: Json = statuses.iter().zip(result.into_items().unwrap_or_default()).map(show).collect();
+        JsonMap::from([("items".to_owned(), items)]).into()
     }
 
     /// Returns the merged context of all terminal tasks, in which the output is rendered. Fails if the workflow hasn't
@@ -95,7 +87,7 @@ impl Conductor {
         for entry in &program.definition.output {
             match evaluate_traced(&entry.value, &self.scope(&ctx, None, env)) {
                 Ok(value) => {
-                    let value = Arc::new(self.assign(&entry.name, value));
+                    let value = self.assign(&entry.name, value);
                     ctx.insert(entry.name.clone(), value.clone());
                     output.insert(entry.name.clone(), value);
                 }
@@ -107,9 +99,8 @@ impl Conductor {
                 }
             }
         }
-        // It shares the values, which would have to be copied.
-        drop(ctx);
-        self.state.output = Some(output.into_object()).filter(|output| !output.is_empty());
+
+        self.state.output = Some(output.into_fields()).filter(|output| !output.is_empty());
     }
 
     /// Evaluates texts with the data of a task's latest instance, or without a task with those of the whole workflow.
@@ -129,11 +120,8 @@ impl Conductor {
             Some(instance) => Context::clone(&self.state.contexts.merged(instance.ctx_in)),
             None => self.terminal_context().unwrap_or_else(|_| initial()),
         };
-        let ctx = match mask(Value::Object(ctx.into_object())) {
-            Value::Object(ctx) => ctx,
-            _ => Object::new(),
-        };
-        let result = instance.and_then(|instance| instance.result.as_deref()).map(|result| mask(result.clone()));
+        let ctx = Json::from(ctx.into_fields()).map_parts(mask).into_fields().unwrap_or_default();
+        let result = instance.and_then(|instance| instance.result.clone()).map(|result| result.map_parts(mask));
         let current =
             instance.map(|instance| CurrentTask { id: &instance.id, route: instance.route, result: result.as_ref() });
         let mut masked = self.clone();
@@ -141,7 +129,7 @@ impl Conductor {
         masked.state.cleanup.sections.clear();
         masked.state.status = Status::Unset;
         for task in &mut masked.state.tasks {
-            task.result = task.result.take().map(|result| Arc::new(mask(Value::clone(&result))));
+            task.result = task.result.take().map(|result| result.map_parts(mask));
         }
         let scope = Scope { ctx: &ctx, task: current, item: None, tasks: &masked, keys: &PastKeys };
         Some(texts.iter().map(|text| evaluate(&Value::String(text.clone()), &scope)).collect())
@@ -166,19 +154,21 @@ impl Tasks for Conductor {
         (task.status != Status::Unset).then(|| task.status.to_string())
     }
 
-    fn record(&self, task: &str, route: u32) -> Option<Value> {
+    fn record(&self, task: &str, route: u32) -> Option<Json> {
         let (seq, task) = self.visible_task(task, route)?;
-        Some(json!({
+        let mut record = Json::from(json!({
             "task_execution_id": self.identity.task_execution(seq),
             "workflow_execution_id": self.identity.id,
             "task_name": task.id,
             "task_id": task.id,
             "route": task.route,
-            "result": self.shown_result(task),
+            "result": null,
             "status": task.status,
             "start_timestamp": task.started.map(|at| at.to_string()),
             "end_timestamp": task.ended.map(|at| at.to_string()),
-        }))
+        }));
+        record.insert("result", self.shown_result(task));
+        Some(record)
     }
 }
 
@@ -215,8 +205,10 @@ pub(super) fn quantity<T>(
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use expr::EmptyKeySource;
-    use model::{Id, Timestamp};
+    use model::{Id, Object, Timestamp};
 
     use super::super::super::identity::Identity;
     use super::super::super::spec::{Definition, Document};
@@ -242,7 +234,7 @@ tasks:
         let mut conductor = Conductor::create(program, identity, Object::new(), &inputs, [].into(), env);
         conductor.request_status(Status::Running).unwrap();
         conductor.next_tasks(env);
-        for (status, result) in [(Status::Running, None), (Status::Succeeded, Some(Arc::new(json!("hello"))))] {
+        for (status, result) in [(Status::Running, None), (Status::Succeeded, Some("hello".into()))] {
             conductor.task_event("greet", 0, TaskEvent::new(None, status, result), env).unwrap();
         }
         conductor

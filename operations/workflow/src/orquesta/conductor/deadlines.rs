@@ -77,7 +77,7 @@ impl Conductor {
     /// Fails a task that is between two attempts or items, and so has no execution whose end would do that.
     fn fail_if_idle(&mut self, seq: u32, task: &Arc<str>, route: u32, env: Env<'_>) {
         let result = match self.items_of_instance(seq) {
-            Some((_, items)) if !items.tally().any(Status::takes_slot) => Some(Arc::new(items.accumulated())),
+            Some((_, items)) if !items.tally().any(Status::takes_slot) => Some(items.accumulated()),
             None if self.state.tasks[seq as usize].status == Status::Retrying => None,
             _ => return,
         };

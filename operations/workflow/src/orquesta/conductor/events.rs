@@ -1,9 +1,7 @@
 //! Events of tasks and items.
 
-use std::sync::Arc;
-
 use expr::workflow::{CurrentTask, evaluate};
-use model::Timestamp;
+use model::{Json, Timestamp};
 use serde_json::Value;
 
 use super::super::machines::task::{self, Command, OtherItems};
@@ -25,12 +23,12 @@ const TIMED_OUT: &str = "Execution timed out. See result for details.";
 #[derive(Debug, Clone, PartialEq)]
 pub enum TaskEvent {
     /// Status of the task's action, with the result once it has completed.
-    Action { status: Status, result: Option<Arc<Value>> },
+    Action { status: Status, result: Option<Json> },
     /// Status of one of the task's items.
     Item {
         item: u32,
         status: Status,
-        result: Option<Arc<Value>>,
+        result: Option<Json>,
         /// Results of all items, if the caller stores them. Otherwise the conductor uses its own.
         accumulated: Option<Value>,
     },
@@ -40,7 +38,7 @@ pub enum TaskEvent {
 
 impl TaskEvent {
     /// Creates the event for the status of a task's action, or of one of its items.
-    pub const fn new(item: Option<u32>, status: Status, result: Option<Arc<Value>>) -> Self {
+    pub const fn new(item: Option<u32>, status: Status, result: Option<Json>) -> Self {
         match item {
             Some(item) => Self::Item { item, status, result, accumulated: None },
             None => Self::Action { status, result },
@@ -225,12 +223,12 @@ impl Conductor {
         let staged = number.and_then(|number| self.state.staged.get(&number));
         let items = staged.and_then(|staged| staged.items.as_ref());
         let items = items.filter(|_| !matches!(event, TaskEvent::Command(_)));
-        let no_results = || Some(Value::Array(Vec::new()).into());
+        let no_results = || Some(Json::from(Value::Array(Vec::new())));
         let result = match event {
             TaskEvent::Item { accumulated: Some(Value::Null), .. } => no_results(),
-            TaskEvent::Item { accumulated: Some(results), .. } => Some(Arc::new(results)),
+            TaskEvent::Item { accumulated: Some(results), .. } => Some(results.into()),
             TaskEvent::Item { accumulated: None, .. } => {
-                Some(items.map_or_else(Arc::default, |items| Arc::new(items.accumulated())))
+                Some(items.map_or_else(Json::default, |items| crate::orquesta::Context::compact(items.accumulated())))
             }
             // A with-items task gets this event if it has nothing to run, for example because its list is empty.
             TaskEvent::Action { result: None, .. } if items.is_some() => no_results(),
@@ -289,7 +287,7 @@ impl Conductor {
     /// Evaluates a condition with the result of an instance.
     fn holds(&self, condition: &str, instance: &TaskState, env: Env<'_>) -> Result<bool> {
         let ctx = self.state.contexts.merged(instance.ctx_in);
-        let result = instance.result.as_deref();
+        let result = instance.result.as_ref();
         let task = CurrentTask { id: &instance.id, route: instance.route, result };
         Ok(data::is_true(condition, &self.scope(&ctx, Some(task), env))?)
     }

@@ -191,8 +191,8 @@ impl Conductor {
         let mut items = Items::new(statuses.len());
         for (item, status) in (0..).zip(statuses) {
             items.set(item as usize, *status);
-            if let Some(result) = task.result.as_ref().and_then(|results| results.get(item as usize)) {
-                items.set_result(item as usize, Arc::new(result.clone()));
+            if let Some(result) = task.result.as_ref().and_then(|results| results.item(item as usize)) {
+                items.set_result(item as usize, result);
             }
             self.index.unstored.items.insert((number, item));
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use expr::workflow::{
     CurrentTask, EvalError, Scope, TaskInput, TemplateFragment, evaluate, evaluate_input, evaluate_list,
 };
+use model::Json;
 use model::resource::Object;
 use pycompat::type_name;
 use serde_json::Value;
@@ -39,7 +40,7 @@ pub struct TaskRequest {
 pub struct ActionRequest {
     /// Null if the task has no action and succeeds at once.
     pub action: Value,
-    pub input: Value,
+    pub input: Json,
     /// Parameters in `input` that may contain text from outside.
     pub untrusted: BTreeSet<String>,
     /// The authors' templates in the untrusted parameters.

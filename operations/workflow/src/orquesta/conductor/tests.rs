@@ -118,7 +118,7 @@ fn schedule(conductor: &mut Conductor, running: &mut Vec<Execution>) {
 }
 
 fn complete(conductor: &mut Conductor, (id, route, item): &Execution, status: Status) {
-    let result = Some(Arc::new(json!(status)));
+    let result = Some(json!(status).into());
     conductor.task_event(id, *route, TaskEvent::new(*item, status, result), env()).unwrap();
 }
 

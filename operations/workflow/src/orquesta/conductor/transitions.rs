@@ -29,7 +29,7 @@ impl Conductor {
             let fired = match &edge.when {
                 None => Ok(true),
                 Some(when) => {
-                    let task = CurrentTask { id: &node.name, route: place.1, result: result.as_deref() };
+                    let task = CurrentTask { id: &node.name, route: place.1, result: result.as_ref() };
                     data::is_true(when, &self.scope(&ctx, Some(task), env))
                 }
             };
@@ -112,10 +112,10 @@ impl Conductor {
         let mut published = Context::default();
         let mut failures = Vec::new();
         for publication in publish {
-            let task = CurrentTask { id: &node.name, route: place.1, result: result.as_deref() };
+            let task = CurrentTask { id: &node.name, route: place.1, result: result.as_ref() };
             match evaluate_traced(&publication.value, &self.scope(&rolling, Some(task), env)) {
                 Ok(value) => {
-                    let value = Arc::new(self.assign(&publication.name, value));
+                    let value = self.assign(&publication.name, value);
                     // Within one transition, a value replaces the old one instead of being merged.
                     rolling.insert(publication.name.clone(), value.clone());
                     published.insert(publication.name.clone(), value);

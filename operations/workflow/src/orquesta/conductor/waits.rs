@@ -1,9 +1,7 @@
 //! The end of waits. In Orquesta's state machines, a paused workflow or task ignores most events, and nothing ends a pause
 //! whose reason is gone. The caller knows which executions wait, and uses these methods around their events.
 
-use std::sync::Arc;
-
-use serde_json::Value;
+use model::Json;
 
 use super::base::Conductor;
 use crate::orquesta::Status;
@@ -34,16 +32,19 @@ impl Conductor {
     }
 
     /// Records the outcome of an item that was waiting when its task ended, so that a re-run knows whether to repeat it.
-    pub fn record_late_item(&mut self, task: &str, route: u32, item: u32, status: Status, result: Value) {
+    pub fn record_late_item(&mut self, task: &str, route: u32, item: u32, status: Status, result: Json) {
         let Some((seq, _)) = self.find_task(task, route).filter(|(_, task)| task.status.is_completed()) else { return };
         let instance = &mut self.state.tasks[seq as usize];
         if let Some(known) = instance.items.as_mut().and_then(|items| items.get_mut(item as usize)) {
             *known = status;
         }
         if status == Status::Succeeded
-            && let Some(known) = instance.result.as_mut().and_then(|all| Arc::make_mut(all).get_mut(item as usize))
+            && let Some(mut all) = instance.result.take_if(|all| all.is_array()).and_then(Json::into_items)
         {
-            *known = result.clone();
+            if let Some(known) = all.get_mut(item as usize) {
+                *known = result.clone();
+            }
+            instance.result = Some(all.into());
         }
         self.index.unstored.tasks.insert(seq);
         if let Some((number, _)) = self.items_of_instance(seq)
@@ -51,7 +52,7 @@ impl Conductor {
             && let Some(items) = &mut staged.items
         {
             items.set(item as usize, status);
-            items.set_result(item as usize, Arc::new(result));
+            items.set_result(item as usize, result);
             self.index.unstored.items.insert((number, item));
         }
     }

@@ -77,7 +77,7 @@ impl Kind for Jinja {
         if !is_template(&case.template) {
             return Outcome::Unanswered("StackStorm renders no text without tags".to_owned());
         }
-        match render_text(&case.template, &Context { vars: &CONTEXT, keys: &EmptyKeySource }) {
+        match render_text(&case.template, &Context { vars: &*CONTEXT, keys: &EmptyKeySource }) {
             // Python has no such limits.
             Err(RenderError::Limit(limit)) => Outcome::Unanswered(limit),
             rendered => Outcome::from_result(rendered),
