@@ -43,7 +43,7 @@ async fn choices_are_listed_without_secrets_and_limit_tasks() -> Result<()> {
         [("day", 404, "no parameter"), ("stored", 400, "a secret"), ("printed", 400, "a secret")]
     {
         let answer = api.call(Method::GET, &format!("/v1/actions/default.bill/choices/{name}"), None).await?;
-        assert!(answer.status == status && answer.body.to_string().contains(reason), "{name}: {}", answer.body);
+        assert!(answer.status == status && answer.text.contains(reason), "{name}: {}", answer.text);
     }
     let wrong = json!({"action": "default.bill", "parameters": {"customer": "c2"}});
     assert_eq!(api.call(Method::POST, "/v1/executions", Some(&wrong)).await?.status, 400);
