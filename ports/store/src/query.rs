@@ -34,6 +34,19 @@ pub enum Condition {
 }
 
 impl Condition {
+    /// Returns the conditions of documents that meet all conditions of at least one list.
+    pub fn any(alternatives: impl IntoIterator<Item = Vec<Self>>) -> Vec<Self> {
+        let is_impossible = |cond: &Self| matches!(cond, Self::In(_, keys) if keys.is_empty());
+        let possible = alternatives.into_iter().filter(|conds| !conds.iter().any(is_impossible));
+        let joined = possible.reduce(|first, second| vec![Self::Either(first, second)]);
+        joined.unwrap_or_else(|| vec![Self::IdIn(Vec::new())])
+    }
+
+    /// Returns the condition that a field has one of these texts.
+    pub fn among(field: &'static str, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        Self::In(field, texts.into_iter().map(|text| Key::from(text.as_ref())).collect())
+    }
+
     /// Returns the field that the condition is about; `None` for the id, and for alternatives.
     pub const fn field(&self) -> Option<&'static str> {
         match *self {

@@ -7,6 +7,7 @@
 //!   [those that can be lost](Batch::can_be_lost).
 //! * Only one process can open a database ([`lock`]).
 
+mod alternatives;
 mod blobs;
 mod checkpoint;
 mod connect;
@@ -55,7 +56,7 @@ use statement::Statement;
 use table::{Table, Tables};
 pub use write_connection::WriteConnection;
 use writer::{Work, WriteRequest, Writer};
-pub use writer_thread::{Queued, WriterThread};
+pub use writer_thread::{Queued, WriterThread, pause_after_group};
 
 /// Number of places in the writer's queue. A request takes one, and another one for each [`QUEUE_PLACE_BYTES`] of its size.
 const QUEUE_PLACES: u32 = 1_024;

@@ -3,16 +3,16 @@
 use model::{Collection, Id, Key};
 use serde_json::Value;
 
-use super::clamp;
 use super::far_page::far_page;
 use super::statement::Statement;
 use super::table::Table;
+use super::{alternatives, clamp};
 use crate::histogram::Histogram;
 use crate::query::{Condition, Order, Query, prefix_upper_bound};
 
 /// Selects from the matching documents in the query's order. `what` is the start of the statement, up to its columns.
 pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Statement {
-    if let Some(select) = far_page(what, table, query) {
+    if let Some(select) = far_page(what, table, query).or_else(|| alternatives::page(what, table, query)) {
         return select;
     }
     let mut select = Statement::default();
@@ -27,6 +27,9 @@ pub(super) fn ordered(what: &str, table: &Table, query: &Query) -> Statement {
 
 /// Counts the matching documents, up to `most`.
 pub(super) fn count(table: &Table, query: &Query, most: u64) -> Statement {
+    if let Some(select) = alternatives::count(table, query, most) {
+        return select;
+    }
     let mut select = Statement::default();
     if let [Condition::Absent(field)] = query.conds[..]
         && table.is_left_out(field)
@@ -45,16 +48,26 @@ pub(super) fn count(table: &Table, query: &Query, most: u64) -> Statement {
 }
 
 /// Selects the distinct values of a field in the matching documents.
-pub(super) fn distinct(table: &Table, field: &str, query: &Query, limit: u64) -> Statement {
+pub(super) fn distinct(table: &Table, field: &'static str, query: &Query, limit: u64) -> Statement {
     let name = table.collection.name;
     let mut select = Statement::default();
-    if let Some(also) = table.listing_condition(field).filter(|_| query.conds.is_empty()) {
+    // Conditions for the first value, and for the following ones.
+    let range = match &query.conds[..] {
+        [] => Some((Condition::Present(field), None)),
+        [start @ Condition::Prefix(own, prefix)] if *own == field => {
+            Some((start.clone(), prefix_upper_bound(prefix).map(|end| Condition::Lt(field, end.into()))))
+        }
+        _ => None,
+    };
+    if let Some((also, (start, end))) = table.listing_condition(field).zip(range) {
         // Goes from value to value in the index, instead of reading every document.
-        select.push(format_args!(
-            "WITH RECURSIVE seen(v) AS (SELECT min(k_{field}) FROM {name} WHERE k_{field} IS NOT NULL{also} UNION ALL \
-             SELECT (SELECT min(k_{field}) FROM {name} WHERE k_{field} > v{also}) FROM seen WHERE v IS NOT NULL) \
-             SELECT v FROM seen WHERE v IS NOT NULL"
-        ));
+        select.push(format_args!("WITH RECURSIVE seen(v) AS (SELECT min(k_{field}) FROM {name} WHERE 1"));
+        push_condition(&mut select, &start, "k_");
+        select.push(format_args!("{also} UNION ALL SELECT (SELECT min(k_{field}) FROM {name} WHERE k_{field} > v"));
+        if let Some(end) = &end {
+            push_condition(&mut select, end, "k_");
+        }
+        select.push(format_args!("{also}) FROM seen WHERE v IS NOT NULL) SELECT v FROM seen WHERE v IS NOT NULL"));
     } else {
         push_matches(&mut select, &format!("SELECT DISTINCT k_{field}"), table, query);
         select.push(format_args!(" AND k_{field} IS NOT NULL ORDER BY k_{field}"));
@@ -133,7 +146,7 @@ pub(super) fn push_limit(select: &mut Statement, limit: Option<u64>) {
 }
 
 /// Adds a condition. Names of columns start with `k_`, or with `+k_` to exclude their indexes.
-fn push_condition(select: &mut Statement, cond: &Condition, start: &str) {
+pub(super) fn push_condition(select: &mut Statement, cond: &Condition, start: &str) {
     match cond {
         Condition::Eq(field, key) => push_comparison(select, start, field, "=", key),
         Condition::Ne(field, key) => push_comparison(select, start, field, "IS NOT", key),
@@ -262,6 +275,19 @@ mod tests {
         assert!(caused.contains("(k_trigger_instance=?)"), "{caused}");
         let counted = plan(&connection, count(table, &top, 100));
         assert!(counted.contains("COVERING INDEX a_executions__parent"), "{counted}");
+    }
+
+    #[test]
+    fn executions_of_a_team_are_found_in_indexes() {
+        let (tables, connection) = executions();
+        let table = tables.get(Execution::COLLECTION).unwrap();
+        let own = Condition::any(["user", "action"].map(|field| vec![Condition::among(field, ["a", "b"])]));
+        let list = Query { conds: own, ..Query::all() }.and(Condition::Absent("parent"));
+        let page = documents(table, &list.clone().order(Order::Desc("start_timestamp")).limit(50));
+        for plan in [plan(&connection, page), plan(&connection, count(table, &list, 100))] {
+            let uses = |field| plan.contains(&format!("COVERING INDEX i_executions__{field}"));
+            assert!(uses("user") && uses("action") && !plan.contains("SCAN executions"), "{plan}");
+        }
     }
 
     /// The scheduler asks for them, and an action may have a long history.

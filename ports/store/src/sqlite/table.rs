@@ -172,18 +172,23 @@ impl Table {
         )
     }
 
+    pub(super) fn index_name(&self, index: &Index) -> String {
+        let prefix = match index {
+            Index { unique: true, .. } => "u",
+            Index { with_absent: true, .. } => "a",
+            Index { only_values: true, .. } => "v",
+            _ => "i",
+        };
+        format!("{prefix}_{}__{}", self.collection.name, [index.fields, index.covered].concat().join("__"))
+    }
+
     /// Returns the names and statements of the declared indexes.
     pub(super) fn indexes(&self) -> impl Iterator<Item = (String, String)> {
         let name = self.collection.name;
         self.collection.indexes.iter().map(move |index| {
             let columns: Vec<String> = index.fields.iter().map(|field| format!("k_{field}")).collect();
-            let (kind, prefix) = match index {
-                Index { unique: true, .. } => ("UNIQUE INDEX", "u"),
-                Index { with_absent: true, .. } => ("INDEX", "a"),
-                Index { only_values: true, .. } => ("INDEX", "v"),
-                _ => ("INDEX", "i"),
-            };
-            let index_name = format!("{prefix}_{name}__{}", [index.fields, index.covered].concat().join("__"));
+            let kind = if index.unique { "UNIQUE INDEX" } else { "INDEX" };
+            let index_name = self.index_name(index);
             let mut listed = columns.join(", ");
             if !index.unique && !index.only_values {
                 // Entries with equal keys are in the order of their ids, like results.

@@ -144,7 +144,7 @@ macro_rules! store_contract {
             grouped_batches_keep_their_order, many_readers, check_answers,
         ]);
         $crate::store_contract!(@module $factory, random: [
-            one_by_one_as_the_reference, at_once_as_in_some_order, random_queries,
+            one_by_one_as_the_reference, at_once_as_in_some_order, random_queries, pages_of_indexed_alternatives,
         ]);
         $crate::store_contract!(@module $factory, round_trips: [
             every_resource_reads_back_or_is_rejected, unreadable_documents_are_left_out_of_pages,

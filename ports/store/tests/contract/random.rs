@@ -208,3 +208,36 @@ pub async fn random_queries(factory: &impl Factory) {
         assert_eq!(values, reference.distinct(DOCS, "tag", &query, 2), "{query:?}");
     }
 }
+
+/// The alternatives overlap, many documents have equal ranks, and none lacks one.
+pub async fn pages_of_indexed_alternatives(factory: &impl Factory) {
+    const TAGS: [&str; 5] = ["a", "b", "ba", "bb", "c"];
+    let store = factory.open("alternatives").await;
+    let mut random = Random::seeded("alternatives");
+    let mut reference = Reference::default();
+    let writes = batch((0..80).map(|n| {
+        let mut keys = vec![("rank", Key::Int(random.below(12) as i64))];
+        keys.extend(TAGS.get(random.below(6) as usize).map(|tag| ("tag", text(tag))));
+        keys.extend(random.chance(70).then(|| ("plain", Key::Int(random.below(3) as i64))));
+        insert(id(n * 37 % 80), "x", keys)
+    }));
+    reference.commit(&writes).unwrap();
+    store.commit(writes).await.unwrap();
+    for _ in 0..100 {
+        let alternatives = (0..random.below(4)).map(|_| {
+            let mut conds = vec![Condition::among("tag", TAGS.into_iter().filter(|_| random.chance(40)))];
+            conds.extend(random.chance(40).then_some(Condition::Gt("plain", Key::Int(0))));
+            conds
+        });
+        let mut query = Query { conds: Condition::any(alternatives), ..Query::all() }.order(Order::Desc("rank"));
+        query.conds.extend(random.query().conds.pop());
+        query.order.extend(random.chance(50).then_some(Order::Asc("plain")));
+        let query = query.limit(random.below(20)).offset(random.below(8));
+        assert_eq!(store.find(DOCS, &query).await.unwrap(), reference.find(DOCS, &query), "{query:?}");
+        assert_eq!(store.count(DOCS, &query).await.unwrap(), reference.count(DOCS, &query), "{query:?}");
+    }
+    for prefix in ["", "b", "bb", "d"] {
+        let query = Query::filter(Condition::Prefix("tag", prefix.to_owned()));
+        assert_eq!(store.distinct(DOCS, "tag", &query, 9).await.unwrap(), reference.distinct(DOCS, "tag", &query, 9));
+    }
+}
