@@ -6,10 +6,13 @@ use serde::{Deserialize, Serialize};
 use serde_with::skip_serializing_none;
 
 use crate::endpoint::endpoints;
+use crate::executions::ExecutionRow;
+use crate::inquiries::InquiryRow;
 use crate::list::PageQuery;
 
 endpoints! {
     ListUsers: Api GET "/users", query: PageQuery => Vec<User>;
+    GetUserOverview: Api GET "/user/overview" => UserOverview;
     CheckOwnPermissions: Api POST "/user/may", body: PermissionChecks => OwnPermissions;
     CheckUserPermissions { name }: Api POST "/users/{name}/may", body: PermissionChecks => Vec<PermissionDecision>;
 }
@@ -58,6 +61,29 @@ pub struct PermissionDecision {
     pub allowed: bool,
     /// Null if no role gives the permission.
     pub reason: Option<PermissionReason>,
+}
+
+/// The content of the caller's start page.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct UserOverview {
+    /// The first 500 enabled actions that the caller may run, sorted by ref.
+    pub actions: Vec<RunnableAction>,
+    pub has_more_actions: bool,
+    /// The latest 10 executions that the caller has started and may view, without tasks.
+    pub executions: Vec<ExecutionRow>,
+    /// The oldest 20 pending inquiries that the caller may answer.
+    pub inquiries: Vec<InquiryRow>,
+}
+
+#[skip_serializing_none]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RunnableAction {
+    #[serde(rename = "ref")]
+    pub reference: String,
+    pub pack: String,
+    pub name: String,
+    pub title: Option<String>,
+    pub description: Option<String>,
 }
 
 /// A role that gives a permission.

@@ -38,7 +38,14 @@ impl Handler for GetClusterStatus {
     const SPEC: Spec = Spec::new("Get the cluster's status.", RouteAccess::Login);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<ClusterStatus>> {
-        Response::json(&group(&ctx)?.status().await?)
+        let mut status = group(&ctx)?.status().await?;
+        if let Some(scope) = ctx.identity.grants.scope(Permission::SensorTypeList) {
+            // Duties have no pack.
+            let is_visible = |name: &str| name.split_once('.').is_none_or(|(pack, _)| scope.packs.contains(pack));
+            status.partitions.retain(|assignment| is_visible(&assignment.sensor));
+            status.leases.retain(|lease| is_visible(&lease.name));
+        }
+        Response::json(&status)
     }
 }
 

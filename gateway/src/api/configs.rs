@@ -25,7 +25,7 @@ impl Handler for ListConfigs {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Config>>> {
         let query = Self::query(&ctx)?;
-        let list = List::new(&ctx, &query.list, &[])?;
+        let list = List::new(&ctx, &query.list, &[])?.in_scope(&ctx);
         let secrets = query.secrets;
         let view = View::each(move |ctx, row: Versioned<Config>| async move { show(&ctx, row.doc, secrets).await });
         list.answer(ctx, view).await
@@ -86,7 +86,7 @@ impl Handler for ListConfigSchemas {
     const SPEC: Spec = Spec::requires("List configuration schemas.", Permission::PackList).list(&LIST);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<ConfigSchema>>> {
-        let list = List::new(&ctx, &Self::query(&ctx)?, &[])?;
+        let list = List::new(&ctx, &Self::query(&ctx)?, &[])?.in_scope(&ctx);
         list.answer(ctx, View::<ConfigSchema, _>::plain()).await
     }
 }

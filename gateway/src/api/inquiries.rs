@@ -17,9 +17,12 @@ use model::{Action, Execution, Id, Key, Resource, Status, Versioned};
 use serde_json::Value;
 use store::{Condition, Order, Query, StoreExt};
 
-use super::executions::row;
-use crate::auth::authorization::permission_error;
-use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View};
+use super::executions::{row, visibility};
+use super::texts;
+use crate::auth::authorization::{find_inquirer, permission_error};
+use crate::http::{
+    ApiError, DocumentPages, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View,
+};
 use crate::lookup;
 use crate::routes::routes_of;
 
@@ -32,6 +35,10 @@ const LIST: ListSpec =
 
 /// Maximum number of actions whose completed inquiries are listed.
 const MAX_INQUIRY_ACTIONS: u64 = 500;
+/// Maximum number of workflows with pending inquiries that are searched for the caller's actions.
+const MAX_ASKING: u64 = 10_000;
+/// Maximum number of inquiries that are read to find those that the caller may answer.
+const MAX_CANDIDATES: u64 = 500;
 
 impl Handler for ListInquiries {
     const SPEC: Spec = Spec::requires("List pending or completed inquiries.", Permission::InquiryList).list(&LIST);
@@ -54,6 +61,9 @@ impl Handler for ListInquiries {
             _ => return Err(ApiError::bad_request("The state must be \"pending\" or \"completed\".").field("state")),
         }
         list.find.conds.push(Condition::In("runner", runners));
+        if ctx.scope().is_some() {
+            list.find.conds.extend(concerning_caller(&ctx, Permission::InquiryView).await?);
+        }
         // Isolation doesn't apply: the person who is asked is seldom the one who runs the workflow.
         let show = move |ctx: Arc<RequestContext>, row: Versioned<Execution>| async move {
             let asked = masked(&masker(&ctx, &row).await?, inquiry::read(ctx.services(), &row).await?);
@@ -64,6 +74,42 @@ impl Handler for ListInquiries {
         };
         list.answer(ctx, View::each(show)).await
     }
+}
+
+fn pending() -> Query {
+    Query::eq("status", Status::Pending).and(Condition::among("runner", inquiry::RUNNERS))
+}
+
+/// Returns the conditions of the inquiries whose executions the caller may view, and of the pending ones of actions on
+/// which it has a permission. Those may be part of another team's workflow.
+async fn concerning_caller(ctx: &RequestContext, permission: Permission) -> Result<Vec<Condition>> {
+    let Some(actions) = visibility::permitted_actions(ctx, permission).await? else { return Ok(Vec::new()) };
+    let store = &ctx.services().store;
+    let asking = store.distinct(Execution::COLLECTION, "parent", &pending(), MAX_ASKING).await?;
+    let asking = Condition::IdIn(texts(asking).filter_map(|id| id.parse().ok()).collect());
+    let own = store.ids(Execution::COLLECTION, &Query::filter(asking).and(Condition::In("action", actions))).await?;
+    let asked = Condition::In("parent", own.into_iter().map(Key::from).collect());
+    Ok(Condition::any([visibility::permitted(ctx, Permission::ExecutionView, &[]).await?, vec![asked]]))
+}
+
+/// Returns the oldest inquiries that the caller may answer.
+pub(super) async fn answerable(ctx: &RequestContext, limit: usize) -> Result<Vec<InquiryRow>> {
+    let mut rows = Vec::new();
+    if !ctx.identity.can_use(Permission::InquiryView) {
+        return Ok(rows);
+    }
+    let mut find = pending().order(Order::Asc("start_timestamp")).limit(MAX_CANDIDATES);
+    if !ctx.identity.grants.can(Permission::InquiryRespond) {
+        find.conds.extend(concerning_caller(ctx, Permission::InquiryRespond).await?);
+    }
+    let mut pages = DocumentPages::read::<Execution>(ctx.services(), find).await?;
+    while rows.len() < limit
+        && let Some(execution) = pages.next_row::<Execution>().await?
+    {
+        let asked = masked(&masker(ctx, &execution).await?, inquiry::read(ctx.services(), &execution).await?);
+        rows.extend(Some(with_origin(ctx, &execution, asked).await?).filter(|row| row.may_answer));
+    }
+    Ok(rows)
 }
 
 impl Handler for GetInquiry {
@@ -82,7 +128,7 @@ impl Handler for RespondToInquiry {
         let response = Self::body(&ctx)?.response;
         let (execution, asked) = waiting(&ctx, &self.id).await?;
         let id = execution.id.to_string();
-        require_responder(&ctx, &execution, &asked, &workflow_of(&ctx, &execution).await?.1)?;
+        require_responder(&ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1)?;
         let masker = masker(&ctx, &execution).await?;
         validate(&Value::Object(asked.schema), &Value::Object(response.clone())).map_err(|error| {
             // The error may quote the schema.
@@ -137,7 +183,7 @@ async fn decide(ctx: &RequestContext, id: &str, decision: Decision) -> Result<Re
             format!("Inquiry \"{id}\" is not an approval. Respond in the web UI, or with \"st2 inquiry respond\".");
         return Err(ApiError::bad_request(fault));
     }
-    require_responder(ctx, &execution, &asked, &workflow_of(ctx, &execution).await?.1)?;
+    require_responder(ctx, &execution, &asked, &find_inquirer(ctx.services(), &execution).await?.1)?;
     let stored = approval::decide(ctx.services(), &execution, decision, &ctx.identity.user).await;
     Response::json(&explain_conflict(ctx, id, stored).await?)
 }
@@ -148,16 +194,6 @@ async fn explain_conflict<T>(ctx: &RequestContext, id: &str, stored: Result<T, D
         waiting(ctx, id).await?;
     }
     Ok(stored?)
-}
-
-/// Returns the workflow that asks, and the resource on which permissions for its inquiries count.
-async fn workflow_of(ctx: &RequestContext, execution: &Execution) -> Result<(Option<Versioned<Execution>>, Target)> {
-    let parent = match execution.parent {
-        Some(parent) => ctx.services().store.read::<Execution>(parent).await?,
-        None => None,
-    };
-    let target = parent.as_ref().map_or_else(|| Target::plain("inquiry"), |parent| Target::action(&parent.action));
-    Ok((parent, target))
 }
 
 /// Returns the ids of a workflow and of the workflows above it.
@@ -173,7 +209,7 @@ async fn path_to_root(ctx: &RequestContext, workflow: &Execution) -> Result<Vec<
 
 /// Adds who asks, since when and until when, for which workflow, and whether the caller may respond.
 async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry) -> Result<InquiryRow> {
-    let (parent, target) = workflow_of(ctx, execution).await?;
+    let (parent, target) = find_inquirer(ctx.services(), execution).await?;
     let ancestors = match &parent {
         Some(parent) if execution.status == Status::Pending => path_to_root(ctx, parent).await?,
         _ => Vec::new(),
@@ -182,7 +218,7 @@ async fn with_origin(ctx: &RequestContext, execution: &Execution, asked: Inquiry
     // A policy's approval of a task asks on behalf of that task.
     let (task, parent) = match parent {
         Some(guarded) if guarded.policy_approval == Some(execution.id) && guarded.parent.is_some() => {
-            (row::task(&guarded), workflow_of(ctx, &guarded).await?.0)
+            (row::task(&guarded), find_inquirer(ctx.services(), &guarded).await?.0)
         }
         parent => (row::task(execution), parent),
     };

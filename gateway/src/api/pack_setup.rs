@@ -36,7 +36,7 @@ impl Handler for ListPackSetups {
                 pack: pack.reference,
             })
         };
-        Response::json(&summaries(services, Query::all(), setup).await?)
+        Response::json(&summaries(services, ctx.in_visible_packs("ref"), setup).await?)
     }
 }
 

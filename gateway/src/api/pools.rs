@@ -20,7 +20,9 @@ impl Handler for ListPools {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Pool>>> {
         let mut shown = Vec::new();
         for pool in ctx.services().catalog.pools().await?.iter() {
-            shown.push(show(ctx.services(), pool).await?);
+            if is_visible(&ctx, pool) {
+                shown.push(show(ctx.services(), pool).await?);
+            }
         }
         Response::json(&shown)
     }
@@ -32,9 +34,14 @@ impl Handler for GetPool {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Pool>> {
         let unknown = || ApiError::not_found(format!("Pool \"{}\" doesn't exist.", self.name));
         let name: PoolName = self.name.parse().map_err(|_| unknown())?;
-        let pool = pools::find(ctx.services(), &name).await?.ok_or_else(unknown)?;
+        let pool =
+            pools::find(ctx.services(), &name).await?.filter(|pool| is_visible(&ctx, pool)).ok_or_else(unknown)?;
         Response::json(&show(ctx.services(), &pool).await?)
     }
+}
+
+fn is_visible(ctx: &RequestContext, pool: &model::Pool) -> bool {
+    ctx.scope().zip(pool.name.unless_default()).is_none_or(|(scope, name)| scope.pools.contains(name))
 }
 
 async fn show(services: &Services, pool: &model::Pool) -> Result<Pool> {

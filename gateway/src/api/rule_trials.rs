@@ -14,7 +14,7 @@ use serde_json::Value;
 use store::{Order, Query as Find};
 
 use super::rules::{input, is_own, require_action, require_rule};
-use super::trigger_instances;
+use super::trigger_instances::EventFilter;
 use super::triggers::next_times;
 use crate::http::{ApiError, DocumentPages, Handler, RequestContext, Response, Result, Route, Spec};
 use crate::lookup;
@@ -74,7 +74,8 @@ impl Handler for TryRules {
 
 async fn event(ctx: &RequestContext, text: &str) -> Result<TriggerInstance> {
     let found = lookup::by_id::<TriggerInstance>(ctx.services(), text).await?;
-    let found = found.filter(|instance| trigger_instances::is_seen(ctx, instance));
+    let filter = EventFilter::new(ctx).await?;
+    let found = found.filter(|instance| filter.shows(instance));
     found.map(|instance| instance.doc).ok_or_else(|| ApiError::unknown_id(text))
 }
 
@@ -150,13 +151,11 @@ async fn try_one(
         }
         trials.extend(try_rules(services, &rules, instance).await?.into_iter().next());
     } else {
-        let latest =
+        let mut latest =
             Find::eq("trigger", trigger.reference.as_str()).order(Order::Desc("occurrence_time")).limit(options.limit);
+        latest.conds.extend(EventFilter::new(ctx).await?.conditions());
         let mut pages = DocumentPages::find::<TriggerInstance>(ctx, &latest).await?;
         while let Some(instance) = pages.next_row::<TriggerInstance>().await? {
-            if !trigger_instances::is_seen(ctx, &instance) {
-                continue;
-            }
             trials.extend(try_rules(services, &rules, &instance).await?.into_iter().next());
             // Only with flow control does a trial depend on the others.
             if rules[0].rule.flow.is_empty() {
@@ -191,7 +190,9 @@ async fn try_all(ctx: &RequestContext, instance: &TriggerInstance, options: Opti
     for (tried @ TriedRule { rule, .. }, trial) in rules.iter().zip(trials) {
         let target = Target::in_pack("rule", &rule.pack, &rule.name);
         if !is_own(ctx, rule) || ctx.require(Permission::RuleView, target).is_err() {
-            hidden += 1;
+            if ctx.shows_pack(&rule.pack) {
+                hidden += 1;
+            }
             continue;
         }
         answer.add(tried, vec![trial]).await?;
@@ -218,7 +219,9 @@ impl Answer<'_> {
     fn push(&mut self, rule: &Rule, trial: Trial) {
         let Trial { event, result, reason, criteria, parameters, mut decisions, .. } = trial;
         // Parameters can contain keys of the datastore, which the action's executions would show.
-        let can_view = self.ctx.require(Permission::ExecutionView, Target::action(&rule.action.reference)).is_ok();
+        let can_view = self.ctx.require(Permission::ExecutionView, Target::action(&rule.action.reference)).is_ok()
+            || (self.ctx.identity.can_use(Permission::ExecutionView)
+                && self.ctx.identity.grants.team_scope().packs.contains(&rule.pack));
         let criteria = self.within_limit(criteria);
         let parameters = parameters.filter(|_| can_view).and_then(|parameters| self.within_limit(parameters));
         decisions.retain_mut(|decision| {

@@ -47,7 +47,7 @@ impl Handler for ListSensorTypes {
             (Filter::Text("name"), &query.name),
             (Filter::Text("pack"), &query.pack),
         ];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let list = List::new(&ctx, &query.list, &filters)?.in_scope(&ctx);
         match &query.trigger {
             None => list.answer(ctx, View::<SensorType, _>::plain()).await,
             Some(trigger) => {
@@ -85,7 +85,7 @@ impl Handler for ListSensorStates {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<SensorReport>>> {
         let reports = find_all::<model::SensorReport>(&ctx, Query::all().order(Order::Asc("ref"))).await?;
         // A sensor whose pack was removed leaves a last report: that it has stopped.
-        let sensors = find_all::<SensorType>(&ctx, Query::all()).await?;
+        let sensors = find_all::<SensorType>(&ctx, ctx.in_visible_packs("pack")).await?;
         let sensors: HashSet<Id> =
             sensors.iter().map(|sensor| model::SensorReport::derive_id(&sensor.reference)).collect();
         let reports = reports.into_iter().filter(|report| sensors.contains(&report.id));

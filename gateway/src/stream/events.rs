@@ -87,9 +87,13 @@ impl Handler for StreamEvents {
     }
 }
 
-/// Returns `false` for an event about an execution that the caller's roles hide.
+/// Returns `false` for an event that the caller's roles hide. Announcements and changes of aliases are meant for chat bots,
+/// and no team owns them.
 fn can_see(ctx: &RequestContext, event: &Meta) -> bool {
-    event.action.is_none() || visibility::shows_action(ctx, event.governing_action.as_deref())
+    match event.action {
+        Some(_) => visibility::passes_filter(ctx, event.governing_action.as_deref(), event.user.as_deref()),
+        None => ctx.scope().is_none(),
+    }
 }
 
 impl Client {

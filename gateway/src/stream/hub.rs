@@ -221,7 +221,10 @@ impl StreamHub {
     /// Returns the owner of the execution that wrote output; `None` if every client sees all output.
     async fn owner_of(&self, execution: Id) -> Option<Owner> {
         let services = &self.options.services;
-        if !self.options.auth.access.isolation && !services.settings.filter_executions {
+        if !self.options.auth.access.isolation
+            && !services.settings.filter_executions
+            && services.rbac.teams().await.ok()?.is_empty()
+        {
             return None;
         }
         if let Some(owner) = self.owners.get(&execution) {

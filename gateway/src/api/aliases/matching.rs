@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::aliases::{AliasHelp, AliasHelpEntry, AliasHelpQuery, AliasMatch, GetAliasHelp, MatchAlias};
 use auth::Permission;
-use domain::chat::aliases::{self, MAX_COMMAND_BYTES, Match};
+use domain::chat::aliases::{self, MAX_COMMAND_BYTES, Match, MatchError};
 use model::{ActionAlias, AuditEvent};
 
 use crate::http::{ApiError, Handler, Page, RequestContext, Response, Result, Spec};
@@ -39,7 +39,10 @@ impl Handler for MatchAlias {
     async fn handle(self, ctx: RequestContext) -> Result<Response<AliasMatch>> {
         let command = Self::body(&ctx)?.command;
         check_length(&command)?;
-        let Match { alias, format, .. } = find_match(&ctx, command).await?;
+        let Match { alias, format, .. } = find_match(&ctx, command.clone()).await?;
+        if !ctx.shows_command(&alias) {
+            return Err(ApiError::bad_request(MatchError::None(command)));
+        }
         let actionalias = aliases::masked(ctx.services(), &alias).await?;
         Response::json(&AliasMatch { actionalias, display: format.display, representation: format.representation })
     }
@@ -52,6 +55,7 @@ impl Handler for GetAliasHelp {
         let AliasHelpQuery { page, pack, filter } = Self::query(&ctx)?;
         let page = Page::new(&ctx, page, Some(100))?;
         let aliases = ctx.services().catalog.aliases().await?;
+        let aliases: Vec<_> = aliases.iter().filter(|alias| ctx.shows_command(alias)).cloned().collect();
         let shown = blocking(move || helpstrings(&aliases, pack.as_deref(), filter.as_deref())).await??;
         Response::json(&AliasHelp { available: shown.len(), helpstrings: page.cut(shown) })
     }

@@ -65,7 +65,7 @@ pub fn routes() -> Vec<Route> {
 /// Returns the execution with this id, or the newest for `last`; 404 if there is none. `permission` is that of the
 /// route: for `last`, a newer execution may have come since it was checked.
 pub(crate) async fn find(ctx: &RequestContext, text: &str, permission: Permission) -> Result<Versioned<Execution>> {
-    let found = lookup::execution(ctx.services(), text, ctx.isolated_user()).await?;
+    let found = lookup::execution(ctx.services(), text, ctx.identity.user_of_last()).await?;
     let found = found.ok_or_else(|| ApiError::unknown_id(text))?;
     ctx.require_execution(permission, &found).await?;
     Ok(found)

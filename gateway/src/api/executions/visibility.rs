@@ -1,38 +1,46 @@
 //! Selection of the executions that lists and the event stream show to a caller: under isolation the caller's own, and
-//! with `rbac.filter_executions` those of the actions on which the caller has `execution_view`, with their tasks.
+//! for members of teams or with `rbac.filter_executions` those on which the caller has `execution_view`.
+
+use std::collections::BTreeSet;
 
 use auth::{Permission, Target};
-use model::{Execution, Key, Resource};
+use model::access::team::TEAM_PREFIX;
+use model::{Execution, Key, NamePattern, Resource};
 use store::{Condition, Query as Find};
 
+use crate::api::texts;
+use crate::auth::authorization::find_target;
 use crate::http::{RequestContext, Result};
 use crate::lookup;
 
 const VIEW: Permission = Permission::ExecutionView;
-/// Maximum number of actions on which the caller's permissions are checked. Executions of further ones are left out.
+/// Maximum number of actions that one search finds in the history. Executions of further ones are left out.
 const MAX_ACTIONS: u64 = 10_000;
+/// Number of packs above which one search of all actions is faster than one for each pack.
+const MAX_SEARCHES: usize = 8;
 
 fn can_on_all(ctx: &RequestContext, permission: Permission) -> bool {
     ctx.identity.can_use(permission) && ctx.identity.grants.can_on_all(permission)
 }
 
-fn can_on(ctx: &RequestContext, permission: Permission, action: &str) -> bool {
-    ctx.identity.can_use(permission) && ctx.identity.grants.can_on(permission, &Target::action(action))
+fn can_on(ctx: &RequestContext, permission: Permission, target: &Target) -> bool {
+    ctx.identity.can_use(permission) && ctx.identity.grants.can_on(permission, target)
 }
 
-/// Returns `true` if the executions of some actions may be hidden from the caller.
+/// Returns `true` if some executions may be hidden from the caller for lack of a permission.
 pub fn is_filtered(ctx: &RequestContext) -> bool {
-    ctx.services().settings.filter_executions && !can_on_all(ctx, VIEW)
+    (ctx.services().settings.filter_executions || ctx.scope().is_some()) && !can_on_all(ctx, VIEW)
 }
 
-/// Returns `true` unless the filter hides the executions with this [governing action](Execution::governing_action).
-pub fn shows_action(ctx: &RequestContext, action: Option<&str>) -> bool {
-    !is_filtered(ctx) || action.is_some_and(|action| can_on(ctx, VIEW, action))
+/// Returns `true` unless the filter hides a user's executions with this [governing action](Execution::governing_action).
+pub fn passes_filter(ctx: &RequestContext, action: Option<&str>, user: Option<&str>) -> bool {
+    let target = || Target { owner: user.map(str::to_owned), ..action.map(Target::action).unwrap_or_default() };
+    !is_filtered(ctx) || can_on(ctx, VIEW, &target())
 }
 
 pub fn shows(ctx: &RequestContext, execution: &Execution) -> bool {
     ctx.isolated_user().is_none_or(|user| execution.user() == Some(user))
-        && shows_action(ctx, execution.governing_action())
+        && passes_filter(ctx, execution.governing_action(), execution.user())
 }
 
 /// Returns the conditions that narrow the `given` ones to the executions that the caller sees.
@@ -44,36 +52,57 @@ pub async fn conditions(ctx: &RequestContext, given: &[Condition]) -> Result<Vec
     Ok(conditions)
 }
 
-/// Returns the condition that narrows the `given` ones to the executions on which the caller has a permission; `None` if
-/// it has the permission on all of them.
-pub async fn permitted(ctx: &RequestContext, permission: Permission, given: &[Condition]) -> Result<Option<Condition>> {
-    let Some(actions) = permitted_actions(ctx, permission).await? else { return Ok(None) };
+/// Returns the conditions that narrow the `given` ones to the executions on which the caller has a permission.
+pub async fn permitted(ctx: &RequestContext, permission: Permission, given: &[Condition]) -> Result<Vec<Condition>> {
+    let Some(actions) = permitted_actions(ctx, permission).await? else { return Ok(Vec::new()) };
+    // The store checks each alternative against the earlier ones. In this order, its indexes are enough for that.
+    let started = vec![Condition::among("user", permitted_users(ctx, permission))];
     for condition in given {
         match condition {
-            Condition::Absent("parent") => return Ok(Some(Condition::In("action", actions))),
+            Condition::Absent("parent") => {
+                return Ok(Condition::any([started, vec![Condition::In("action", actions)]]));
+            }
             // The parent also answers for tasks that were stored without the key `root_action`.
             Condition::Eq("parent", Key::Text(id)) => {
                 if let Some(parent) = lookup::by_id::<Execution>(ctx.services(), id).await?
-                    && let Some(action) = lookup::governing_action(ctx.services(), &parent).await?
-                    && can_on(ctx, permission, &action)
+                    && can_on(ctx, permission, &find_target(ctx.services(), &parent).await?)
                 {
-                    return Ok(None);
+                    return Ok(Vec::new());
                 }
             }
             _ => {}
         }
     }
     let roots = vec![Condition::Absent("parent"), Condition::In("action", actions.clone())];
-    Ok(Some(Condition::Either(roots, vec![Condition::In("root_action", actions)])))
+    Ok(Condition::any([started, roots, vec![Condition::In("root_action", actions)]]))
 }
 
-/// Returns the actions with executions on which the caller has a permission; `None` if it has it on every action.
+/// Returns the users on whose executions the caller has a permission, whatever the action: at most the caller and its teams.
+fn permitted_users(ctx: &RequestContext, permission: Permission) -> BTreeSet<String> {
+    let teams = ctx.identity.grants.team_scope().teams.iter().map(|team| format!("{TEAM_PREFIX}{team}"));
+    let is_permitted =
+        |user: &String| can_on(ctx, permission, &Target { owner: Some(user.clone()), ..Target::default() });
+    teams.chain([ctx.identity.user.clone()]).filter(is_permitted).collect()
+}
+
+/// Returns the actions on which the caller has a permission, at least those with executions; `None` if it has it on all.
 pub async fn permitted_actions(ctx: &RequestContext, permission: Permission) -> Result<Option<Vec<Key>>> {
     if can_on_all(ctx, permission) {
         return Ok(None);
     }
-    // Of all executions, because an index lists these; finding those that match would read every match.
-    let mut actions = ctx.services().store.distinct(Execution::COLLECTION, "action", &Find::all(), MAX_ACTIONS).await?;
-    actions.retain(|action| matches!(action, Key::Text(action) if can_on(ctx, permission, action)));
-    Ok(Some(actions))
+    let patterns = ctx.identity.grants.actions_with(permission);
+    let whole = patterns.iter().filter(|pattern| pattern.prefix().is_none());
+    let mut actions: BTreeSet<String> = whole.map(NamePattern::to_string).collect();
+    let mut prefixes: Vec<&str> = patterns.iter().filter_map(NamePattern::prefix).collect();
+    if prefixes.len() > MAX_SEARCHES {
+        prefixes = vec![""];
+    }
+    for prefix in prefixes {
+        // The history also has actions that no longer exist.
+        let find = Find::filter(Condition::Prefix("action", prefix.to_owned()));
+        actions
+            .extend(texts(ctx.services().store.distinct(Execution::COLLECTION, "action", &find, MAX_ACTIONS).await?));
+    }
+    actions.retain(|action| can_on(ctx, permission, &Target::action(action)));
+    Ok(Some(actions.into_iter().map(Key::from).collect()))
 }

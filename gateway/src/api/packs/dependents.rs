@@ -17,7 +17,7 @@ impl Handler for GetPackDependents {
         let pack = ctx.by_field::<Pack>("ref").await?.doc.reference;
         let store = &ctx.services().store;
         let prefix = format!("{pack}.");
-        let of_others = Query::filter(Condition::Ne("pack", pack.as_str().into()));
+        let of_others = ctx.in_visible_packs("pack").and(Condition::Ne("pack", pack.as_str().into()));
 
         let rules = store.find_all::<Rule>(&of_others).await?;
         let uses_pack = |rule: &Rule| rule.action.reference.starts_with(&prefix) || rule.trigger.starts_with(&prefix);
@@ -33,7 +33,7 @@ impl Handler for GetPackDependents {
             }
         }
 
-        let packs = store.find_all::<Pack>(&Query::all()).await?;
+        let packs = store.find_all::<Pack>(&ctx.in_visible_packs("ref")).await?;
         let depends =
             |other: &Pack| other.dependencies.iter().any(|name| name.split('=').next() == Some(pack.as_str()));
         let packs = packs.into_iter().filter(|other| depends(other)).map(|other| other.doc.reference).collect();

@@ -70,7 +70,8 @@ impl Handler for ListPacks {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Pack>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Text("name"), &query.name), (Filter::Text("ref"), &query.reference)];
-        let list = List::new(&ctx, &query.list, &filters)?;
+        let mut list = List::new(&ctx, &query.list, &filters)?;
+        list.find.conds.extend(ctx.in_visible_packs("ref").conds);
         list.answer(ctx, View::<Pack, _>::plain()).await
     }
 }

@@ -27,7 +27,8 @@ impl Handler for GetPackStates {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<PackStates>> {
         let store = &ctx.services().store;
-        let deployments = store.find_all::<PackDeployment>(&Query::all()).await?;
+        let mut deployments = store.find_all::<PackDeployment>(&Query::all()).await?;
+        deployments.retain(|deployment| ctx.shows_pack(&deployment.pack));
         let reports = store.find_all::<PackNodeStatus>(&Query::all()).await?;
         let up = nodes_up(&ctx);
         let state_of = |deployment: &PackDeployment| {

@@ -7,7 +7,7 @@ use api::rule_enforcements::{GetRulesActivity, RuleActivity, RulesActivity};
 use auth::Permission;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use model::{EnforcementStatus, Resource, RuleEnforcement};
-use store::{Histogram, Order, Query as Find, StoreExt};
+use store::{Condition, Histogram, Order, Query as Find, StoreExt};
 
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Spec};
 
@@ -29,8 +29,9 @@ impl Handler for GetRulesActivity {
         let histogram = Histogram { field: "enforced_at", from: from.as_micros(), step, steps: DAYS, by: "rule_ref" };
         let idle = || RuleActivity { fired: vec![0; DAYS as usize], failed: vec![0; DAYS as usize], last: None };
         let mut rules = BTreeMap::new();
+        let visible = super::visible(&ctx).await?;
         for status in [EnforcementStatus::Succeeded, EnforcementStatus::Failed] {
-            let find = Find::eq("status", status.as_str());
+            let find = visible.clone().and(Condition::Eq("status", status.as_str().into()));
             for counted in store.histogram(RuleEnforcement::COLLECTION, &find, &histogram).await? {
                 let rule = rules.entry(counted.value).or_insert_with(idle);
                 let counts = if status == EnforcementStatus::Succeeded { &mut rule.fired } else { &mut rule.failed };

@@ -14,12 +14,12 @@ use api::rule_enforcements::{
 use auth::Permission;
 use domain::Services;
 use domain::executions::view::{self, ViewOptions};
-use model::{Execution, Object, Versioned};
-use store::Order;
+use model::{Execution, Object, Resource, Versioned};
+use store::{Condition, Order, Query as Find};
 
 use self::related::Related;
 use super::executions::visibility;
-use super::trigger_instances;
+use super::trigger_instances::{self, EventFilter};
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec, View,
 };
@@ -34,6 +34,9 @@ pub fn routes() -> Vec<Route> {
         GetRulesActivity
     ]
 }
+
+/// Maximum number of the rules of a pack whose enforcements a member of its team sees.
+const MAX_RULES: u64 = 10_000;
 
 const LIST: ListSpec = ListSpec {
     page_size: Some(50),
@@ -55,7 +58,7 @@ impl Handler for ListRuleEnforcements {
     const SPEC: Spec = Spec::requires("List rule enforcements.", Permission::RuleEnforcementList).list(&LIST);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<RuleEnforcement>>> {
-        list(&ctx, &Self::query(&ctx)?)?.answer(ctx, View::<model::RuleEnforcement, _>::plain()).await
+        list(&ctx, &Self::query(&ctx)?).await?.answer(ctx, View::<model::RuleEnforcement, _>::plain()).await
     }
 }
 
@@ -78,7 +81,7 @@ impl Handler for ListRuleEnforcementViews {
         let query = Self::query(&ctx)?;
         let shows_secrets = ctx.shows_secrets(query.secrets);
         let show = move |ctx: Arc<RequestContext>, rows| async move { views(&ctx, rows, shows_secrets).await };
-        list(&ctx, &query.enforcements)?.answer(ctx, View::new(show)).await
+        list(&ctx, &query.enforcements).await?.answer(ctx, View::new(show)).await
     }
 }
 
@@ -95,7 +98,7 @@ impl Handler for GetRuleEnforcementView {
     }
 }
 
-fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> {
+async fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> {
     let filters = [
         (Filter::After("enforced_at"), &query.enforced_at_gt),
         (Filter::Before("enforced_at"), &query.enforced_at_lt),
@@ -105,7 +108,23 @@ fn list(ctx: &RequestContext, query: &RuleEnforcementListQuery) -> Result<List> 
         (Filter::Text("status"), &query.status),
         (Filter::Text("trigger_instance"), &query.trigger_instance),
     ];
-    List::new(ctx, &query.list, &filters)
+    let mut list = List::new(ctx, &query.list, &filters)?;
+    list.find.conds.extend(visible(ctx).await?.conds);
+    Ok(list)
+}
+
+/// Returns the query for the enforcements that the caller sees. It lists the rules, because the index has the enforcements
+/// of each one in order.
+async fn visible(ctx: &RequestContext) -> Result<Find> {
+    let Some(scope) = ctx.scope() else { return Ok(Find::all()) };
+    let mut rules = Vec::new();
+    for pack in &scope.packs {
+        let find = Find::filter(Condition::Prefix("rule_ref", format!("{pack}.")));
+        rules.extend(
+            ctx.services().store.distinct(model::RuleEnforcement::COLLECTION, "rule_ref", &find, MAX_RULES).await?,
+        );
+    }
+    Ok(Find::filter(Condition::In("rule_ref", rules)))
 }
 
 /// Adds the trigger instances and executions that the caller may see. If those are large, only the first rows are
@@ -116,11 +135,11 @@ async fn views(
     shows_secrets: bool,
 ) -> Result<Vec<RuleEnforcementView>> {
     let services = ctx.services();
+    let events = EventFilter::new(ctx).await?;
     let related = Related::read(services, &mut rows).await?;
     let mut views = Vec::with_capacity(rows.len());
     for row in rows {
-        let trigger_instance = match related.instance(&row).filter(|instance| trigger_instances::is_seen(ctx, instance))
-        {
+        let trigger_instance = match related.instance(&row).filter(|instance| events.shows(instance)) {
             Some(instance) => EnforcedInstance::Shown(trigger_instances::show(services, instance, shows_secrets)),
             None => EnforcedInstance::Absent {},
         };

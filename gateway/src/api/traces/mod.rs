@@ -7,6 +7,7 @@ use api::traces::{GetTrace, ListTraces, Trace};
 use auth::Permission;
 use model::{ExecutionContext, Id};
 
+use crate::auth::team_events::TeamEvents;
 use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec};
 use crate::routes::routes_of;
 
@@ -32,8 +33,9 @@ impl Handler for ListTraces {
             );
             return Err(ApiError::bad_request(text));
         }
-        let (roots, total) = roots::find(&ctx, &query, page).await?;
-        list.reply(&components::assemble(&ctx, roots).await?, total)
+        let events = TeamEvents::of_caller(&ctx, Permission::TraceList).await?;
+        let (roots, total) = roots::find(&ctx, &query, page, events.as_ref()).await?;
+        list.reply(&components::assemble(&ctx, roots, events.as_ref()).await?, total)
     }
 }
 
@@ -44,7 +46,8 @@ impl Handler for GetTrace {
         let unknown = || ApiError::unknown_id(&self.id);
         let id: Id = self.id.parse().map_err(|_| unknown())?;
         let root = roots::read(&ctx, id).await?.ok_or_else(unknown)?;
-        Response::json(&components::assemble(&ctx, vec![root]).await?.pop().ok_or_else(unknown)?)
+        let events = TeamEvents::of_caller(&ctx, Permission::TraceList).await?;
+        Response::json(&components::assemble(&ctx, vec![root], events.as_ref()).await?.pop().ok_or_else(unknown)?)
     }
 }
 

@@ -5,6 +5,8 @@ use model::execution::trace::{EXECUTION_TAG_PREFIX, TRIGGER_INSTANCE_TAG_PREFIX}
 use model::{Execution, Id, Resource, RuleEnforcement, Timestamp, TriggerInstance};
 use store::{Condition, Order, Query as Find, StoreExt};
 
+use crate::api::executions::visibility;
+use crate::auth::team_events::TeamEvents;
 use crate::http::pages::{MAX_COUNTED, summaries};
 use crate::http::query::ids;
 use crate::http::{Page, RequestContext, Result, too_long};
@@ -82,22 +84,34 @@ async fn wanted(ctx: &RequestContext, query: &TraceListQuery) -> Result<Vec<Cond
 }
 
 /// Returns a page of traces, and their total number.
-pub async fn find(ctx: &RequestContext, query: &TraceListQuery, page: Page) -> Result<(Vec<Root>, u64)> {
+pub async fn find(
+    ctx: &RequestContext,
+    query: &TraceListQuery,
+    page: Page,
+    of_teams: Option<&TeamEvents>,
+) -> Result<(Vec<Root>, u64)> {
     let conds = wanted(ctx, query).await?;
     let ascending = query.sort_asc.is_some();
     let store = &ctx.services().store;
     let max = ctx.gateway.options.limits.max_rows;
-    let order = if ascending { Order::Asc("trace_start") } else { Order::Desc("trace_start") };
+    let order = |field| vec![if ascending { Order::Asc(field) } else { Order::Desc(field) }];
     // One more than may be returned, to notice when there are more.
     let limit = page.limit.unwrap_or(u64::MAX).min(max.saturating_add(1));
-    let mut events = Find { conds, order: vec![order], limit: Some(limit), ..Find::all() };
+    let mut events = Find { conds, order: order("trace_start"), limit: Some(limit), ..Find::all() };
     let mut executions = events.clone();
+    if let Some(of_teams) = of_teams {
+        executions.conds.push(Condition::Absent("parent"));
+        executions.conds.extend(visibility::conditions(ctx, &executions.conds).await?);
+        events.conds.extend(of_teams.conditions());
+        // The same times, under the names that the indexes for these conditions have.
+        (executions.order, events.order) = (order("start_timestamp"), order("occurrence_time"));
+    }
     let counted = page.offset.saturating_add(MAX_COUNTED);
     let (instances, of_instances) = if let Some(user) = ctx.isolated_user() {
         executions = executions.and(Condition::Eq("user", user.into())).offset(page.offset);
         (Vec::new(), 0)
     } else {
-        executions.offset = before(ctx, &executions, page.offset, ascending).await?;
+        executions.offset = before(ctx, &executions, &events, page.offset, ascending).await?;
         events.offset = page.offset - executions.offset;
         (
             summaries(ctx.services(), events.clone(), |row: TriggerInstance| Some(Root::from(&row))).await?,
@@ -120,15 +134,15 @@ pub async fn find(ctx: &RequestContext, query: &TraceListQuery, page: Page) -> R
 
 /// Returns how many of the first `offset` traces start with executions. Both collections are sorted, so reading a few
 /// single documents is enough. For each of them a store may have to skip all documents before it.
-async fn before(ctx: &RequestContext, find: &Find, offset: u64, ascending: bool) -> Result<u64> {
+async fn before(ctx: &RequestContext, executions: &Find, events: &Find, offset: u64, ascending: bool) -> Result<u64> {
     let store = &ctx.services().store;
-    let at = |offset: u64| find.clone().limit(1).offset(offset);
+    let at = |find: &Find, offset: u64| find.clone().limit(1).offset(offset);
     let (mut least, mut most) = (0, offset);
     while least < most {
         let middle = least + (most - least) / 2;
-        let execution = store.find_first::<Execution>(&at(middle)).await?.map(|row| row.start_timestamp);
+        let execution = store.find_first::<Execution>(&at(executions, middle)).await?.map(|row| row.start_timestamp);
         let instance =
-            store.find_first::<TriggerInstance>(&at(offset - middle - 1)).await?.map(|row| row.occurrence_time);
+            store.find_first::<TriggerInstance>(&at(events, offset - middle - 1)).await?.map(|row| row.occurrence_time);
         let is_first = match (execution, instance) {
             (Some(execution), Some(instance)) if ascending => execution <= instance,
             (Some(execution), Some(instance)) => execution >= instance,

@@ -100,8 +100,12 @@ async fn enforcements(
     let from = first.saturating_sub(CLOCK_TOLERANCE).as_micros();
     let until = ctx.services().now().saturating_add(CLOCK_TOLERANCE).as_micros();
     let ids = rows.iter().map(|row| Key::from(row.id)).collect();
-    let find =
+    let mut find =
         Find::filter(Condition::In("trigger_instance", ids)).and(Condition::Eq("status", status.as_str().into()));
+    if let Some(scope) = ctx.scope() {
+        let of_pack = |pack: &String| vec![Condition::Prefix("rule_ref", format!("{pack}."))];
+        find.conds.extend(Condition::any(scope.packs.iter().map(of_pack)));
+    }
     let histogram =
         Histogram { field: "enforced_at", from, step: (until - from).max(1), steps: 1, by: "trigger_instance" };
     let counts = ctx.services().store.histogram(RuleEnforcement::COLLECTION, &find, &histogram).await?;

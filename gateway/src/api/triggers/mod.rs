@@ -5,10 +5,12 @@ mod types;
 
 use api::Empty;
 use api::triggers::{CreateTrigger, DeleteTrigger, GetTrigger, ListTriggers, Trigger, TriggerInput, UpdateTrigger};
+use auth::Permission;
 use model::{Id, Versioned};
 use store::Query as Find;
 
 pub(super) use self::timers::next_times;
+use crate::auth::team_events::TeamEvents;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, find_all};
 use crate::lookup;
 use crate::routes::routes_of;
@@ -22,7 +24,7 @@ impl Handler for ListTriggers {
     const SPEC: Spec = Spec::new("List all triggers.", RouteAccess::Login);
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<Trigger>>> {
-        let triggers = find_all::<model::Trigger>(&ctx, Find::all()).await?;
+        let triggers = only_visible(&ctx, find_all(&ctx, Find::all()).await?).await?;
         Response::json(&triggers.iter().map(|trigger| Trigger::from(&trigger.doc)).collect())
     }
 }
@@ -100,5 +102,21 @@ impl Handler for DeleteTrigger {
 
 async fn find(ctx: &RequestContext, text: &str) -> Result<Versioned<model::Trigger>> {
     let unknown = || ApiError::not_found(format!("Unable to find the TriggerDB instance. {{'id': '{text}'}}"));
-    lookup::by_ref(ctx.services(), text).await?.ok_or_else(unknown)
+    let found = lookup::by_ref(ctx.services(), text).await?;
+    only_visible(ctx, Vec::from_iter(found)).await?.pop().ok_or_else(unknown)
+}
+
+/// Leaves out what a member of teams doesn't see: the triggers of other teams' packs, and those that others' rules have
+/// given parameters.
+async fn only_visible(
+    ctx: &RequestContext,
+    mut triggers: Vec<Versioned<model::Trigger>>,
+) -> Result<Vec<Versioned<model::Trigger>>> {
+    if let Some(events) = TeamEvents::of_caller(ctx, Permission::TriggerList).await? {
+        let teams = ctx.services().rbac.teams().await?;
+        triggers.retain(|row| {
+            events.has_trigger(row) || (row.parameters.is_empty() && teams.of_ref(&row.type_ref).is_none())
+        });
+    }
+    Ok(triggers)
 }

@@ -6,6 +6,7 @@ use domain::rules::stopped_timers;
 use model::trigger::timer::{self, Schedule};
 use model::{Timestamp, Trigger};
 
+use crate::auth::team_events::TeamEvents;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, Spec};
 use crate::routes::routes_of;
 
@@ -35,11 +36,13 @@ impl Handler for ListTimers {
             found.iter().flat_map(|timers| timers.iter()).map(|timer| timer.reference.as_str()).collect();
         let stopped = stopped_timers::select(ctx.services(), &references).await?;
         let now = ctx.services().now();
+        let events = TeamEvents::of_caller(&ctx, Permission::TimerList).await?;
         // There may be thousands of schedules to parse, which would hold up other requests.
         let show_all = move || -> Vec<Timer> {
             found
                 .iter()
                 .flat_map(|triggers| triggers.iter())
+                .filter(|trigger| events.as_ref().is_none_or(|events| events.has_trigger(trigger)))
                 .map(|trigger| show(trigger, stopped.contains(&trigger.reference), now))
                 .collect()
         };

@@ -5,13 +5,14 @@ use api::definitions::TriggerTypeDefinition;
 use api::triggers::{
     CreateTriggerType, DeleteTriggerType, GetTriggerType, ListTriggerTypes, TriggerType, UpdateTriggerType,
 };
+use auth::Permission;
 use content::checks;
 use domain::triggers::register_type;
 use model::trigger::parameters_hash;
-use model::{Object, Trigger, Versioned};
+use model::{Object, Resource, Trigger, Versioned};
 use store::{Batch, Condition, Order, Query as Find, StoreExt};
 
-use crate::api::{refuse_duplicate, refuse_system_pack};
+use crate::api::{refuse_duplicate, refuse_system_pack, texts};
 use crate::http::{
     ApiError, Attributes, Filter, Handler, List, ListSpec, RequestContext, Response, Result, Route, RouteAccess, Spec,
     View,
@@ -35,7 +36,15 @@ impl Handler for ListTriggerTypes {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Vec<TriggerType>>> {
         let query = Self::query(&ctx)?;
         let filters = [(Filter::Texts("name"), &query.name), (Filter::Text("pack"), &query.pack)];
-        List::new(&ctx, &query.list, &filters)?.answer(ctx, View::<model::TriggerType, _>::plain()).await
+        let mut list = List::new(&ctx, &query.list, &filters)?;
+        let hidden = packs_of_others(&ctx).await?;
+        if !hidden.is_empty() {
+            let (collection, all) = (model::TriggerType::COLLECTION, Find::all());
+            let packs =
+                ctx.services().store.distinct(collection, "pack", &all, ctx.gateway.options.limits.max_rows).await?;
+            list.find.conds.push(Condition::among("pack", texts(packs).filter(|pack| !hidden.contains(pack))));
+        }
+        list.answer(ctx, View::<model::TriggerType, _>::plain()).await
     }
 }
 
@@ -44,8 +53,18 @@ impl Handler for GetTriggerType {
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<TriggerType>> {
         let found = ctx.by_ref::<model::TriggerType>().await?;
+        if packs_of_others(&ctx).await?.contains(&found.pack) {
+            return Err(ApiError::unknown_ref(&self.reference));
+        }
         Response::versioned(&found.doc.clone().into(), &found)
     }
+}
+
+/// For a member of teams, returns the packs of the other teams.
+async fn packs_of_others(ctx: &RequestContext) -> Result<Vec<String>> {
+    let Some(scope) = ctx.identity.grants.scope(Permission::TriggerList) else { return Ok(Vec::new()) };
+    let teams = ctx.services().rbac.teams().await?;
+    Ok(teams.iter().filter(|team| !scope.teams.contains(&team.name)).flat_map(|team| team.packs.clone()).collect())
 }
 
 impl Handler for CreateTriggerType {

@@ -15,6 +15,7 @@ pub use super::completion_triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRI
 use super::completion_triggers::{action_trigger, failure_trigger, notifications};
 use super::retry_policy::retries;
 use crate::rules::flow_control::keys;
+use crate::triggers::ownership::team_of_execution;
 use crate::{DomainError, Result, Services};
 
 /// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's
@@ -46,6 +47,10 @@ pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> R
         instances.extend(action_trigger(services, &execution).await?);
         if retries.is_empty() {
             instances.extend(Box::pin(failure_trigger(services, &execution)).await?);
+        }
+        for instance in &mut instances {
+            let teams = services.rbac.teams().await?;
+            instance.team = team_of_execution(&teams, &execution).map(|team| team.name.clone());
         }
         if is_too_large {
             store_individually(services, &execution, std::mem::take(&mut instances)).await?;
