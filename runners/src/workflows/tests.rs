@@ -259,7 +259,7 @@ async fn parameters_of_chains_are_rendered_once() {
     launched.input = json!({"text": "{{ st2kv.system.password }} {{ foo }}"}).into();
     launched.chain = Some(Box::new(ChainLink { node: json!({}), notify: None, silent: false }));
     assert_eq!(bench.host().launch(id("w"), &launched).await, Ok(LaunchOutcome::Requested));
-    let parameters = Arc::unwrap_or_clone(bench.read(launched.id).await.unwrap().parameters);
+    let parameters = Object::clone(&bench.read(launched.id).await.unwrap().parameters);
     assert_eq!(launched.input, Value::Object(parameters));
 }
 
@@ -270,7 +270,7 @@ async fn tasks_notify_that_the_workflow_lists() {
     let notify = json!({"on_complete": {"routes": ["ops"]}});
     let change = |execution: &mut Execution, _| {
         execution.notify = Some(notify.clone());
-        Arc::make_mut(&mut execution.parameters).insert("notify".to_owned(), json!(["told"]));
+        execution.parameters.to_mut().insert("notify".to_owned(), json!(["told"]));
         Ok(true)
     };
     executions::update(&bench.services, parent, change).await.unwrap();

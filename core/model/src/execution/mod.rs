@@ -5,6 +5,7 @@ pub mod context;
 mod continuation;
 pub mod file;
 pub mod idempotency;
+mod parameters;
 pub mod permit;
 pub(crate) mod result_value;
 pub mod snapshot;
@@ -33,6 +34,7 @@ use crate::resource::{Object, index, index_including_missing, index_of_values, r
 use crate::time::Timestamp;
 
 pub use continuation::Continuation;
+pub use parameters::Parameters;
 pub use untrusted::{TemplateFragment, UntrustedData, UntrustedText};
 
 /// A status of an execution, and the time at which it began.
@@ -143,8 +145,8 @@ pub struct Execution {
     pub runner_snapshot: Id,
     /// Where [`secrets`](Self::secrets) are present, secret parameters have masks here. Shared by all revisions in
     /// memory, and by their views.
-    #[serde(default, skip_serializing_if = "Object::is_empty")]
-    pub parameters: Arc<Object>,
+    #[serde(default, skip_serializing_if = "Parameters::is_empty")]
+    pub parameters: Parameters,
     /// The secret parameters and other texts that are masked, encrypted with the datastore's key.
     pub secrets: Option<String>,
     #[serde(default, skip_serializing_if = "is_default")]

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
-use std::sync::Arc;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
@@ -53,7 +52,7 @@ fn without_data(mut execution: Execution) -> Execution {
     context.paused_by = execution.context.paused_by.take();
     Execution {
         context,
-        parameters: Arc::default(),
+        parameters: model::execution::Parameters::default(),
         secrets: None,
         result: None,
         cause: None,

@@ -47,7 +47,7 @@ impl JobDocument for Execution {
         };
         let cause = self.cause.as_ref().map_or(0, |cause| cause.trigger_instance.parsed_footprint());
         let follow_up = self.notify.as_ref().map_or(0, footprint) + self.callback.as_ref().map_or(0, object_footprint);
-        object_footprint(&self.parameters) + self.context.footprint() + result + cause + follow_up
+        self.parameters.parsed_footprint() + self.context.footprint() + result + cause + follow_up
     }
 }
 

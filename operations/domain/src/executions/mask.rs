@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use api::executions::ExecutionParameters;
+use model::execution::Parameters;
 use model::execution::context::Field;
 use model::schema::{MASK, mask};
 use model::{Execution, Json, Object, ResourceSnapshot, has_text};
@@ -21,7 +22,7 @@ pub struct ExecutionMask<'a> {
     pub action: Arc<ResourceSnapshot>,
     pub runner: Arc<ResourceSnapshot>,
     /// Parameters, with secrets masked by the schemas; `None` if everything is shown.
-    masked: Option<Arc<Object>>,
+    masked: Option<Parameters>,
     /// Masks all secrets by value.
     pub masker: Masker,
 }
@@ -51,7 +52,7 @@ impl<'a> ExecutionMask<'a> {
                 Masker::hiding_all()
             }
         };
-        let masked = Some(hidden.map_or_else(|| execution.parameters.clone(), Arc::new));
+        let masked = Some(hidden.map_or_else(|| execution.parameters.clone(), Parameters::from));
         Self { services, execution, action, runner, masked, masker }
     }
 
@@ -60,8 +61,8 @@ impl<'a> ExecutionMask<'a> {
             return ExecutionParameters::Masked(MASK.to_owned());
         }
         ExecutionParameters::ByName(match &self.masked {
-            Some(masked) if self.masker.is_empty() => masked.clone(),
-            None if self.execution.secrets.is_none() => self.execution.parameters.clone(),
+            Some(masked) if self.masker.is_empty() => masked.all().clone(),
+            None if self.execution.secrets.is_none() => self.execution.parameters.all().clone(),
             _ => Arc::new(self.parameters_by_name()),
         })
     }

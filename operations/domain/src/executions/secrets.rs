@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use model::{Execution, Id, Object};
 use serde::{Deserialize, Serialize};
@@ -92,7 +91,7 @@ pub fn protect(
     for (name, masked) in hidden {
         let masked = masker.mask(masked);
         let is_hidden = execution.parameters.get(&name).is_some_and(|stored| !stored.is_null() && *stored != masked);
-        if is_hidden && let Some(stored) = Arc::make_mut(&mut execution.parameters).get_mut(&name) {
+        if is_hidden && let Some(stored) = execution.parameters.to_mut().get_mut(&name) {
             let stored = std::mem::replace(stored, masked);
             // A parameter that has been masked before is there in clear.
             secrets.parameters.entry(name).or_insert(stored);

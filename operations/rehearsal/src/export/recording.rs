@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use api::test_files::{MockExecution, TestContext, TestDuration, WorkflowTest};
-use budget::json::object_footprint;
 use domain::executions::mask::ExecutionMask;
 use domain::executions::secrets::{self, ExecutionSecrets};
 use domain::executions::view;
@@ -78,7 +77,7 @@ async fn read_children(services: &Services, parent: &Execution) -> Result<Vec<Ex
     let (mut children, mut after, mut bytes) = (Vec::new(), None, parent.result_size);
     while let Some(page) = services.store.next_page::<Execution>(Query::eq("parent", parent.id), &mut after).await? {
         for child in page {
-            let held = object_footprint(&child.parameters) + child.context.footprint();
+            let held = child.parameters.parsed_footprint() + child.context.footprint();
             budget::charge(held).map_err(|limit| DomainError::Invalid(limit.to_string()))?;
             bytes += child.result_size;
             children.push(child.doc);

@@ -90,7 +90,7 @@ fn describe(services: &Services, policy: &Policy, admitted: &AdmittedExecution) 
 fn shown_parameters(services: &Services, admitted: &AdmittedExecution) -> Object {
     let [action, runner, ..] = &admitted.snapshots[..] else { return Object::new() };
     let mut execution = admitted.execution.clone();
-    let parameters = std::sync::Arc::make_mut(&mut execution.parameters);
+    let parameters = execution.parameters.to_mut();
     parameters.retain(|_, value| !value.is_null());
     for (name, schema) in action.body["parameters"].as_object().into_iter().flatten() {
         if !schema["default"].is_null() && schema["immutable"] != true {

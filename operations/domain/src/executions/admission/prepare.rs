@@ -215,7 +215,7 @@ fn build(
         runner_type: plan.runner.name.clone(),
         action_snapshot: action_snapshot.id,
         runner_snapshot: plan.runner_snapshot.id,
-        parameters: Arc::new(parameters),
+        parameters: parameters.into(),
         secrets: None,
         untrusted: request.untrusted,
         result: None,
