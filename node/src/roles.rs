@@ -435,6 +435,7 @@ fn runner_options(wiring: &RoleContext<'_>, python: PythonOptions) -> RunnerOpti
         hostname: config.node_name(),
         api: api_access(wiring),
         slots: config.runners.max_concurrent,
+        starts_directly: config.store.is_embedded() && config.bus.is_embedded() && config.node.has(Role::Scheduler),
         has_python: wiring.membership.missing_python.is_none(),
         drain_limit: config.node.stop_timeout.0,
         output_limit: config.runners.max_output_size,

@@ -24,6 +24,8 @@ pub struct RunnerOptions {
     pub api: ApiAccess,
     /// Maximum number of concurrent executions.
     pub slots: usize,
+    /// Enables [direct starts](domain::executions::admission::direct_start), for a store that this process owns.
+    pub starts_directly: bool,
     /// Time that a stopping node waits for running executions before it abandons them.
     pub drain_limit: Duration,
     /// Interval between checks for idle warm interpreters and for executions that this node has lost.
@@ -51,6 +53,7 @@ impl Default for RunnerOptions {
             hostname: "localhost".to_owned(),
             api: ApiAccess::default(),
             slots: 60,
+            starts_directly: false,
             drain_limit: Duration::from_secs(30),
             housekeeping: Duration::from_secs(15),
             has_python: true,

@@ -6,6 +6,8 @@ mod bounds;
 mod cgroups_v2;
 mod claims;
 mod common;
+mod costs;
+mod direct_starts;
 mod golden;
 mod http;
 #[path = "../../ports/store/tests/intercept/mod.rs"]

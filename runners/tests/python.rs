@@ -97,7 +97,7 @@ impl Bed {
         let (finished, answer) = self.run(file, parameters).await;
         let stderr = finished.stderr.into_text();
         assert_eq!((finished.exit, stderr.as_str()), (Exit::Code(0), ""));
-        answer.unwrap().result
+        answer.unwrap().result.into_value()
     }
 }
 
@@ -190,7 +190,7 @@ async fn imports_wait_for_packages_that_are_being_installed() {
     };
     let ((_stopper, mut stop), (waits, mut waiting)) = (StopReceiver::new(), watch::channel(false));
     let (_, answer) = bed.exchange(&request(&plain), LIMITS, &mut stop, &waits).await;
-    assert_eq!((answer.unwrap().result, waiting.has_changed().unwrap()), (json!(1), false));
+    assert_eq!((answer.unwrap().result.into_value(), waiting.has_changed().unwrap()), (json!(1), false));
 
     let version = bed.host.own().await.unwrap();
     let script = "import sys; print('python%d.%d' % sys.version_info[:2], end='')";

@@ -58,7 +58,7 @@ pub struct Batch {
     /// A power failure may undo the batch, until one that can't be lost is committed after it. For steps that are repeated
     /// then: SQLite doesn't sync for them, and may collect several for some milliseconds.
     pub can_be_lost: bool,
-    /// The documents that it updates will be read again and again. SQLite keeps them in memory until their next change.
+    /// The documents that it writes will be read again and again. SQLite keeps them in memory until their next change.
     pub is_read_often: bool,
 }
 

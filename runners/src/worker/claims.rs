@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::DomainError;
+use domain::executions::admission::direct_start::Offer;
 use domain::executions::{self, RunningClaims, unfinished};
 use model::{Claim, Execution, RunnerInfo, Session, Status, Versioned};
 use serde_json::Value;
@@ -66,6 +67,30 @@ pub async fn claim_and_finish(
     outcome: (Status, Value),
 ) -> Result<Arc<Versioned<Execution>>, DomainError> {
     executions::claim_and_finish(&shared.services, known, claim_for(session), runner_info(shared), outcome).await
+}
+
+/// Stores an offered execution with this node's claim. Returns `None` if it wasn't stored. After a write without a
+/// response, the store is asked about it for as long as a [`claim`] would be repeated.
+pub async fn claim_offer(
+    shared: &Shared,
+    offer: &mut Offer,
+    session: &Session,
+    outcome: Option<(Status, Value)>,
+    stop: &StopReceiver,
+) -> Option<Arc<Versioned<Execution>>> {
+    let unanswered = match offer.claim(&shared.services, claim_for(session), runner_info(shared), outcome).await {
+        Err(error) if error.is_retryable() => error,
+        claimed => return claimed.ok().flatten(),
+    };
+    loop {
+        match offer.find_claimed(&shared.services, &claim_for(session), &unanswered).await {
+            Err(error) if error.is_retryable() && can_claim_again(shared, session, stop) => {
+                tracing::warn!(%error, "no response to the claim; asking again");
+                tokio::time::sleep(CLAIM_RETRY_INTERVAL).await;
+            }
+            found => return found.ok().flatten(),
+        }
+    }
 }
 
 fn can_claim_again(shared: &Shared, session: &Session, stop: &StopReceiver) -> bool {

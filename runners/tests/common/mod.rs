@@ -88,6 +88,9 @@ impl Bed {
         };
         let bed = Self::start(directory, settings, adjust, wrap, wire).await;
         bed.add_core().await;
+        for pack in ["core", "test"] {
+            bed.add_pack(pack, &bed.directory.path().join(pack)).await;
+        }
         (bed, state)
     }
 

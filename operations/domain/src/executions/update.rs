@@ -55,13 +55,7 @@ pub async fn change_stored(
         }
         match write(services, current, &held).await {
             Ok(written) => {
-                if let Some(observer) = services.observer.as_ref().filter(|_| written.status != was) {
-                    observer.on_status_change(&written, was);
-                }
-                if let Some(running) = while_it_ran(&written, logged) {
-                    services.bus.publish(Arc::new(Event::Execution(Change::Update, Arc::new(running))));
-                }
-                publish_change(services, &written).await;
+                publish_write(services, &written, was, logged).await;
                 let blob = written.result.as_ref().and_then(ResultValue::blob);
                 if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
                     results::delete_blob(services, id, replaced).await;
@@ -91,8 +85,7 @@ async fn write(
     }
     let mut batch = Batch::new();
     batch.update(&execution);
-    // Each task reads the execution of its workflow.
-    batch.is_read_often = execution.action_is_workflow && execution.status == Status::Running;
+    batch.is_read_often = is_read_often(&execution);
     for permit in held.iter().filter(|permit| !execution.permits.contains(permit)) {
         batch.delete::<Permit>(Permit::derive_id(&permit.key, permit.slot), None);
     }
@@ -103,6 +96,22 @@ async fn write(
     execution.rev += 1;
     services.releases.release(execution.id, released);
     Ok(Arc::new(execution))
+}
+
+/// Returns `true` for a running workflow, whose execution each task reads.
+pub(super) fn is_read_often(execution: &Execution) -> bool {
+    execution.action_is_workflow && execution.status == Status::Running
+}
+
+/// Publishes all that a write has changed. Before it, the execution `was` in that status, with `logged` entries in its log.
+pub(super) async fn publish_write(services: &Services, written: &StoredExecution, was: Status, logged: usize) {
+    if let Some(observer) = services.observer.as_ref().filter(|_| written.status != was) {
+        observer.on_status_change(written, was);
+    }
+    if let Some(running) = while_it_ran(written, logged) {
+        services.bus.publish(Arc::new(Event::Execution(Change::Update, Arc::new(running))));
+    }
+    publish_change(services, written).await;
 }
 
 /// Returns an execution as it was while it ran, if one write stored both the start and the outcome of its attempt.

@@ -7,7 +7,7 @@ use hashlink::LinkedHashMap;
 use model::{Collection, Id};
 use parking_lot::Mutex;
 
-use crate::batch::Write;
+use crate::batch::{Write, WriteOutcome};
 use crate::port::Document;
 
 const MAX_DOCUMENT_BYTES: usize = 64 << 10;
@@ -36,13 +36,17 @@ impl DocumentCache {
         }
     }
 
-    /// Adds the document of an update that is committed.
-    pub(super) fn insert(&self, write: &Write) {
-        let Write::Update { rev, body, .. } = write else { return };
+    /// Adds the document of a write that is committed.
+    pub(super) fn insert(&self, write: &Write, outcome: WriteOutcome) {
+        let (rev, body) = match (write, outcome) {
+            (Write::Insert { body, .. }, WriteOutcome::Inserted) => (1, body),
+            (Write::Update { body, .. }, WriteOutcome::Updated { rev }) => (rev, body),
+            _ => return,
+        };
         if body.len() > MAX_DOCUMENT_BYTES {
             return;
         }
-        let document = Document { id: write.id(), rev: rev + 1, body: body.clone() };
+        let document = Document { id: write.id(), rev, body: body.clone() };
         let mut entries = self.0.lock();
         let replaced = entries.documents.insert((write.collection().name, document.id), document);
         entries.bytes = entries.bytes + body.len() - replaced.map_or(0, |replaced| replaced.body.len());

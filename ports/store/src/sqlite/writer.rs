@@ -21,7 +21,7 @@ use super::prepared::{Outcome, PreparedBatch, PreparedWrite};
 use super::statement::Statement;
 use super::vacuum::Vacuum;
 use super::write_connection::WriteConnection;
-use super::writer_thread::Queued;
+use super::writer_thread::{Queued, pause_after_group};
 use crate::batch::{Fence, WriteOutcome};
 use crate::error::{Result, StoreError};
 
@@ -119,6 +119,8 @@ impl Writer {
         let mut next = None;
         while self.receive(next, requests, &mut group) {
             self.checkpoints.record_write(group.len(), group.iter().map(|queued| queued.request.bytes).sum());
+            let (started, urgent) =
+                (Instant::now(), group.iter().filter(|queued| !queued.request.can_be_lost()).count());
             let outcomes = self.commit(&group);
             // Before the answers, which may bring the next requests at once. Else a busy caller would prevent every vacuum.
             next = requests.try_recv().ok();
@@ -132,6 +134,7 @@ impl Writer {
                 }
                 self.checkpoints.checkpoint_if_due(connection);
             }
+            pause_after_group(urgent, started.elapsed());
         }
         self.checkpoints.wait_for_checkpoint();
         self.connection.close();
@@ -215,10 +218,11 @@ impl Writer {
             return;
         }
         let mut changed_later = HashSet::new();
-        for (Queued { request, .. }, _) in group.iter().zip(outcomes).rev().filter(|(_, outcome)| outcome.is_ok()) {
-            for PreparedWrite { write, .. } in request.writes().iter().rev() {
+        for (Queued { request, .. }, outcome) in group.iter().zip(outcomes).rev() {
+            let Ok(applied) = outcome else { continue };
+            for (PreparedWrite { write, .. }, applied) in request.writes().iter().zip(applied).rev() {
                 if changed_later.insert(write.id()) && request.is_read_often() {
-                    self.cache.insert(write);
+                    self.cache.insert(write, *applied);
                 }
             }
         }

@@ -54,7 +54,11 @@ pub async fn documents_that_are_read_often_are_never_outdated(factory: &impl Fac
     let write = |rev: u64, is_read_often| {
         store.commit(Batch { is_read_often, ..batch([update(id(1), rev, &format!("{{\"v\":{rev}}}"), vec![])]) })
     };
-    store.commit(batch([insert(id(1), "{}", vec![])])).await.unwrap();
+    for body in ["{}", "{\"ignored\":1}"] {
+        let insert = batch([insert_or_ignore(id(1), body, vec![])]);
+        store.commit(Batch { is_read_often: true, ..insert }).await.unwrap();
+        assert_eq!(store.get(DOCS, id(1)).await.unwrap().map(|found| (found.rev, found.body)), Some((1, "{}".into())));
+    }
     for round in 0..12 {
         let rev = store.get(DOCS, id(1)).await.unwrap().unwrap().rev;
         // They may share a transaction, and at least one is rejected.

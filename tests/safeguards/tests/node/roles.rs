@@ -69,7 +69,7 @@ impl Roles {
             session: watch::Sender::new(Some(Session { node: NODE_NAME.to_owned(), epoch })),
         };
         roles.spawn_schedulers();
-        roles.spawn_runners(workflows);
+        roles.spawn_runners(workflows, epoch);
         let (gateway, services) = (roles.gateway.clone(), roles.services.clone());
         roles.tasks.spawn(async move { gateway.serve(Vec::new(), never()).await });
         roles.tasks.spawn(async move { services.catalog.follow(services.bus.as_ref(), never()).await });
@@ -93,14 +93,21 @@ impl Roles {
         }
     }
 
-    fn spawn_runners(&mut self, workflows: Arc<Workflows>) {
+    fn spawn_runners(&mut self, workflows: Arc<Workflows>, epoch: u64) {
         let registry = Registry::default()
             .with(stand_in::RUNNER_TYPE, self.stand_in.clone())
             .with(ORQUESTA, Arc::new(WorkflowRunner::Orquesta(workflows.clone())))
             .with(ACTION_CHAIN, Arc::new(WorkflowRunner::ActionChain(workflows.clone())))
             .with(MISTRAL, Arc::new(WorkflowRunner::Mistral(workflows.clone())));
         // With a slot for every action, none waits in a queue, where a pause wouldn't hold it.
-        let options = RunnerOptions { has_python: false, isolate: false, slots: 1_000, ..RunnerOptions::default() };
+        let options = RunnerOptions {
+            has_python: false,
+            isolate: false,
+            slots: 1_000,
+            // Each crash switches between the ways in which a single node and a cluster start executions.
+            starts_directly: !epoch.is_multiple_of(2),
+            ..RunnerOptions::default()
+        };
         let (tokens, sessions) = (ActionTokens::new(TOKEN_SECRET), self.session.subscribe().into());
         let pool = Worker::new(self.services.clone(), options, tokens, sessions, registry);
         self.tasks.spawn(async move { drop(pool.run(never()).await) });
