@@ -2,13 +2,28 @@
 //!
 //! A whole transaction runs on this thread, so it never waits for an async thread that is busy with other work.
 
+use std::ops::Range;
 use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot, watch};
 
 use super::error::closed;
 use crate::error::{Result, StoreError};
+
+/// Sizes of a transaction, in requests, after which a writer pauses. With fewer, a lone caller would wait in vain. With
+/// more, the writer may be what limits the rate.
+const SMALL_GROUP: Range<usize> = 3..24;
+const MAX_PAUSE: Duration = Duration::from_millis(1);
+
+/// Lets the requests of concurrent callers gather, for no longer than their last transaction `took`. Most of the cost of a
+/// small transaction is its sync and the pages that any request changes, so fewer and larger ones save CPU time.
+pub fn pause_after_group(requests: usize, took: Duration) {
+    if SMALL_GROUP.contains(&requests) {
+        std::thread::sleep(took.min(MAX_PAUSE));
+    }
+}
 
 /// A request in the queue, with the channel for its answer.
 #[derive(Debug)]

@@ -6,11 +6,12 @@
 
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
+use std::time::Instant;
 
 use futures::executor::block_on;
 use model::Id;
 use parking_lot::Mutex;
-use store::sqlite::{Checkpoints, Queued, WriteConnection};
+use store::sqlite::{Checkpoints, Queued, WriteConnection, pause_after_group};
 
 use super::commit;
 use super::database::WorkflowLockGuard;
@@ -97,10 +98,12 @@ impl Writer {
             let group: Vec<QueuedWrite> = std::iter::once(first).chain(requests.try_iter()).take(MAX_GROUP).collect();
             let bytes = group.iter().map(|queued| queued.request.bytes()).sum();
             self.checkpoints.record_write(group.len() * WRITES_PER_REQUEST, bytes);
+            let (started, count) = (Instant::now(), group.len());
             self.serve(group);
             if let Some(connection) = self.connection.idle() {
                 self.checkpoints.checkpoint_if_due(connection);
             }
+            pause_after_group(count, started.elapsed());
         }
         self.checkpoints.wait_for_checkpoint();
         self.connection.close();
