@@ -19,16 +19,26 @@ pub struct Server {
 
 impl Server {
     pub async fn start(bin_dir: &Path, data_dir: &Path) -> Result<Self> {
+        Self::start_with(bin_dir, data_dir, &[]).await
+    }
+
+    pub async fn start_with(bin_dir: &Path, data_dir: &Path, environment: &[(&str, &str)]) -> Result<Self> {
         let addresses = data_dir.join("addresses.json");
         let _ = std::fs::remove_file(&addresses);
         let log = std::fs::File::options().create(true).append(true).open(data_dir.join("node.log"))?;
         let begin = Instant::now();
-        let mut child = Command::new(bin_dir.join("squall"))
+        let mut command = Command::new(bin_dir.join("squall"));
+        // The node would take them for unknown settings.
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("SQUALL_BENCH")) {
+            command.env_remove(name);
+        }
+        let mut child = command
             .args(["dev", "--listen", "127.0.0.1:0", "--log-level", "warn", "--data-dir"])
             .arg(data_dir)
             .env("SQUALL_ADMIN_PASSWORD", PASSWORD)
             // Nothing may be installed during a measurement.
             .env("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]")
+            .envs(environment.iter().copied())
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
@@ -73,6 +83,11 @@ impl Server {
     /// Returns the resident memory in MB (10⁶ bytes).
     pub fn resident_mb(&self) -> f64 {
         self.status_mb("VmRSS:")
+    }
+
+    /// Returns the resident memory without mapped files, such as the program.
+    pub fn anonymous_mb(&self) -> f64 {
+        self.status_mb("RssAnon:")
     }
 
     /// Returns the most that [`Self::resident_mb`] has been.

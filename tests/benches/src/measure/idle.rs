@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use super::Bench;
-use super::packs::{descendants, proportional_mb};
+use super::packs::descendants;
 use crate::stats::Samples;
 
 const STARTS: usize = 10;
@@ -21,8 +21,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     }
     println!("start to ready: {}", starts.summary());
     tokio::time::sleep(Duration::from_secs(10)).await;
-    println!("idle memory, resident, 10 s after the start: {:.1} MB", server.resident_mb());
-    let (count, all) = (descendants(server.pid()).len(), proportional_mb(server.pid()));
-    println!("idle memory of the node with its helpers: {all:.1} MB in {count} processes");
+    println!("idle memory without program pages, 10 s after the start: {:.1} MB", server.anonymous_mb());
+    println!("processes of the idle node: {}", descendants(server.pid()).len());
     Ok(())
 }

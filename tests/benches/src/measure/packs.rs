@@ -103,7 +103,7 @@ pub(super) fn descendants(pid: u32) -> Vec<u32> {
 }
 
 /// Returns the memory of a process and all its descendants in MB. Shared memory counts once (PSS).
-pub(super) fn proportional_mb(pid: u32) -> f64 {
+fn proportional_mb(pid: u32) -> f64 {
     let of = |pid: &u32| {
         let text = std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).unwrap_or_default();
         let line = text.lines().find(|line| line.starts_with("Pss:")).map(str::to_owned);
