@@ -15,6 +15,11 @@ use crate::client::{Client, field};
 /// Time after which executions that don't end are an error.
 const TIMEOUT: Duration = Duration::from_secs(900);
 
+/// Reads a number from the environment, for shorter or longer runs.
+pub fn number(name: &str, default: usize) -> usize {
+    std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
+}
+
 /// Requests an execution and reads it until it has succeeded, with `pause` between the reads.
 pub async fn one(client: &mut Client, request: &Value, pause: Duration) -> Result<Duration> {
     let begin = Instant::now();

@@ -6,9 +6,10 @@ use anyhow::Result;
 use e2e::repo;
 
 /// Name, definition and parameters of each workflow in the pack `flows`.
-const FLOWS: [(&str, &str, &str); 4] = [
+const FLOWS: [(&str, &str, &str); 5] = [
     ("one", include_str!("../packs/flows/one.yaml"), "{}"),
     ("ten", include_str!("../packs/flows/ten.yaml"), "{}"),
+    ("commands", include_str!("../packs/flows/commands.yaml"), "{}"),
     ("waiting", include_str!("../packs/flows/waiting.yaml"), "{}"),
     ("items", include_str!("../packs/flows/items.yaml"), "{count: {type: integer}}"),
 ];

@@ -8,8 +8,10 @@ use e2e::Api;
 use jepsen::test_cluster::TestCluster;
 use serde_json::{Value, json};
 
+use super::scale::counters::total_cpu_millis;
 use super::{admins, lab, number};
 use crate::client::Client;
+use crate::cost::Cost;
 use crate::load::{one, request_for, succeeded, throughput, wait_for};
 use crate::stats::Samples;
 
@@ -38,14 +40,27 @@ pub async fn latency(lab: &mut TestCluster) -> Result<()> {
     Ok(())
 }
 
-/// Measures many concurrent workflows of ten tasks.
-pub async fn workflows(bin_dir: &Path) -> Result<()> {
+/// Starts a cluster with the pack `flows`, which is in the returned directory.
+async fn lab_with_flows(bin_dir: &Path) -> Result<(tempfile::TempDir, TestCluster)> {
     let packs = tempfile::tempdir()?;
     crate::packs::write_flows(packs.path())?;
     let config = format!("packs_dirs = [\"{}\"]", packs.path().display());
     let lab = lab(bin_dir, 1, &[("content", &config)]).await?;
     let mut client = Client::connect(&admins(&lab).await[0]).await?;
     client.post("/api/v1/packs/register", &json!({"packs": ["flows"], "types": ["actions"]})).await?;
+    Ok((packs, lab))
+}
+
+/// Measures the CPU time that the nodes and their servers need for a workflow of ten tasks.
+pub async fn workflow_cost(bin_dir: &Path) -> Result<Cost> {
+    let (_packs, lab) = lab_with_flows(bin_dir).await?;
+    Cost::measure(&admins(&lab).await, "flows.ten", 320, || total_cpu_millis(&lab)).await
+}
+
+/// Measures many concurrent workflows of ten tasks.
+pub async fn workflows(bin_dir: &Path) -> Result<()> {
+    let (_packs, lab) = lab_with_flows(bin_dir).await?;
+    let mut client = Client::connect(&admins(&lab).await[0]).await?;
     print!("cluster: ");
     crate::measure::workflows::at_once(&mut client, number("SQUALL_BENCH_WORKFLOWS", 200) as u64).await
 }

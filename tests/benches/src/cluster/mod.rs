@@ -8,19 +8,22 @@ mod scale;
 mod sensors;
 mod ticks;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use e2e::Api;
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 
+use crate::load::number;
+
 /// Measurements that `cluster` runs by default.
-pub const ALL: [&str; 11] = [
+pub const ALL: [&str; 12] = [
     "latency",
     "backlog",
     "fairness",
     "workflows",
+    "workflow-cost",
     "packs",
     "failover",
     "ticks",
@@ -30,12 +33,8 @@ pub const ALL: [&str; 11] = [
     "scale",
 ];
 
-/// Reads a number from the environment, for shorter or longer runs.
-fn number(name: &str, default: usize) -> usize {
-    std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
-}
-
-pub async fn run(bin_dir: &Path, names: &[String]) -> Result<()> {
+pub async fn run(bin_dirs: &[PathBuf], names: &[String]) -> Result<()> {
+    let bin_dir = bin_dirs[0].as_path();
     let names: Vec<&str> = if names.is_empty() { ALL.to_vec() } else { names.iter().map(String::as_str).collect() };
     for name in names {
         match name {
@@ -47,6 +46,7 @@ pub async fn run(bin_dir: &Path, names: &[String]) -> Result<()> {
                 crate::measure::fairness::run(&admins(&lab).await, &packs).await?;
             }
             "workflows" => executions::workflows(bin_dir).await?,
+            "workflow-cost" => crate::cost::compare(bin_dirs, executions::workflow_cost).await?,
             "purge" => {
                 let packs = tempfile::tempdir()?;
                 crate::packs::write_flows(packs.path())?;

@@ -113,6 +113,13 @@ fn sum_after(output: &str, label: &str) -> Result<f64> {
     numbers.reduce(|sum, number| sum + number).with_context(|| format!("no '{label}' in: {output}"))
 }
 
+/// Returns the CPU time that the nodes and their servers have used.
+pub fn total_cpu_millis(lab: &TestCluster) -> Result<f64> {
+    let servers = [lab.mongo.members[0].process.pid(), lab.rabbit.brokers[0].process.pid(), lab.postgres.process.pid()];
+    let (pids, processes) = (lab.nodes.iter().map(|node| node.pid()).chain(servers), processes()?);
+    Ok(pids.flatten().map(|pid| cpu_millis(&processes, pid)).sum())
+}
+
 struct Process {
     pid: u32,
     parent: u32,

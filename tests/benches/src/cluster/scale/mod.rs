@@ -1,7 +1,7 @@
 //! The cost of the same work in clusters of several sizes. Everything is counted outside of the nodes, so releases can
 //! be compared. `docs/reference/benchmarks.md` lists the variables that select sizes and workloads.
 
-mod counters;
+pub mod counters;
 mod lab;
 mod workloads;
 

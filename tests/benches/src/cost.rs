@@ -1,0 +1,93 @@
+//! CPU time of executions under load, and its comparison between builds.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use bytes::Bytes;
+use e2e::Api;
+use http::Method;
+use serde_json::json;
+
+use crate::client::Client;
+use crate::load::{concurrently, number, succeeded, wait_for};
+
+const CLIENTS: usize = 16;
+/// Long, because counting executions costs CPU time too.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The cost of one execution of an action, with its tasks.
+pub struct Cost {
+    action: &'static str,
+    cpu_millis: f64,
+    per_second: f64,
+}
+
+impl Cost {
+    /// Runs an action about `count` times after a warm-up. `cpu_millis` returns the CPU time that was used so far.
+    pub async fn measure(
+        nodes: &[Api],
+        action: &'static str,
+        count: usize,
+        cpu_millis: impl Fn() -> Result<f64>,
+    ) -> Result<Self> {
+        let each = (count * number("SQUALL_BENCH_PERCENT", 100) / 100 / CLIENTS).max(1);
+        run(nodes, action, 1).await?;
+        let (begin, before) = (Instant::now(), cpu_millis()?);
+        run(nodes, action, each).await?;
+        let count = (each * CLIENTS) as f64;
+        Ok(Self {
+            action,
+            per_second: count / begin.elapsed().as_secs_f64(),
+            cpu_millis: (cpu_millis()? - before) / count,
+        })
+    }
+}
+
+/// Has all clients request an action `each` times, and waits until all executions have succeeded.
+async fn run(nodes: &[Api], action: &str, each: usize) -> Result<()> {
+    let before = succeeded(&mut Client::connect(&nodes[0]).await?, action).await?;
+    let request = Bytes::from(json!({ "action": action }).to_string());
+    let requests = concurrently(nodes, CLIENTS, |_, mut client| {
+        let request = request.clone();
+        async move {
+            for _ in 0..each {
+                client.call(Method::POST, "/api/v1/executions", request.clone()).await?;
+            }
+            anyhow::Ok(())
+        }
+    });
+    requests.await?;
+    wait_for(&mut Client::connect(&nodes[0]).await?, action, before + (each * CLIENTS) as u64, POLL_INTERVAL).await
+}
+
+/// Measures builds in turns, so that a change in the machine's speed affects all of them. Prints the medians, and how each
+/// build compares with the first.
+pub async fn compare(bin_dirs: &[PathBuf], measure: impl AsyncFn(&Path) -> Result<Cost>) -> Result<()> {
+    let mut builds = Vec::from_iter(bin_dirs.iter().map(|bin_dir| (bin_dir, Vec::new())));
+    for _ in 0..number("SQUALL_BENCH_ROUNDS", 3).max(1) {
+        for (bin_dir, rounds) in &mut builds {
+            rounds.push(measure(bin_dir).await?);
+        }
+    }
+    for (place, (bin_dir, rounds)) in builds.iter().enumerate() {
+        let [_, millis, _] = spread(rounds.iter().map(|cost| cost.cpu_millis));
+        let [_, rate, _] = spread(rounds.iter().map(|cost| cost.per_second));
+        print!("{}, {}: {millis:.2} ms of CPU time, {rate:.0} per second", rounds[0].action, bin_dir.display());
+        if place > 0 {
+            let pairs = || rounds.iter().zip(&builds[0].1).map(|(own, first)| (own.cpu_millis, first.cpu_millis));
+            let [least, ratio, most] = spread(pairs().map(|(own, first)| own / first));
+            let [_, difference, _] = spread(pairs().map(|(own, first)| own - first));
+            print!("; {ratio:.2} of the first build's CPU time ({least:.2} to {most:.2}), {difference:+.2} ms");
+        }
+        println!();
+    }
+    Ok(())
+}
+
+/// Returns the minimum, the median and the maximum of at least one value.
+fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
+    let mut values = Vec::from_iter(values);
+    values.sort_by(f64::total_cmp);
+    [0, values.len() / 2, values.len() - 1].map(|place| values[place])
+}
