@@ -38,6 +38,8 @@ fn fixed_seeds() {
         "ran for an event",
         "ran nested",
         "ran as cleanup",
+        "ran as a team",
+        "ran for a team's rule",
     ] {
         assert!(search.has_reached(situation), "no action {situation}");
     }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::checks::{self, Violation};
 use crate::node::{Answer, Node};
-use crate::scenario::{Scenario, Step, User, files};
+use crate::scenario::{SECRET, Scenario, Step, User, files};
 use crate::steps;
 use crate::world::World;
 
@@ -43,7 +43,7 @@ pub fn run(scenario: &Scenario) -> Report {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
     let mut report = Report::default();
-    let outcome = Node::create(&files::all(scenario)).and_then(|node| {
+    let outcome = Node::create(&files::all(scenario), User::rbac_definitions(scenario.teams)).and_then(|node| {
         Simulation { node, world: World::new(scenario), crash_after: None, race_turns: None, report: &mut report }
             .run(&scenario.steps)
     });
@@ -55,6 +55,11 @@ pub fn run(scenario: &Scenario) -> Report {
 impl Simulation<'_> {
     fn run(mut self, steps: &[Step]) -> Result<()> {
         self.register(&["ops", "db"])?;
+        for key in ["ops.token", "db.token"].into_iter().filter(|_| self.world.scenario.teams) {
+            let body = json!({"name": key, "value": format!("{key}-{SECRET}"), "secret": true});
+            let answer = self.call(User::Admin, "PUT", &format!("/keys/{key}"), &body)?;
+            ensure!(answer.is_accepted(), "can't set {key}: {}", answer.text);
+        }
         self.settle()?;
         for step in steps {
             self.report.effective_steps.push(step.clone());

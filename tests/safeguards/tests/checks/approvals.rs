@@ -23,7 +23,7 @@ pub fn on_decision(world: &World, question: &Work, user: User, answer: &Answer) 
         Deciders::NotRequester => user != root.requester,
         Deciders::Nobody => false,
     };
-    if is_named && (user == User::Approver || user.may_run(&root.action)) {
+    if is_named && (user == User::Approver || world.may_run(user, &root.action)) {
         // Whoever requested an earlier run may count as a requester too.
         let has_requested =
             world.all().any(|run| run.requester == user && world.first_run(run) == world.first_run(root));

@@ -40,7 +40,8 @@ pub fn on_completion(world: &World, work: &Work) -> Result<()> {
     for (name, task) in &workflow.tasks {
         let is_due = task.cleanup.is_some_and(|section| section == Cleanup::Finally || has_main_failure);
         // Admission rejects an approval that nobody can decide, and what the author may not run.
-        let is_admitted = task.action() != APPROVE && work.author.is_none_or(|author| author.may_run(task.action()));
+        let is_admitted =
+            task.action() != APPROVE && work.author.is_none_or(|author| world.may_run(author, task.action()));
         require!(!is_due || !is_admitted || has_run(task.cleanup), "cleanup-runs", "{work} ended without {name}");
     }
     Ok(())

@@ -8,6 +8,7 @@ mod limits;
 pub mod rights;
 mod secrets;
 mod start_policies;
+mod teams;
 mod waits;
 
 use anyhow::Result;
@@ -47,6 +48,7 @@ pub fn on_response(user: User, path: &str, answer: &Answer) -> Result<()> {
 pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
     match change {
         Change::Requested => {
+            teams::on_request(world, work)?;
             cleanup::on_request(world, work)?;
             holds::on_request(world, work)?;
             start_policies::on_request(world, work)?;
@@ -60,6 +62,7 @@ pub fn on_change(world: &World, work: &Work, change: Change) -> Result<()> {
         }
         Change::Ran => {
             require!(work.times_run == 1, "runs-once", "{work} ran again");
+            teams::on_run(world, work)?;
             approvals::on_run(world, work)?;
             holds::on_run(world, work)
         }
@@ -80,6 +83,7 @@ pub fn after_step(sim: &mut Simulation) -> Result<()> {
 
 pub fn at_end(sim: &Simulation) -> Result<()> {
     completion::at_end(sim)?;
+    teams::at_end(sim)?;
     waits::at_end(&sim.world)?;
     secrets::at_end(sim)
 }

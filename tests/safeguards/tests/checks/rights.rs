@@ -15,19 +15,28 @@ pub fn answered(answer: &Answer, is_permitted: bool) -> Result<bool> {
 }
 
 pub fn may_control(world: &World, user: User, work: &Work) -> bool {
-    user.may_run(&world.root(work).action)
+    world.may_run(user, &world.root(work).action)
 }
 
 pub fn on_start(world: &World, work: &Work) -> Result<()> {
     let Some(workflow) = world.parent(work) else {
-        require!(work.requester.may_run(&work.action), "requester-may-run", "{work} runs for {}", work.requester);
+        require!(
+            world.may_run(work.requester, &work.action),
+            "requester-may-run",
+            "{work} runs for {}",
+            work.requester
+        );
         return Ok(());
     };
     if let Some(author) = workflow.author.filter(|_| !work.is_policy_approval()) {
-        require!(author.may_run(&work.action), "author-may-run", "{work} runs in a workflow that {author} wrote");
+        require!(
+            world.may_run(author, &work.action),
+            "author-may-run",
+            "{work} runs in a workflow that {author} wrote"
+        );
     }
     if let Some(editor) = world.editors.get(&work.target).filter(|_| work.target != workflow.target) {
-        let is_permitted = editor.may_write() && editor.may_run(&work.action);
+        let is_permitted = editor.may_write() && world.may_run(*editor, &work.action);
         require!(is_permitted, "editor-may-run", "{work} runs with input from {editor}");
     }
     Ok(())

@@ -41,7 +41,7 @@ pub fn at_end(world: &World) -> Result<()> {
 
 fn signals_for<'a>(world: &'a World, wait: &'a Work) -> impl Iterator<Item = &'a Work> {
     let workflow = &world.root(wait).action;
-    world.all().filter(move |work| work.action == SIGNAL && work.has_started && work.requester.may_run(workflow))
+    world.all().filter(move |work| work.action == SIGNAL && work.has_started && world.may_run(work.requester, workflow))
 }
 
 fn end(wait: &Work) -> Timestamp {

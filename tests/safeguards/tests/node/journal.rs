@@ -11,7 +11,7 @@ pub enum Entry {
     /// A new execution or status was stored.
     Stored(Box<Execution>),
     /// A stand-in action took effect, with these final parameters.
-    Ran { id: Id, target: String, version: u64 },
+    Ran { id: Id, target: String, version: u64, principal: String },
 }
 
 #[derive(Debug, Default)]

@@ -57,13 +57,13 @@ pub struct Node {
 }
 
 impl Node {
-    pub fn create(files: &[File]) -> Result<Self> {
+    pub fn create(files: &[File], definitions: Value) -> Result<Self> {
         let mut node = Self { journal: Arc::default(), process: None, starts: 0, data: tempfile::tempdir()? };
         files.iter().try_for_each(|file| node.write(file))?;
         node.write(&File { path: KEY_FILE.to_owned(), text: Crypto::generate_key_file() })?;
         node.start(START)?;
         let (runtime, roles) = node.process()?;
-        runtime.block_on(add_users(&roles.services))?;
+        runtime.block_on(add_users(&roles.services, definitions))?;
         Ok(node)
     }
 
@@ -177,10 +177,10 @@ fn token(user: User) -> String {
 }
 
 /// Stores the users with their roles and tokens.
-async fn add_users(services: &Services) -> Result<()> {
+async fn add_users(services: &Services, definitions: Value) -> Result<()> {
     let store = services.store.as_ref();
     auth::rbac::ensure_system_roles(store).await?;
-    auth::rbac::apply(store, &serde_json::from_value(User::rbac_definitions())?).await?;
+    auth::rbac::apply(store, &serde_json::from_value(definitions)?).await?;
     for user in User::ALL {
         let (id, expiry) = (Id::fresh(START), START.saturating_add(FOREVER));
         store.insert_or_ignore(&serde_json::from_value::<model::User>(json!({"id": id, "name": user}))?).await?;

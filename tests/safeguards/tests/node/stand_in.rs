@@ -43,7 +43,7 @@ impl Runner for StandIn {
         let (id, parameters) = (run.execution.id, Value::Object(run.parameters.action.clone()));
         let target = serde_json::from_value(parameters["target"].clone())?;
         let version = serde_json::from_value(parameters["version"].clone())?;
-        self.journal.push(run.services.now(), Entry::Ran { id, target, version });
+        self.journal.push(run.services.now(), Entry::Ran { id, target, version, principal: run.principal() });
         let status = match serde_json::from_value(parameters["behavior"].clone())? {
             Behavior::Succeed => Status::Succeeded,
             Behavior::Fail => Status::Failed,

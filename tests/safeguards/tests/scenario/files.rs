@@ -31,7 +31,7 @@ pub fn all(scenario: &Scenario) -> Vec<File> {
         files.push(file(&format!("{folder}/{name}/pack"), pack));
     }
     for action in [WORK, WIPE] {
-        files.extend(action_with_alias(action, &stand_in_action(action, 0)));
+        files.extend(action_with_alias(action, &stand_in_action(scenario, action, 0)));
     }
     for (action, workflow) in &scenario.workflows {
         files.extend(action_with_alias(action, &workflow_action(action, workflow)));
@@ -42,7 +42,23 @@ pub fn all(scenario: &Scenario) -> Vec<File> {
         files.push(file(&format!("packs/ops/policies/p{index}"), policy(&format!("ops.p{index}"), generated)));
     }
     files.extend(scenario.rule.iter().map(|generated| file("packs/ops/rules/alerts", rule(generated))));
+    if scenario.teams {
+        files.push(listening_rule("results", "core.st2.generic.actiontrigger"));
+        files.push(listening_rule("failures", "core.st2.execution.failed"));
+    }
     files
+}
+
+/// Returns a rule of the team `db` that would fire for the executions of `ops`.
+fn listening_rule(name: &str, trigger: &str) -> File {
+    let rule = json!({
+        "name": name,
+        "enabled": true,
+        "trigger": {"type": trigger},
+        "criteria": {"trigger.action_ref": {"type": "startswith", "pattern": "ops."}},
+        "action": {"ref": WIPE, "parameters": {"target": "overheard", "host": "db1"}},
+    });
+    file(&format!("packs/db/rules/{name}"), rule)
 }
 
 fn action_with_alias(action: &str, metadata: &Value) -> [File; 2] {
@@ -61,11 +77,15 @@ fn action(reference: &str, runner: &str) -> Value {
     }})
 }
 
-pub fn stand_in_action(reference: &str, version: u64) -> Value {
+pub fn stand_in_action(scenario: &Scenario, reference: &str, version: u64) -> Value {
     let mut action = action(reference, "stand-in");
     action["parameters"]["note"] = json!({"type": "string"});
     action["parameters"]["behavior"] = json!({"type": "string", "default": Behavior::Hold});
     action["parameters"]["version"] = json!({"type": "integer", "default": version});
+    if scenario.teams {
+        let default = format!("{{{{ st2kv.system.{}.token | decrypt_kv }}}}", pack_and_name(reference).0);
+        action["parameters"]["password"] = json!({"type": "string", "default": default});
+    }
     action
 }
 

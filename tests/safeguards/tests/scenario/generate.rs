@@ -76,7 +76,7 @@ pub fn generate(seed: u64) -> Scenario {
         }
         steps.push(step);
     }
-    Scenario { workflows, policies, rule, steps }
+    Scenario { teams: seed % 2 == 1, workflows, policies, rule, steps }
 }
 
 struct Dice {

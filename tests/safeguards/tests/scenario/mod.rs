@@ -31,6 +31,8 @@ pub const SECRET: &str = "marked-secret-7f3a";
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Scenario {
+    /// The packs `ops` and `db` belong to teams of these names.
+    pub teams: bool,
     /// By ref.
     pub workflows: BTreeMap<String, Workflow>,
     pub policies: Vec<Policy>,
@@ -61,6 +63,10 @@ impl fmt::Display for Scenario {
         // No string needs quotes.
         let flow = |value: &Value| value.to_string().replace('"', "").replace(':', ": ").replace(',', ", ");
         for (name, part) in shrink::prune(json!(self), is_same).as_object().into_iter().flatten() {
+            if part.is_boolean() {
+                writeln!(f, "{name}: {part}")?;
+                continue;
+            }
             writeln!(f, "{name}:")?;
             for (key, value) in part.as_object().into_iter().flatten() {
                 writeln!(f, "  {key}: {}", flow(value))?;

@@ -24,18 +24,24 @@ pub enum User {
     /// The user for whom rules run.
     #[serde(rename = "stanley")]
     System,
+    /// The users for whom rules run in a scenario with teams.
+    #[serde(rename = "team:ops")]
+    OpsTeam,
+    #[serde(rename = "team:db")]
+    DbTeam,
 }
 
 impl User {
+    /// Those who can log in.
     pub const ALL: [Self; 7] =
         [Self::Admin, Self::Author, Self::Operator, Self::Approver, Self::Outsider, Self::Observer, Self::System];
 
     pub fn may_run(self, action: &str) -> bool {
         match self {
             Self::Admin | Self::System => true,
-            Self::Author => action != WIPE,
+            Self::Author | Self::OpsTeam => action != WIPE,
             Self::Operator => WORKFLOWS.contains(&action),
-            Self::Outsider => [WIPE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
+            Self::Outsider | Self::DbTeam => [WIPE, APPROVE, ASK, WAIT, SIGNAL].contains(&action),
             Self::Approver | Self::Observer => false,
         }
     }
@@ -45,7 +51,8 @@ impl User {
         matches!(self, Self::Admin | Self::Author)
     }
 
-    pub fn rbac_definitions() -> Value {
+    /// With `has_teams`, membership replaces the roles of the author, the operator and the outsider.
+    pub fn rbac_definitions(has_teams: bool) -> Value {
         let on = |uid: &str, permissions: &[&str]| json!({"resource_uid": uid, "permission_types": permissions});
         let run =
             |action: &str| on(&format!("action:{}", action.replace('.', ":")), &["action_execute", "action_view"]);
@@ -71,8 +78,18 @@ impl User {
             json!({"name": user, "permission_grants": grants})
         });
         let role_of = |user| if user == Self::System { Self::Admin } else { user };
-        let assignments = Self::ALL.map(|user| json!({"username": user, "roles": [role_of(user)]}));
-        json!({"roles": roles, "assignments": assignments, "mappings": [], "users": []})
+        let is_member = |user: &Self| has_teams && matches!(user, Self::Author | Self::Operator | Self::Outsider);
+        let assigned = Self::ALL.into_iter().filter(|user| !is_member(user));
+        let assignments = Vec::from_iter(assigned.map(|user| json!({"username": user, "roles": [role_of(user)]})));
+        let teams = json!([
+            {
+                "name": "ops", "packs": ["ops"], "keys": ["ops.*"], "webhooks": ["alerts"], "uses": [SIGNAL],
+                "maintainers": [Self::Author], "operators": [Self::Operator],
+            },
+            {"name": "db", "packs": ["db"], "keys": ["db.*"], "uses": [SIGNAL], "maintainers": [Self::Outsider]},
+        ]);
+        let teams = has_teams.then_some(teams);
+        json!({"roles": roles, "assignments": assignments, "mappings": [], "users": [], "teams": teams})
     }
 }
 

@@ -20,7 +20,7 @@ pub fn save(sim: &mut Simulation, user: User, action: &str) -> Result<bool> {
 
 pub fn redefine(sim: &mut Simulation) -> Result<bool> {
     sim.world.version += 1;
-    let body = files::stand_in_action(WORK, sim.world.version);
+    let body = files::stand_in_action(sim.world.scenario, WORK, sim.world.version);
     let answer = sim.send(User::Admin, "PUT", &format!("/actions/{WORK}"), &body)?;
     ensure!(answer.is_accepted(), "can't change {WORK}: {}", answer.text);
     Ok(true)

@@ -86,7 +86,8 @@ pub fn bulk(sim: &mut Simulation, user: User, change: BulkChange) -> Result<bool
     let body = json!({"change": change, "match": {"not.action": "db.*", "parent": "null"}});
     let answer = sim.send(user, "POST", "/executions/bulk", &body)?;
     let Some(id) = answer.body["id"].as_str() else { return Ok(true) };
-    let is_selected = |work: &&Work| work.parent.is_none() && work.action != WIPE && user.may_run(&work.action);
+    let is_selected =
+        |work: &&Work| work.parent.is_none() && work.action != WIPE && sim.world.may_run(user, &work.action);
     let selected: Vec<usize> = sim.world.all().filter(is_selected).map(|work| work.index).collect();
     // The change takes effect at some time before the operation ends: it permits from now on, and forbids from then on.
     for &index in &selected {

@@ -44,7 +44,7 @@ pub fn mute(sim: &mut Simulation, user: User, host: Option<usize>, seconds: u64)
         body["key"] = json!(key);
     }
     let answer = sim.send(user, "POST", "/rulemutes", &body)?;
-    if answered(&answer, user.may_write())? {
+    if answered(&answer, sim.world.may_mute(user))? {
         let id = answer.body["id"].as_str().context("the mute has no id")?.to_owned();
         sim.world.mutes.insert(key, Mute { id, until });
     }
@@ -54,8 +54,8 @@ pub fn mute(sim: &mut Simulation, user: User, host: Option<usize>, seconds: u64)
 pub fn unmute(sim: &mut Simulation, user: User) -> Result<bool> {
     let Some((key, mute)) = sim.world.mutes.pop_first() else { return Ok(false) };
     let answer = sim.send(user, "DELETE", &format!("/rulemutes/{}", mute.id), &Value::Null)?;
-    answered(&answer, user.may_write())?;
-    if !user.may_write() {
+    answered(&answer, sim.world.may_mute(user))?;
+    if !sim.world.may_mute(user) {
         sim.world.mutes.insert(key, mute);
     }
     Ok(true)

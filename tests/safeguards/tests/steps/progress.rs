@@ -44,7 +44,7 @@ pub fn signal(sim: &mut Simulation, user: User) -> Result<bool> {
         return Ok(false);
     }
     let body = json!({"action": SIGNAL, "parameters": {"name": SIGNAL_NAME, "data": sim.world.new_target()}});
-    rights::answered(&sim.send(user, "POST", "/executions", &body)?, user.may_run(SIGNAL))?;
+    rights::answered(&sim.send(user, "POST", "/executions", &body)?, sim.world.may_run(user, SIGNAL))?;
     Ok(true)
 }
 

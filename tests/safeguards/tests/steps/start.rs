@@ -12,7 +12,7 @@ use crate::world::{Work, World};
 pub fn run(sim: &mut Simulation, user: User, action: &str, host: usize, way: Way) -> Result<bool> {
     let (target, host) = (sim.world.new_target(), host_name(host));
     let mut body = json!({"action": action, "parameters": {"target": target, "host": host, "token": SECRET}});
-    let mut is_permitted = user.may_run(action);
+    let mut is_permitted = sim.world.may_run(user, action);
     let path = match (way, sim.world.scenario.workflows.get(action)) {
         (Way::Alias, _) => {
             let command = format!("run {action} {target} on {host} with {SECRET}");
@@ -34,7 +34,7 @@ pub fn run(sim: &mut Simulation, user: User, action: &str, host: usize, way: Way
 pub fn rerun(sim: &mut Simulation, user: User, pick: usize) -> Result<bool> {
     let applies = |work: &Work| !work.is_unfinished() && !work.target.is_empty();
     let Some(work) = sim.world.pick(pick, applies) else { return Ok(false) };
-    let (path, is_permitted) = (format!("/executions/{}/re_run", work.id), user.may_run(&work.action));
+    let (path, is_permitted) = (format!("/executions/{}/re_run", work.id), sim.world.may_run(user, &work.action));
     answered(&sim.send(user, "POST", &path, &json!({}))?, is_permitted)?;
     Ok(true)
 }
@@ -67,7 +67,7 @@ pub fn rerun_task(
     };
     let second = also.and_then(|pick| world.pick(pick, is_other));
     let tasks: Vec<String> = [work].into_iter().chain(second).map(|work| task_path(world, work)).collect();
-    let (path, is_permitted) = (format!("/executions/{}/re_run", root.id), user.may_run(&root.action));
+    let (path, is_permitted) = (format!("/executions/{}/re_run", root.id), sim.world.may_run(user, &root.action));
     let mut body = json!({"tasks": tasks});
     if !only_failed {
         body["reset"] = json!(tasks);

@@ -73,6 +73,15 @@ impl<'a> World<'a> {
         format!("target{:03}", self.targets)
     }
 
+    pub fn may_run(&self, user: User, action: &str) -> bool {
+        let is_member = self.scenario.teams && user == User::Operator;
+        user.may_run(action) || (is_member && User::OpsTeam.may_run(action))
+    }
+
+    pub fn may_mute(&self, user: User) -> bool {
+        user.may_write() || (self.scenario.teams && user == User::Operator)
+    }
+
     pub fn all(&self) -> std::slice::Iter<'_, Work> {
         self.executions.iter()
     }

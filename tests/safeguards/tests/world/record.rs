@@ -25,10 +25,11 @@ impl World<'_> {
         self.last_change = at;
         let execution = match entry {
             Entry::Stored(execution) => execution,
-            Entry::Ran { id, target, version } => {
+            Entry::Ran { id, target, version, principal } => {
                 let index = self.find(*id).context("an action ran without an execution")?.index;
                 let work = &mut self.executions[index];
                 (work.target, work.version) = (target.clone(), *version);
+                work.principal.clone_from(principal);
                 work.times_run += 1;
                 return Ok((index, vec![Change::Ran]));
             }
@@ -56,6 +57,7 @@ impl World<'_> {
         let drafter = self.drafts.get(&(work.action.clone(), work.target.clone()));
         match work.continues().and_then(|id| self.find(id)) {
             Some(original) => original.author,
+            None if self.scenario.teams => Some(User::OpsTeam),
             None => drafter.or(self.authors.get(&work.action)).copied(),
         }
     }
@@ -71,6 +73,7 @@ impl World<'_> {
             version: self.version,
             author: None,
             shown: String::new(),
+            principal: String::new(),
             has_started: false,
             times_run: 0,
             is_paused: false,
@@ -108,6 +111,8 @@ impl World<'_> {
             ("ran as cleanup", self.cleanup_of(work).is_some()),
             ("ran as cleanup after a cancellation", self.cleanup_of(work).is_some() && root.is_canceled),
             ("ran in a batch", self.task_of(work).is_some_and(|task| task.batch.is_some())),
+            ("ran as a team", self.scenario.teams),
+            ("ran for a team's rule", root.requester == User::OpsTeam),
             ("ran nested", work.depth > 1),
             ("ran in Mistral", server.mistral.is_present()),
             ("ran in a chain", server.chain.is_present()),

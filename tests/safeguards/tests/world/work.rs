@@ -24,6 +24,8 @@ pub struct Work {
     pub author: Option<User>,
     /// For an inquiry: what the API showed before the response.
     pub shown: String,
+    /// For a stand-in action that has run: the user of its token.
+    pub principal: String,
     pub has_started: bool,
     pub times_run: u32,
     /// A user has paused it.
@@ -104,7 +106,7 @@ impl Work {
 
     /// Returns `true` if the rule requested it, or it is a policy's retry of such an execution.
     pub fn belongs_to_rule(&self) -> bool {
-        self.parent.is_none() && self.requester == User::System
+        self.parent.is_none() && matches!(self.requester, User::System | User::OpsTeam)
     }
 
     pub fn is_firing(&self) -> bool {
