@@ -62,7 +62,7 @@ async fn deep_event_is_rejected() {
     let server = server().await;
     let trigger_type = json!({"pack": "acme", "name": "event"});
     assert_eq!(server.post("/v1/triggertypes", trigger_type).await.status, 201);
-    let send = |payload| {
+    let send = |payload: serde_json::Value| {
         let event =
             NewTriggerInstance { trigger: "acme.event".to_owned(), payload: payload.into(), ..Default::default() };
         dispatch(&server.services, event)
