@@ -245,6 +245,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/actions/{ref}/choices/{parameter}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the permitted values of a parameter.
+         * @description Needs: The permission `action_execute`.
+         */
+        get: operations["get_actions_ref_choices_parameter"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/actions/{ref}/clone": {
         parameters: {
             query?: never;
@@ -368,7 +388,7 @@ export interface paths {
         put?: never;
         /**
          * Apply a manifest.
-         * @description Needs: An administrator's login.
+         * @description Needs: The login of an administrator, or of a team's maintainer.
          */
         post: operations["post_apply"];
         delete?: never;
@@ -388,7 +408,7 @@ export interface paths {
         put?: never;
         /**
          * Plan the changes that a manifest would make.
-         * @description Needs: An administrator's login.
+         * @description Needs: The login of an administrator, or of a team's maintainer.
          */
         post: operations["post_apply_plan"];
         delete?: never;
@@ -406,7 +426,7 @@ export interface paths {
         };
         /**
          * Get the plan and status of a manifest's run.
-         * @description Needs: An administrator's login.
+         * @description Needs: The login of an administrator, or of a team's maintainer.
          */
         get: operations["get_apply_runs_id"];
         put?: never;
@@ -941,6 +961,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/executions/{id}/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the files of an execution and its tasks.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_files"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/executions/{id}/files/{file}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Download a file of an execution.
+         * @description Needs: The permission `execution_view`.
+         */
+        get: operations["get_executions_id_files_file"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/executions/{id}/output": {
         parameters: {
             query?: never;
@@ -1115,6 +1175,26 @@ export interface paths {
          * @description Needs: The permission `execution_view`.
          */
         post: operations["post_expressions_evaluate"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Upload a file for a parameter of an action.
+         * @description Needs: The permission `action_execute`.
+         */
+        post: operations["post_files"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2172,7 +2252,7 @@ export interface paths {
         put?: never;
         /**
          * Mute a rule, the rules of a pack, or all rules for some time.
-         * @description Needs: The permission `rule_modify`.
+         * @description Needs: The permission `rule_mute`.
          */
         post: operations["post_rulemutes"];
         delete?: never;
@@ -2193,7 +2273,7 @@ export interface paths {
         post?: never;
         /**
          * End a mute.
-         * @description Needs: The permission `rule_modify`.
+         * @description Needs: The permission `rule_mute`.
          */
         delete: operations["delete_rulemutes_id"];
         options?: never;
@@ -2344,7 +2424,7 @@ export interface paths {
         put?: never;
         /**
          * Resume a suspended rule.
-         * @description Needs: The permission `rule_modify`.
+         * @description Needs: The permission `rule_mute`.
          */
         post: operations["post_rules_ref_resume"];
         delete?: never;
@@ -2701,6 +2781,54 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v1/teams": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List teams: all, or those of a member.
+         * @description Needs: A login.
+         */
+        get: operations["get_teams"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/teams/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a team.
+         * @description Needs: A login.
+         */
+        get: operations["get_teams_name"];
+        /**
+         * Create or replace a team.
+         * @description Needs: An administrator's login.
+         */
+        put: operations["put_teams_name"];
+        post?: never;
+        /**
+         * Delete a team.
+         * @description Needs: An administrator's login.
+         */
+        delete: operations["delete_teams_name"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v1/timers": {
         parameters: {
             query?: never;
@@ -2836,7 +2964,7 @@ export interface paths {
         put?: never;
         /**
          * Re-emit a trigger instance.
-         * @description Needs: An administrator's login.
+         * @description Needs: The permission `trigger_all`.
          */
         post: operations["post_triggerinstances_id_re_emit"];
         delete?: never;
@@ -3003,6 +3131,26 @@ export interface paths {
          * @description Needs: A login.
          */
         post: operations["post_user_may"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/v1/user/overview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get what the current user may run, has run, and may answer.
+         * @description Needs: A login.
+         */
+        get: operations["get_user_overview"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -3488,6 +3636,8 @@ export interface components {
             ref: string;
             pack: string;
             name: string;
+            /** @description Name that forms and lists show to people. */
+            title?: string | null;
             description?: string | null;
             /** @default true */
             enabled: boolean;
@@ -3586,6 +3736,7 @@ export interface components {
             ref: string;
             pack?: string | null;
             name?: string | null;
+            title?: string | null;
             description?: string | null;
             enabled?: boolean | null;
             runner_type?: string | null;
@@ -3845,6 +3996,17 @@ export interface components {
         ChangedResource: {
             kind: components["schemas"]["PackResourceKind"];
             ref: string;
+        };
+        /** @description A permitted value of a parameter. */
+        Choice: {
+            /** @description A string, a number or a boolean. */
+            value: unknown;
+            /** @description Text to show instead of the value. */
+            label?: string | null;
+        };
+        /** @description The permitted values of a parameter, in the order of their source. */
+        Choices: {
+            choices: components["schemas"]["Choice"][];
         };
         ClusterMember: {
             /** @default  */
@@ -4311,6 +4473,19 @@ export interface components {
         };
         /** @description An entry of a list of executions: with `view=row` a row. */
         ExecutionEntry: components["schemas"]["Execution"] | components["schemas"]["ExecutionRow"];
+        /** @description A file that an execution received, or that it or one of its tasks wrote. */
+        ExecutionFile: {
+            $file: string;
+            name: string;
+            /**
+             * Format: uint64
+             * @description In bytes.
+             */
+            size: number;
+            kind: components["schemas"]["FileKind"];
+            /** @description The execution that received or wrote it. */
+            execution: string;
+        };
         /** @description Up to 1,000 values of each requested filter. Null stands for executions that no rule started. */
         ExecutionFilterValues: {
             action?: string[] | null;
@@ -4389,6 +4564,21 @@ export interface components {
             before: string | null;
             /** @description Null if the current revision doesn't have the file. */
             after: string | null;
+        };
+        /**
+         * @description How an execution came to have a file.
+         * @enum {string}
+         */
+        FileKind: "input" | "output";
+        /** @description The value that stands for a file in parameters and results. */
+        FileRef: {
+            $file: string;
+            name: string;
+            /**
+             * Format: uint64
+             * @description In bytes.
+             */
+            size: number;
         };
         /** @description Highest versions of the consensus group's formats that a node can read. */
         FormatVersions: {
@@ -4649,7 +4839,7 @@ export interface components {
          * @description Kinds of resources that a manifest lists.
          * @enum {string}
          */
-        ManagedKind: "pack" | "config" | "overrides" | "key" | "role" | "assignment" | "mapping";
+        ManagedKind: "pack" | "config" | "overrides" | "key" | "role" | "assignment" | "mapping" | "team";
         MappingFile: {
             group: string;
             description: string | null;
@@ -4673,6 +4863,8 @@ export interface components {
             /** @description The tasks and commands in `do`. */
             targets: string[];
         };
+        /** @description A name, or the start of names followed by `*`. */
+        NamePattern: string;
         NewLeader: {
             leader: string;
         };
@@ -5162,11 +5354,21 @@ export interface components {
             users_changed: number;
             /**
              * Format: uint
+             * @description Absent if there are none.
+             */
+            teams_changed?: number | null;
+            /**
+             * Format: uint
+             * @description Absent if there are none.
+             */
+            teams_removed?: number | null;
+            /**
+             * Format: uint
              * @description Number of the changed or removed resources that a manifest manages; absent if there are none.
              */
             managed_by_manifests?: number | null;
         };
-        /** @description The content of all files in `roles/`, `assignments/`, `mappings/` and `users/`. */
+        /** @description The content of all files in `roles/`, `assignments/`, `mappings/`, `users/` and `teams/`. */
         RbacDefinitions: {
             /** @default [] */
             roles: components["schemas"]["RoleFile"][];
@@ -5176,6 +5378,8 @@ export interface components {
             mappings: components["schemas"]["MappingFile"][];
             /** @default [] */
             users: components["schemas"]["UserFile"][];
+            /** @description If absent, the teams stay as they are. */
+            teams?: components["schemas"]["Team"][] | null;
         };
         /** @description The effect that definitions would have. */
         RbacPreview: {
@@ -5559,6 +5763,13 @@ export interface components {
                 [key: string]: components["schemas"]["RuleActivity"];
             };
         };
+        RunnableAction: {
+            ref: string;
+            pack: string;
+            name: string;
+            title?: string | null;
+            description?: string | null;
+        };
         /** @description The process that runs an execution; empty until one has claimed it. */
         RunnerInfo: {
             hostname?: string | null;
@@ -5818,6 +6029,60 @@ export interface components {
         Tag: {
             name: string;
             value: string;
+        };
+        /** @description The resources that belong to a team, and its members: user names, or `group:NAME`. */
+        Team: {
+            name: string;
+            description?: string | null;
+            /**
+             * @description Refs of the team's packs, which needn't be installed yet.
+             * @default []
+             */
+            packs: string[];
+            /**
+             * @description Datastore keys of the system scope, such as `db.*`.
+             * @default []
+             */
+            keys: components["schemas"]["NamePattern"][];
+            /**
+             * @description URLs of webhooks, such as `db/*`.
+             * @default []
+             */
+            webhooks: components["schemas"]["NamePattern"][];
+            /**
+             * @description Pools that the team may use.
+             * @default []
+             */
+            pools: string[];
+            /**
+             * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+             * @default []
+             */
+            uses: components["schemas"]["NamePattern"][];
+            /**
+             * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+             * @default {}
+             */
+            offers: {
+                [key: string]: string[];
+            };
+            /** @description Operating-system user that runs the team's code. */
+            os_user?: string | null;
+            /**
+             * @description Members who deploy, configure and edit.
+             * @default []
+             */
+            maintainers: string[];
+            /**
+             * @description Members who run, approve, mute and cancel.
+             * @default []
+             */
+            operators: string[];
+            /**
+             * @description Members who only read.
+             * @default []
+             */
+            viewers: string[];
         };
         TestFailure: {
             /** @description May have several lines. */
@@ -6141,6 +6406,16 @@ export interface components {
                 [key: string]: string;
             };
         };
+        /** @description The content of the caller's start page. */
+        UserOverview: {
+            /** @description The first 500 enabled actions that the caller may run, sorted by ref. */
+            actions: components["schemas"]["RunnableAction"][];
+            has_more_actions: boolean;
+            /** @description The latest 10 executions that the caller has started and may view, without tasks. */
+            executions: components["schemas"]["ExecutionRow"][];
+            /** @description The oldest 20 pending inquiries that the caller may answer. */
+            inquiries: components["schemas"]["InquiryRow"][];
+        };
         /** @description A valid token of a browser or a program, without the token itself. */
         UserSession: {
             id: string;
@@ -6410,6 +6685,8 @@ export type BulkOperation = components['schemas']['BulkOperation'];
 export type ChangedCollection = components['schemas']['ChangedCollection'];
 export type ChangedFile = components['schemas']['ChangedFile'];
 export type ChangedResource = components['schemas']['ChangedResource'];
+export type Choice = components['schemas']['Choice'];
+export type Choices = components['schemas']['Choices'];
 export type ClusterMember = components['schemas']['ClusterMember'];
 export type ClusterNode = components['schemas']['ClusterNode'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
@@ -6442,6 +6719,7 @@ export type Execution = components['schemas']['Execution'];
 export type ExecutionContext = components['schemas']['ExecutionContext'];
 export type ExecutionDefinition = components['schemas']['ExecutionDefinition'];
 export type ExecutionEntry = components['schemas']['ExecutionEntry'];
+export type ExecutionFile = components['schemas']['ExecutionFile'];
 export type ExecutionFilterValues = components['schemas']['ExecutionFilterValues'];
 export type ExecutionParameters = components['schemas']['ExecutionParameters'];
 export type ExecutionRow = components['schemas']['ExecutionRow'];
@@ -6451,6 +6729,8 @@ export type ExportedTest = components['schemas']['ExportedTest'];
 export type ExpressionLanguage = components['schemas']['ExpressionLanguage'];
 export type FileChangeKind = components['schemas']['FileChangeKind'];
 export type FileDifference = components['schemas']['FileDifference'];
+export type FileKind = components['schemas']['FileKind'];
+export type FileRef = components['schemas']['FileRef'];
 export type FormatVersions = components['schemas']['FormatVersions'];
 export type Histogram = components['schemas']['Histogram'];
 export type HistogramBar = components['schemas']['HistogramBar'];
@@ -6475,6 +6755,7 @@ export type LiveActionEvent = components['schemas']['LiveActionEvent'];
 export type ManagedKind = components['schemas']['ManagedKind'];
 export type MappingFile = components['schemas']['MappingFile'];
 export type MissedTransition = components['schemas']['MissedTransition'];
+export type NamePattern = components['schemas']['NamePattern'];
 export type NewLeader = components['schemas']['NewLeader'];
 export type NodeCordon = components['schemas']['NodeCordon'];
 export type NodeLease = components['schemas']['NodeLease'];
@@ -6548,6 +6829,7 @@ export type RuleTrials = components['schemas']['RuleTrials'];
 export type RuleTrigger = components['schemas']['RuleTrigger'];
 export type RuleType = components['schemas']['RuleType'];
 export type RulesActivity = components['schemas']['RulesActivity'];
+export type RunnableAction = components['schemas']['RunnableAction'];
 export type RunnerInfo = components['schemas']['RunnerInfo'];
 export type RunnerSnapshot = components['schemas']['RunnerSnapshot'];
 export type RunnerType = components['schemas']['RunnerType'];
@@ -6578,6 +6860,7 @@ export type SsoStatus = components['schemas']['SsoStatus'];
 export type Status = components['schemas']['Status'];
 export type StatusChange = components['schemas']['StatusChange'];
 export type Tag = components['schemas']['Tag'];
+export type Team = components['schemas']['Team'];
 export type TestFailure = components['schemas']['TestFailure'];
 export type TestResult = components['schemas']['TestResult'];
 export type TestStatus = components['schemas']['TestStatus'];
@@ -6608,6 +6891,7 @@ export type UpgradeReview = components['schemas']['UpgradeReview'];
 export type UploadedPack = components['schemas']['UploadedPack'];
 export type User = components['schemas']['User'];
 export type UserFile = components['schemas']['UserFile'];
+export type UserOverview = components['schemas']['UserOverview'];
 export type UserSession = components['schemas']['UserSession'];
 export type Wait = components['schemas']['Wait'];
 export type WaitReason = components['schemas']['WaitReason'];
@@ -6947,6 +7231,7 @@ export interface operations {
                 "application/json": {
                     name: string;
                     pack?: string | null;
+                    title?: string | null;
                     description?: string | null;
                     /** @default true */
                     enabled?: boolean | null;
@@ -7146,6 +7431,7 @@ export interface operations {
                 "application/json": {
                     name: string;
                     pack?: string | null;
+                    title?: string | null;
                     description?: string | null;
                     /** @default true */
                     enabled?: boolean | null;
@@ -7231,6 +7517,29 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    get_actions_ref_choices_parameter: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                ref: string;
+                parameter: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the permitted values of a parameter. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Choices"];
+                };
             };
         };
     };
@@ -7671,6 +7980,59 @@ export interface operations {
                         mappings?: {
                             [key: string]: string[];
                         };
+                        teams?: {
+                            name: string;
+                            description?: string | null;
+                            /**
+                             * @description Refs of the team's packs, which needn't be installed yet.
+                             * @default []
+                             */
+                            packs?: string[];
+                            /**
+                             * @description Datastore keys of the system scope, such as `db.*`.
+                             * @default []
+                             */
+                            keys?: string[];
+                            /**
+                             * @description URLs of webhooks, such as `db/*`.
+                             * @default []
+                             */
+                            webhooks?: string[];
+                            /**
+                             * @description Pools that the team may use.
+                             * @default []
+                             */
+                            pools?: string[];
+                            /**
+                             * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+                             * @default []
+                             */
+                            uses?: string[];
+                            /**
+                             * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+                             * @default {}
+                             */
+                            offers?: {
+                                [key: string]: string[];
+                            };
+                            /** @description Operating-system user that runs the team's code. */
+                            os_user?: string | null;
+                            /**
+                             * @description Members who deploy, configure and edit.
+                             * @default []
+                             */
+                            maintainers?: string[];
+                            /**
+                             * @description Members who run, approve, mute and cancel.
+                             * @default []
+                             */
+                            operators?: string[];
+                            /**
+                             * @description Members who only read.
+                             * @default []
+                             */
+                            viewers?: string[];
+                        }[];
                     };
                     /**
                      * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
@@ -7823,6 +8185,59 @@ export interface operations {
                         mappings?: {
                             [key: string]: string[];
                         };
+                        teams?: {
+                            name: string;
+                            description?: string | null;
+                            /**
+                             * @description Refs of the team's packs, which needn't be installed yet.
+                             * @default []
+                             */
+                            packs?: string[];
+                            /**
+                             * @description Datastore keys of the system scope, such as `db.*`.
+                             * @default []
+                             */
+                            keys?: string[];
+                            /**
+                             * @description URLs of webhooks, such as `db/*`.
+                             * @default []
+                             */
+                            webhooks?: string[];
+                            /**
+                             * @description Pools that the team may use.
+                             * @default []
+                             */
+                            pools?: string[];
+                            /**
+                             * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+                             * @default []
+                             */
+                            uses?: string[];
+                            /**
+                             * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+                             * @default {}
+                             */
+                            offers?: {
+                                [key: string]: string[];
+                            };
+                            /** @description Operating-system user that runs the team's code. */
+                            os_user?: string | null;
+                            /**
+                             * @description Members who deploy, configure and edit.
+                             * @default []
+                             */
+                            maintainers?: string[];
+                            /**
+                             * @description Members who run, approve, mute and cancel.
+                             * @default []
+                             */
+                            operators?: string[];
+                            /**
+                             * @description Members who only read.
+                             * @default []
+                             */
+                            viewers?: string[];
+                        }[];
                     };
                     /**
                      * @description Remove the resources that earlier runs of the manifest created, and that it no longer lists.
@@ -8945,6 +9360,54 @@ export interface operations {
             };
         };
     };
+    get_executions_id_files: {
+        parameters: {
+            query?: {
+                /** @description Continues after the file with this ID. A response has at most 1,000 files, oldest first. */
+                after?: string;
+            };
+            header?: never;
+            path: {
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List the files of an execution and its tasks. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ExecutionFile"][];
+                };
+            };
+        };
+    };
+    get_executions_id_files_file: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                id: string;
+                file: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Download a file of an execution. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "*/*": unknown;
+                };
+            };
+        };
+    };
     get_executions_id_output: {
         parameters: {
             query?: {
@@ -9237,6 +9700,38 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Evaluation"][];
+                };
+            };
+        };
+    };
+    post_files: {
+        parameters: {
+            query?: {
+                /** @description Name of the file. Required. */
+                name?: string;
+                /** @description Reference of the action that the file is for. Required. */
+                action?: string;
+            };
+            header?: {
+                /** @description Identifies the request, so that repeating it takes effect only once. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "*/*": unknown;
+            };
+        };
+        responses: {
+            /** @description Upload a file for a parameter of an action. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FileRef"];
                 };
             };
         };
@@ -10712,6 +11207,60 @@ export interface operations {
                             [key: string]: string;
                         };
                     }[];
+                    /** @description If absent, the teams stay as they are. */
+                    teams?: {
+                        name: string;
+                        description?: string | null;
+                        /**
+                         * @description Refs of the team's packs, which needn't be installed yet.
+                         * @default []
+                         */
+                        packs?: string[];
+                        /**
+                         * @description Datastore keys of the system scope, such as `db.*`.
+                         * @default []
+                         */
+                        keys?: string[];
+                        /**
+                         * @description URLs of webhooks, such as `db/*`.
+                         * @default []
+                         */
+                        webhooks?: string[];
+                        /**
+                         * @description Pools that the team may use.
+                         * @default []
+                         */
+                        pools?: string[];
+                        /**
+                         * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+                         * @default []
+                         */
+                        uses?: string[];
+                        /**
+                         * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+                         * @default {}
+                         */
+                        offers?: {
+                            [key: string]: string[];
+                        };
+                        /** @description Operating-system user that runs the team's code. */
+                        os_user?: string | null;
+                        /**
+                         * @description Members who deploy, configure and edit.
+                         * @default []
+                         */
+                        maintainers?: string[];
+                        /**
+                         * @description Members who run, approve, mute and cancel.
+                         * @default []
+                         */
+                        operators?: string[];
+                        /**
+                         * @description Members who only read.
+                         * @default []
+                         */
+                        viewers?: string[];
+                    }[] | null;
                 };
             };
         };
@@ -10796,6 +11345,60 @@ export interface operations {
                             [key: string]: string;
                         };
                     }[];
+                    /** @description If absent, the teams stay as they are. */
+                    teams?: {
+                        name: string;
+                        description?: string | null;
+                        /**
+                         * @description Refs of the team's packs, which needn't be installed yet.
+                         * @default []
+                         */
+                        packs?: string[];
+                        /**
+                         * @description Datastore keys of the system scope, such as `db.*`.
+                         * @default []
+                         */
+                        keys?: string[];
+                        /**
+                         * @description URLs of webhooks, such as `db/*`.
+                         * @default []
+                         */
+                        webhooks?: string[];
+                        /**
+                         * @description Pools that the team may use.
+                         * @default []
+                         */
+                        pools?: string[];
+                        /**
+                         * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+                         * @default []
+                         */
+                        uses?: string[];
+                        /**
+                         * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+                         * @default {}
+                         */
+                        offers?: {
+                            [key: string]: string[];
+                        };
+                        /** @description Operating-system user that runs the team's code. */
+                        os_user?: string | null;
+                        /**
+                         * @description Members who deploy, configure and edit.
+                         * @default []
+                         */
+                        maintainers?: string[];
+                        /**
+                         * @description Members who run, approve, mute and cancel.
+                         * @default []
+                         */
+                        operators?: string[];
+                        /**
+                         * @description Members who only read.
+                         * @default []
+                         */
+                        viewers?: string[];
+                    }[] | null;
                 };
             };
         };
@@ -12128,6 +12731,159 @@ export interface operations {
             };
         };
     };
+    get_teams: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description List teams: all, or those of a member. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Team"][];
+                };
+            };
+        };
+    };
+    get_teams_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The client's cached `ETag`: 304 if it is unchanged. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get a team. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Team"];
+                };
+            };
+        };
+    };
+    put_teams_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": {
+                    name: string;
+                    description?: string | null;
+                    /**
+                     * @description Refs of the team's packs, which needn't be installed yet.
+                     * @default []
+                     */
+                    packs?: string[];
+                    /**
+                     * @description Datastore keys of the system scope, such as `db.*`.
+                     * @default []
+                     */
+                    keys?: string[];
+                    /**
+                     * @description URLs of webhooks, such as `db/*`.
+                     * @default []
+                     */
+                    webhooks?: string[];
+                    /**
+                     * @description Pools that the team may use.
+                     * @default []
+                     */
+                    pools?: string[];
+                    /**
+                     * @description Actions of packs without a team that the team may run, such as `core.http` or `slack.*`.
+                     * @default []
+                     */
+                    uses?: string[];
+                    /**
+                     * @description The teams that may run an action of this team, by the action's ref; `*` for all teams.
+                     * @default {}
+                     */
+                    offers?: {
+                        [key: string]: string[];
+                    };
+                    /** @description Operating-system user that runs the team's code. */
+                    os_user?: string | null;
+                    /**
+                     * @description Members who deploy, configure and edit.
+                     * @default []
+                     */
+                    maintainers?: string[];
+                    /**
+                     * @description Members who run, approve, mute and cancel.
+                     * @default []
+                     */
+                    operators?: string[];
+                    /**
+                     * @description Members who only read.
+                     * @default []
+                     */
+                    viewers?: string[];
+                };
+            };
+        };
+        responses: {
+            /** @description Create or replace a team. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Team"];
+                };
+            };
+        };
+    };
+    delete_teams_name: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The expected `ETag`: 412 if the resource has changed. */
+                "If-Match"?: string;
+                /** @description `*`: 412 if the resource exists. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Delete a team. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     get_timers: {
         parameters: {
             query?: {
@@ -12786,6 +13542,26 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["OwnPermissions"];
+                };
+            };
+        };
+    };
+    get_user_overview: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get what the current user may run, has run, and may answer. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserOverview"];
                 };
             };
         };
