@@ -1,5 +1,6 @@
 import { type Filter, listExecutions, type Page, type Row } from "../api/executions.ts";
 import { whenAllowed } from "../api/request.ts";
+import { csvOf } from "../ui/csv.ts";
 
 export type Format = "csv" | "jsonl";
 
@@ -21,23 +22,12 @@ function valuesOf(row: Row): Record<string, string | number | null> {
   };
 }
 
-/** Spreadsheets run texts that begin like this as formulas, and programs can write anything into an error. */
-const FORMULA = /^[=+\-@\t\r]/;
-
-function csvCell(value: string | number | null): string {
-  if (typeof value !== "string") return value === null ? "" : String(value);
-  const text = FORMULA.test(value) ? `'${value}` : value;
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-}
-
 /** Returns the text of some rows; `isFirst` adds the names of the columns. */
 export function textOf(rows: Row[], format: Format, isFirst: boolean): string {
   const lines = rows.map(valuesOf);
   if (format === "jsonl") return lines.map(line => `${JSON.stringify(line)}\n`).join("");
   const names = isFirst && lines[0] ? [Object.keys(lines[0])] : [];
-  return [...names, ...lines.map(line => Object.values(line))]
-    .map(cells => `${cells.map(csvCell).join(",")}\r\n`)
-    .join("");
+  return csvOf([...names, ...lines.map(line => Object.values(line))]);
 }
 
 /** Reads all pages of a list and returns them as a file. `onProgress` gets the number of rows so far. */
