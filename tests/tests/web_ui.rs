@@ -48,6 +48,7 @@ browser_tests! {
     pools: "pools",
     roles: "roles",
     rules: "rules",
+    runbooks: "runbooks",
     seeing: "seeing",
 }
 

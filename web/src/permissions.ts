@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type Check, checkPermissions } from "./api/permissions.ts";
 import { useSession } from "./session.ts";
+import { isOnlyOperator } from "./teams.ts";
 
 /** Returns for each check whether the user has the permission; `undefined` until the server has told. */
 export function usePermissions(checks: Check[]): boolean[] | undefined {
@@ -24,12 +25,9 @@ const GENERAL = [
   "execution_list",
   "execution_views_filters_list",
   "inquiry_list",
-  "pack_config",
   "pack_install",
   "pack_list",
   "pack_search",
-  "pack_uninstall",
-  "policy_create",
   "policy_list",
   "policy_type_list",
   "pool_list",
@@ -86,4 +84,24 @@ export function useCanView(action: string | null): boolean | undefined {
 export function useChangeable(kind: "rule" | "sensor_type", refs: string[]): Set<string> | undefined {
   const allowed = usePermissions(refs.map(ref => ({ permission: `${kind}_modify`, uid: uidOf(kind, ref) })));
   return allowed && new Set(refs.filter((_, index) => allowed[index]));
+}
+
+/** Returns whether the user may change an action; `undefined` until the server has told. */
+export function useCanEdit(action: string): boolean | undefined {
+  return usePermissions([{ permission: "action_modify", uid: uidOf("action", action) }])?.[0];
+}
+
+/** Returns whether the user has a permission for a pack, globally or as a maintainer; `undefined` until the server has told. */
+export function useCanForPack(
+  permission: "pack_config" | "pack_install" | "pack_uninstall",
+  pack: string,
+): boolean | undefined {
+  return usePermissions([{ permission, uid: `pack:${pack}` }])?.[0];
+}
+
+/** Returns `true` for users who come to run and approve things, not to build or monitor them. */
+export function useIsRunbookUser(): boolean {
+  const { user } = useSession();
+  const allowed = [useCan("execution_list"), useCan("rule_list"), useCan("sensor_type_list")];
+  return isOnlyOperator(user) || !allowed.some(Boolean);
 }

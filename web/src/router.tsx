@@ -250,6 +250,13 @@ const rolesRoute = createRoute({
   component: lazyRouteComponent(accessPages, "RolesPage"),
 });
 
+const teamsRoute = createRoute({
+  getParentRoute: () => root,
+  path: "/access/teams",
+  validateSearch: parseText,
+  component: lazyRouteComponent(accessPages, "TeamsPage"),
+});
+
 const keysRoute = createRoute({
   getParentRoute: () => root,
   path: "/access/keys",
@@ -348,6 +355,7 @@ export function createAppRouter() {
       usersRoute,
       userRoute,
       rolesRoute,
+      teamsRoute,
       keysRoute,
       definitionsRoute,
       auditRoute,

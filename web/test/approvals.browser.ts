@@ -37,7 +37,7 @@ it("decides approvals in the list and by a link on a phone, and keeps the decisi
     await logs.getByText(text).waitFor();
   const run = logs.getByRole("link", { name: "acme.free_disk › confirm" });
   expect(await run.getAttribute("href")).toBe(`/executions/${workflow.id}`);
-  await card("Rotate").getByText("someone other than the requester").waitFor();
+  await card("Rotate").getByText("an approver other than the requester").waitFor();
   await logs.getByLabel("Comment").fill("We need them for the audit");
   await logs.getByRole("button", { name: "Reject" }).click();
   await logs.getByText("Rejected by st2admin").waitFor();

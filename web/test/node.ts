@@ -1,5 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import {
+  appendFileSync,
   copyFileSync,
   cpSync,
   existsSync,
@@ -49,6 +51,19 @@ export function createData(): string {
   const lamp = { name: "lamp", description: "Switches lamps.", repo_url: `file://${offered}` };
   writeFileSync(join(data, "index.json"), JSON.stringify({ packs: { lamp } }));
   return data;
+}
+
+/** Applies RBAC definitions, given by file name, to a running node, and adds users with `PASSWORD`. */
+export function defineAccess(data: string, definitions: Record<string, unknown>, users: string[]): void {
+  const directory = join(data, "rbac");
+  for (const [file, content] of Object.entries(definitions)) {
+    mkdirSync(dirname(join(directory, file)), { recursive: true });
+    // JSON is YAML, too.
+    writeFileSync(join(directory, file), JSON.stringify(content));
+  }
+  execFileSync(binary("squall"), ["rbac", "apply", "--data-dir", data, "--dir", directory]);
+  const hash = createHash("sha1").update(PASSWORD).digest("base64");
+  for (const user of users) appendFileSync(join(data, "htpasswd"), `\n${user}:{SHA}${hash}\n`);
 }
 
 export function removeData(data: string): void {

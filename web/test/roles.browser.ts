@@ -1,12 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Api, call, cancel, limitToOne, login, run, setKey, start, TIMEOUT } from "./api.ts";
 import { checkAccessibility, launch, openWhole, picture, signIn, visit } from "./browser.ts";
-import { binary, createData, PASSWORD, removeData, startNode, type TestNode } from "./node.ts";
+import { createData, defineAccess, PASSWORD, removeData, startNode, type TestNode } from "./node.ts";
 import { type Pages, servePages } from "./pages.ts";
 
 let browser: Browser;
@@ -30,26 +26,13 @@ const ROLES = {
   "assignments/oscar.yaml": { username: "oscar", roles: ["operator"] },
 };
 
-function writeRoles(directory: string): void {
-  for (const [file, content] of Object.entries(ROLES)) {
-    mkdirSync(join(directory, file, ".."), { recursive: true });
-    // JSON is YAML, too.
-    writeFileSync(join(directory, file), JSON.stringify(content));
-  }
-}
-
 // With a fixed address, there is room for one node only.
 describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
   beforeAll(async () => {
     browser = await launch();
     data = createData();
     node = await startNode(data, { SQUALL_RBAC__ENABLE: "true", SQUALL_SYSTEM__USER_REQUIRED: "false" });
-    writeRoles(join(data, "rbac"));
-    execFileSync(binary("squall"), ["rbac", "apply", "--data-dir", data, "--dir", join(data, "rbac")]);
-    const hash = createHash("sha1").update(PASSWORD).digest("base64");
-    for (const user of ["olga", "oscar", "nina"]) {
-      appendFileSync(join(data, "htpasswd"), `\n${user}:{SHA}${hash}\n`);
-    }
+    defineAccess(data, ROLES, ["olga", "oscar", "nina"]);
     api = await login(node.base, PASSWORD);
     await run(api, "packs.load", { packs: ["acme"] });
     pages = await servePages(node.base);
@@ -136,15 +119,17 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     await context.close();
   });
 
-  it("names the permission that somebody without roles lacks", async () => {
+  it("shows somebody without roles no empty panels, and the missing permission on request", async () => {
     const { context, page } = await enter("nina");
     await page.getByText("You don't have permission to view this").waitFor();
+    await page.getByText("Details for the administrator").click();
     await page.getByText("execution_list").waitFor();
     await checkAccessibility(page);
     await picture(page, "not-allowed");
     await page.getByRole("link", { name: "Overview" }).click();
-    await page.getByRole("region", { name: "Needs approval" }).getByText("inquiry_list").waitFor();
-    await page.getByText("The cluster is healthy.").waitFor();
+    await page.getByText("Nothing to run or approve").waitFor();
+    expect(await page.getByRole("region").count()).toBe(0);
+    expect(await linksOf(page).allTextContents()).toEqual(["Overview"]);
     await context.close();
   });
 

@@ -88,7 +88,6 @@ it("shows a result as a table and as text, and finds a value in it", async () =>
   const cmd = `echo '[{"host": "web1", "port": 80}, {"host": "db1", "port": 5432}]'`;
   const { id } = await finished(api, (await start(api, "core.local", { cmd })).id);
   const { context, page, faults } = await visit(browser, `/executions/${id}?show=result`, signedIn);
-  await page.getByRole("button", { name: "Table" }).click();
   await page.getByRole("row", { name: "db1 5432" }).waitFor();
   await checkAccessibility(page);
   await picture(page, "result-table");
@@ -100,7 +99,7 @@ it("shows a result as a table and as text, and finds a value in it", async () =>
   await context.clearCookies();
   await page.reload();
   await signIn(page);
-  await page.getByRole("button", { name: "Table" }).waitFor();
+  await page.getByRole("button", { name: "Download CSV" }).waitFor();
   expect(faults).toEqual([]);
   await context.close();
 });

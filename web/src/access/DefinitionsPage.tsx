@@ -60,7 +60,15 @@ function Editor({ stored, onApplied }: { stored: Stored; onApplied: () => void }
   const checked = checking.data?.text === text ? checking.data : null;
   const reload = async (): Promise<void> => {
     forget();
-    const queries = ["definitions", "roles", "role assignments", "users", "decisions", "permissions"];
+    const queries = [
+      "definitions",
+      "roles",
+      "teams",
+      "role assignments",
+      "users",
+      "decisions",
+      "permissions",
+    ];
     await Promise.all(queries.map(name => client.invalidateQueries({ queryKey: [name] })));
   };
   const applying = useMutation({
@@ -140,6 +148,8 @@ const CHANGES: Record<string, string> = {
   assignments_removed: "Removed assignments",
   mappings_changed: "New or changed group mappings",
   mappings_removed: "Removed group mappings",
+  teams_changed: "New or changed teams",
+  teams_removed: "Removed teams",
   users_changed: "New or changed users",
   managed_by_manifests: "Changes that the next st2 apply will undo",
 };

@@ -1,12 +1,16 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
+import { isMembership } from "../teams.ts";
 import { hasRolesQuery } from "./queries.ts";
 
 /** Name of the pages about access, with links to each that the user may see. */
 export function Header({ children }: { children?: ReactNode }): ReactNode {
   const { user } = useSession();
+  const canListKeys = useCan("api_key_list");
+  const hasTeams = user.isAdmin || user.roles.some(role => role === "observer" || isMembership(role));
   return (
     <header>
       <h1>Access</h1>
@@ -17,7 +21,8 @@ export function Header({ children }: { children?: ReactNode }): ReactNode {
             <Link to="/access/roles">Roles</Link>
           </>
         )}
-        <Link to="/access/keys">API keys</Link>
+        {hasTeams && <Link to="/access/teams">Teams</Link>}
+        {canListKeys && <Link to="/access/keys">API keys</Link>}
         {user.isAdmin && <Link to="/access/definitions">Definitions</Link>}
       </nav>
       {children}

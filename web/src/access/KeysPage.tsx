@@ -4,6 +4,7 @@ import { type ReactNode, useRef, useState } from "react";
 import { type ApiKey, deleteApiKey, switchApiKey } from "../api/apiKeys.ts";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
+import { isMembership } from "../teams.ts";
 import { Time } from "../time/Time.tsx";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Icon } from "../ui/Icon.tsx";
@@ -90,8 +91,9 @@ function notesOf({ id, metadata }: ApiKey): string {
 function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
   const { id, user, enabled, webhooks = [], created_at } = apiKey;
   const client = useQueryClient();
-  // Permissions on a key are granted by its hash, which only administrators see.
-  const { isAdmin } = useSession().user;
+  // Permissions on a key are granted by its hash, which only administrators see. Maintainers manage their own.
+  const { isAdmin, name, roles } = useSession().user;
+  const canChange = isAdmin || (user === name && roles.some(isMembership));
   const [isDeleting, setDeleting] = useState(false);
   const reload = (): Promise<void> => client.invalidateQueries({ queryKey: ["api keys"] });
   const switching = useMutation({
@@ -106,7 +108,7 @@ function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
         <Switch
           name={notes}
           isOn={switching.isPending ? switching.variables : enabled}
-          isDisabled={!isAdmin || switching.isPending}
+          isDisabled={!canChange || switching.isPending}
           onChange={switching.mutate}
         />
         {switching.error && <span role="alert">{switching.error.message}</span>}
@@ -129,7 +131,7 @@ function KeyRow({ apiKey }: { apiKey: ApiKey }): ReactNode {
       </td>
       <td>
         {/* A program that still uses the key is noticed while it is off. */}
-        {isAdmin && !enabled && (
+        {canChange && !enabled && (
           <button type="button" className="button quiet" onClick={() => setDeleting(true)}>
             Delete
           </button>

@@ -3,11 +3,12 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
+import { describeRole, isMembership } from "../teams.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { WithoutRoles } from "./Header.tsx";
 import { Permissions } from "./Permissions.tsx";
-import { assignmentsQuery } from "./queries.ts";
+import { assignmentsQuery, teamsQuery } from "./queries.ts";
 import { Sessions } from "./Sessions.tsx";
 
 const route = getRouteApi("/access/users/$name");
@@ -18,6 +19,7 @@ export function UserPage(): ReactNode {
   const { name } = route.useParams();
   const { user } = useSession();
   const canListKeys = useCan("api_key_list");
+  const canListExecutions = useCan("execution_list");
   const canReadAudit = useCan("audit_view");
   return (
     <div className="page narrow">
@@ -39,16 +41,45 @@ export function UserPage(): ReactNode {
               Audit log
             </Link>
           )}
-          <Link to="/executions" search={{ user: name }}>
-            Executions
-          </Link>
+          {canListExecutions && (
+            <Link to="/executions" search={{ user: name }}>
+              Executions
+            </Link>
+          )}
         </p>
       </header>
       <WithoutRoles />
+      <Teams user={name} />
       <Roles user={name} isAdmin={user.isAdmin} />
       {user.isAdmin && <Permissions key={name} user={name} />}
       <Sessions user={name} />
     </div>
+  );
+}
+
+const LEVELS = ["maintainer", "operator", "viewer"] as const;
+
+/** The teams that name the user. Memberships through groups are among the roles. */
+function Teams({ user }: { user: string }): ReactNode {
+  const items = (useQuery(teamsQuery).data ?? []).flatMap(team => {
+    const level = LEVELS.find(level => team[`${level}s`]?.includes(user));
+    if (!level) return [];
+    return (
+      <li key={team.name}>
+        <Link to="/access/teams" search={{ q: team.name }}>
+          {team.name}
+        </Link>{" "}
+        <span className="quiet-text">{level}</span>
+      </li>
+    );
+  });
+  return (
+    items.length > 0 && (
+      <section aria-label="Teams">
+        <h2>Teams</h2>
+        <ul>{items}</ul>
+      </section>
+    )
   );
 }
 
@@ -63,12 +94,12 @@ function Roles({ user, isAdmin }: { user: string; isAdmin: boolean }): ReactNode
       <ul>
         {assignments.data?.map(({ id, role, source, is_remote }) => (
           <li key={id}>
-            {isAdmin ? (
+            {isAdmin && !isMembership(role) ? (
               <Link to="/access/roles" search={{ q: role }}>
                 {role}
               </Link>
             ) : (
-              role
+              describeRole(role)
             )}{" "}
             <span className="quiet-text">
               {is_remote ? "through a group, from" : "from"} {source || "the API"}

@@ -8,6 +8,7 @@ import {
   listUsers,
 } from "../api/access.ts";
 import { listApiKeys } from "../api/apiKeys.ts";
+import { listTeams } from "../api/teams.ts";
 
 export const usersQuery = queryOptions({
   queryKey: ["users"],
@@ -43,3 +44,5 @@ export const sessionsQuery = (user: string) =>
 
 export const apiKeysQuery = (user?: string) =>
   queryOptions({ queryKey: ["api keys", user], queryFn: ({ signal }) => listApiKeys(user, signal) });
+
+export const teamsQuery = queryOptions({ queryKey: ["teams"], queryFn: ({ signal }) => listTeams(signal) });

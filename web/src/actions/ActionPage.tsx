@@ -1,14 +1,14 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
-import { type ReactNode, useMemo, useState } from "react";
+import { type ReactNode, useState } from "react";
 import type { Action } from "../api/actions.ts";
 import { isForbidden } from "../api/every.ts";
 import { listExecutions } from "../api/executions.ts";
 import { namedParameters } from "../api/raw.ts";
 import { executionQuery } from "../execution/queries.ts";
-import { fieldsOf, fixedOf, withoutSecrets } from "../form/fields.ts";
+import { fixedOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { useActionPermissions } from "../permissions.ts";
+import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { ActionPolicies } from "../policies/ActionPolicies.tsx";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
 import { useSession } from "../session.ts";
@@ -27,8 +27,10 @@ import { ChatCommands } from "./ChatCommands.tsx";
 import { toggleFavourite, useFavourites } from "./favourites.ts";
 import { actionQuery } from "./queries.ts";
 import { Source } from "./Source.tsx";
+import { Started } from "./Started.tsx";
 import { UsedBy } from "./UsedBy.tsx";
 import { useRun } from "./useRun.ts";
+import { useRunFields } from "./useRunFields.ts";
 import "./actions.css";
 
 const route = getRouteApi("/actions/$ref");
@@ -41,6 +43,8 @@ export function ActionPage(): ReactNode {
   const action = useQuery(actionQuery(ref));
   const earlier = useQuery({ ...executionQuery(from ?? ""), enabled: from !== undefined });
   const permissions = useActionPermissions(ref);
+  const canEdit = useCanEdit(ref);
+  const canList = useCan("action_list");
   if (isForbidden(action.error) && permissions?.canRun) {
     return (
       <div className="action-page">
@@ -53,42 +57,44 @@ export function ActionPage(): ReactNode {
   }
   const error = blockingError(action) ?? blockingError(earlier);
   if (error) return <Failure error={error} retry={() => void action.refetch()} />;
-  if (!action.data || (from && !earlier.data)) return <Skeleton />;
+  if (!action.data || !permissions || canEdit === undefined || (from && !earlier.data)) return <Skeleton />;
+  const isRunbook = Boolean(action.data.title) && permissions.canRun && !canEdit;
   const parameters = earlier.data?.parameters;
   return (
     // Another action's page begins anew, with its own values.
     <div className="action-page" key={ref}>
       <header>
         <nav aria-label="Breadcrumb">
-          <Link to="/actions">Actions</Link>
+          {canList ? <Link to="/actions">Actions</Link> : <Link to="/">Overview</Link>}
         </nav>
-        <h1>{ref}</h1>
+        <h1>{action.data.title || ref}</h1>
+        {action.data.title && !isRunbook && <code>{ref}</code>}
         <FavouriteButton action={ref} />
-        {isWorkflow(action.data.runner_type) && (
+        {!isRunbook && isWorkflow(action.data.runner_type) && (
           <Link className="button" to="/workflows/$ref" params={{ ref }} search={from ? { run: from } : {}}>
-            <Icon name="edit" /> Edit
+            <Icon name={canEdit ? "edit" : "workflows"} /> {canEdit ? "Edit" : "View workflow"}
           </Link>
         )}
         <p>{action.data.description}</p>
       </header>
       {!action.data.enabled && <Notice title="This action is disabled" />}
-      {action.data.enabled && permissions?.canRun && (
-        <Run key={from} action={action.data} from={from} initial={namedParameters(parameters)} />
+      {action.data.enabled && permissions.canRun && (
+        <Run
+          key={from}
+          action={action.data}
+          from={from}
+          isRunbook={isRunbook}
+          initial={namedParameters(parameters)}
+        />
       )}
-      {action.data.enabled && permissions?.canRun === false && (
-        <Notice title="You don't have permission to run this action">
-          <p>
-            Running it requires the <code>action_execute</code> permission.
-          </p>
-        </Notice>
-      )}
+      {action.data.enabled && !permissions.canRun && <p>You can view this action, but not run it.</p>}
       <div className="beside">
         <Recent action={ref} from={from} />
-        <ActionPolicies action={ref} />
-        <UsedBy action={ref} />
+        {!isRunbook && <ActionPolicies action={ref} />}
+        {!isRunbook && <UsedBy action={ref} />}
         <ChatCommands action={ref} />
       </div>
-      <Source action={action.data} />
+      {!isRunbook && <Source action={action.data} />}
     </div>
   );
 }
@@ -98,12 +104,12 @@ function FavouriteButton({ action }: { action: string }): ReactNode {
   return (
     <button
       type="button"
-      className="button"
+      className="button favourite"
       aria-pressed={isFavourite}
       title="Favorites appear at the top of the action list"
       onClick={() => toggleFavourite(action)}
     >
-      <Icon name="star" /> Favorite
+      <Icon name="star" /> <span>Favorite</span>
     </button>
   );
 }
@@ -116,19 +122,22 @@ interface RunProps {
   /** The execution that the values are from. */
   from: string | undefined;
   initial: Record<string, unknown>;
+  /** Leaves out what only authors need: expressions, commands and pools. */
+  isRunbook: boolean;
 }
 
-function Run({ action, from, initial }: RunProps): ReactNode {
-  const fields = useMemo(() => fieldsOf(action.parameters, action.own), [action]);
+function Run({ action, from, initial, isRunbook }: RunProps): ReactNode {
+  const fields = useRunFields(action);
   const fixed = fixedOf(action.parameters);
   const [delay, setDelay] = useState("");
   const [pool, setPool] = useState<string>();
   const running = useRun(action.ref);
+  if (running.data?.canView === false) return <Started onBack={running.reset} />;
   return (
     <ParameterForm
       fields={fields}
       initial={initial}
-      takesExpressions
+      takesExpressions={!isRunbook}
       keptAs={`run ${action.ref} ${from ?? ""}`}
       submit="Run"
       isPending={running.isPending}
@@ -150,13 +159,15 @@ function Run({ action, from, initial }: RunProps): ReactNode {
               </option>
             ))}
           </select>
-          <PoolSelect value={pool} onChange={setPool} unset="Pool: automatic" />
-          <CopyButton
-            text={st2Command(action.ref, withoutSecrets(fields, parameters), pool)}
-            name="Copy as command"
-            word="Command"
-          />
-          {fixed.length > 0 && (
+          {!isRunbook && <PoolSelect value={pool} onChange={setPool} unset="Pool: automatic" />}
+          {!isRunbook && (
+            <CopyButton
+              text={st2Command(action.ref, withoutSecrets(fields, parameters), pool)}
+              name="Copy as command"
+              word="Command"
+            />
+          )}
+          {!isRunbook && fixed.length > 0 && (
             <p className="fixed">
               Immutable parameters: <code>{fixed.join(" ")}</code>
             </p>
@@ -183,6 +194,7 @@ function Recent({ action, from }: { action: string; from: string | undefined }):
   const { data } = useQuery({
     queryKey: ["recent", action],
     queryFn: ({ signal }) => listExecutions({ action, tasks: true }, isOlder, { limit: RECENT, signal }),
+    enabled: useCan("execution_list") === true,
   });
   if (!data || data.rows.length === 0) return null;
   return (

@@ -3,6 +3,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import type { ActionSummary } from "../api/actions.ts";
 import { listExecutions } from "../api/executions.ts";
+import { useCan } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
@@ -27,6 +28,7 @@ function useRecentActions(): string[] {
     queryKey: ["recent", "of", user.name],
     queryFn: ({ signal }) =>
       listExecutions({ user: user.name }, isOlder, { limit: RECENT_EXECUTIONS, signal }),
+    enabled: useCan("execution_list") === true,
   });
   const refs = data?.rows.map(row => row.action) ?? [];
   return [...new Set(refs)].slice(0, RECENT_ACTIONS);
@@ -97,7 +99,7 @@ function Group({ title, actions, hasPacks = false }: GroupProps): ReactNode {
         {actions.map(action => (
           <li key={action.ref} data-enabled={action.enabled}>
             <Link className="row-link" to="/actions/$ref" params={{ ref: action.ref }}>
-              {hasPacks ? action.ref : action.name}
+              {action.title || (hasPacks ? action.ref : action.name)}
             </Link>
             <span>{action.description}</span>
             <LastDays action={action.ref} counts={activity?.get(action.ref)} />

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { Field } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
+import { Started } from "./Started.tsx";
 import { useRun } from "./useRun.ts";
 
 const FIELDS: Field[] = [
@@ -18,6 +19,7 @@ const FIELDS: Field[] = [
 /** Runs an action that the user may run, but not see. */
 export function BlindRun({ action }: { action: string }): ReactNode {
   const running = useRun(action);
+  if (running.data?.canView === false) return <Started onBack={running.reset} />;
   return (
     <ParameterForm
       fields={FIELDS}

@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { type FormEvent, type ReactNode, useState } from "react";
 import { commandsOf, listAliases, matchCommand } from "../api/aliases.ts";
 import { usePermissions } from "../permissions.ts";
+import { ListLimit } from "../ui/ListLimit.tsx";
 
 /** The chat commands that run an action, with a field to try what a command would run. */
 export function ChatCommands({ action }: { action: string }): ReactNode {
@@ -15,10 +16,12 @@ export function ChatCommands({ action }: { action: string }): ReactNode {
     staleTime: 60_000,
   });
   const own = aliases.data?.filter(alias => alias.action_ref === action) ?? [];
-  if (own.length === 0) return null;
+  const limit = <ListLimit list={aliases.data} name="chat commands" />;
+  if (own.length === 0) return limit;
   return (
     <section className="chat-commands" aria-label="Chat commands">
       <h2>Chat commands</h2>
+      {limit}
       <ul>
         {own.flatMap(alias =>
           commandsOf(alias).map(command => (

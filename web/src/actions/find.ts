@@ -1,11 +1,11 @@
 import type { ActionSummary } from "../api/actions.ts";
 
-/** Returns the actions that have all the words in name, runner or description, those with them in their names first. */
+/** Returns the actions that have all the words in name, title, runner or description, those with them in their names first. */
 export function findActions(actions: ActionSummary[], text: string): ActionSummary[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return actions;
   const ranked = actions.flatMap(action => {
-    const ref = action.ref.toLowerCase();
+    const ref = `${action.ref} ${action.title ?? ""}`.toLowerCase();
     const all = `${ref} ${action.runner_type} ${action.description?.toLowerCase() ?? ""}`;
     if (!words.every(word => all.includes(word))) return [];
     const inName = words.every(word => ref.includes(word));

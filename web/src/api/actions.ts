@@ -1,13 +1,14 @@
 import { randomName } from "../platform.ts";
 import type * as api from "./generated.ts";
 import type { RawExecution } from "./raw.ts";
-import { request } from "./request.ts";
+import { ApiError, request } from "./request.ts";
 import { type Schemas, schemasOf } from "./schemas.ts";
 
 const SUMMARY = [
   "ref",
   "pack",
   "name",
+  "title",
   "description",
   "enabled",
   "runner_type",
@@ -16,8 +17,16 @@ const SUMMARY = [
 export type ActionSummary = Pick<api.Action, (typeof SUMMARY)[number]>;
 
 /** Returns all actions, without their parameters. */
-export function listActions(signal?: AbortSignal): Promise<ActionSummary[]> {
-  return request("GET /api/v1/actions", { query: { include_attributes: SUMMARY }, signal });
+export async function listActions(signal?: AbortSignal): Promise<ActionSummary[]> {
+  const list = (include_attributes: typeof SUMMARY) =>
+    request("GET /api/v1/actions", { query: { include_attributes }, signal });
+  try {
+    return await list(SUMMARY);
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 400)) throw error;
+    // Nodes that are one release older know no titles.
+    return list(SUMMARY.filter(name => name !== "title"));
+  }
 }
 
 export interface Action extends api.Action {
@@ -33,6 +42,15 @@ export async function getAction(ref: string, signal?: AbortSignal): Promise<Acti
     request("GET /api/v1/actions/views/parameters/{ref}", { path: { ref }, signal }),
   ]);
   return { ...action, parameters: schemasOf(all.parameters), own: Object.keys(action.parameters) };
+}
+
+export type Choice = api.Choice;
+
+/** Returns the current values of a parameter with `choices`. */
+export async function listChoices(ref: string, parameter: string, signal?: AbortSignal): Promise<Choice[]> {
+  return (
+    await request("GET /api/v1/actions/{ref}/choices/{parameter}", { path: { ref, parameter }, signal })
+  ).choices;
 }
 
 export interface RunOptions {

@@ -5,7 +5,7 @@ import { type ObjectSchema, objectSchemaOf } from "./schemas.ts";
 /** A question that an execution asks people. Nodes that are one release older omit what only rows have. */
 export type Inquiry = Omit<api.Inquiry & Partial<api.InquiryRow>, "schema"> & { schema: ObjectSchema };
 
-function inquiryOf(entry: api.InquiryEntry): Inquiry {
+export function inquiryOf(entry: api.InquiryEntry): Inquiry {
   return { ...entry, schema: objectSchemaOf(entry.schema) };
 }
 

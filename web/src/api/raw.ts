@@ -1,5 +1,5 @@
 import { isFailed } from "../status/status.ts";
-import { isFields } from "../ui/values.ts";
+import { isFields, isFile } from "../ui/values.ts";
 import type { Row, Task } from "./executions.ts";
 import { faultOf } from "./fault.ts";
 import type * as api from "./generated.ts";
@@ -41,6 +41,8 @@ function questionOf(schema: unknown): string | null {
 /** Returns a value as one line; `null` if it says nothing. */
 function short(value: unknown): string | null {
   if (value === null || value === undefined || value === "" || value === false) return null;
+  const items = [value].flat();
+  if (items.length > 0 && items.every(isFile)) return cut(items.map(file => file.name).join(", "));
   if (typeof value === "object") {
     const text = JSON.stringify(value);
     return text.length <= 2 ? null : cut(text);

@@ -44,6 +44,8 @@ interface CommonOptions {
   signal?: AbortSignal | undefined;
   /** A body that the user wrote, instead of `body`. The server says what is wrong with it. */
   written?: unknown;
+  /** Bytes to send instead of `body`. */
+  file?: Blob;
 }
 
 type Options<R extends Route> = Target<R> & CommonOptions & { body?: Body<R> };
@@ -69,7 +71,10 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
   const headers: Record<string, string> = { Accept: "application/json", ...options.headers };
   const init: RequestInit = { method, headers, credentials: "same-origin" };
   const body = options.body ?? options.written;
-  if (body !== undefined) {
+  if (options.file) {
+    headers["Content-Type"] = "application/octet-stream";
+    init.body = options.file;
+  } else if (body !== undefined) {
     headers["Content-Type"] = "application/json";
     init.body = JSON.stringify(body);
   }

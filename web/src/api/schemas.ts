@@ -4,7 +4,10 @@ import { isFields } from "../ui/values.ts";
 /** The keywords that forms use of a parameter's schema, in StackStorm's form. */
 export interface Schema {
   type?: string | string[];
+  title?: string;
   description?: string;
+  format?: unknown;
+  choices?: unknown;
   default?: unknown;
   required?: boolean;
   enum?: unknown[];
@@ -31,9 +34,10 @@ const isTexts = (value: unknown): value is string[] => Array.isArray(value) && v
 /** Leaves out keywords whose values have the wrong type. Unknown ones stay, as the designer writes schemas back. */
 function schemaOf(value: unknown): Schema {
   if (!isFields(value)) return {};
-  const { type, description, enum: choices, position, required, secret, immutable, ...others } = value;
+  const { type, title, description, enum: choices, position, required, secret, immutable, ...others } = value;
   const schema: Schema = others;
   if (isText(type) || isTexts(type)) schema.type = type;
+  if (isText(title)) schema.title = title;
   if (isText(description)) schema.description = description;
   if (Array.isArray(choices)) schema.enum = choices;
   if (typeof position === "number") schema.position = position;

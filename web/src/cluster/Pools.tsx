@@ -13,15 +13,10 @@ const QUEUED = statusText(["waiting"]);
 export function Pools(): ReactNode {
   const pools = useLivePools();
   const canList = useCan("pool_list");
-  if (pools.data?.length === 0) return null;
+  if (!canList || pools.data?.length === 0) return null;
   return (
     <section aria-label="Pools and queues">
       <h2>Pools and queues</h2>
-      {canList === false && (
-        <p className="quiet-text">
-          Requires the <code>pool_list</code> permission.
-        </p>
-      )}
       {pools.error && (
         <Failure error={pools.error} retry={pools.refetch} asOf={pools.dataUpdatedAt || undefined} />
       )}

@@ -26,7 +26,13 @@ interface Props {
 
 /** The form for a key, or for a new one. */
 export function Editor({ scope, name, onClose }: Props): ReactNode {
-  const stored = useQuery({ ...keyQuery(scope, name ?? ""), enabled: name !== null });
+  const isFree = scope === "user" || name === null;
+  const allowed = usePermissions(
+    isFree ? [] : [{ permission: "key_value_pair_view", uid: `key_value_pair:st2kv.system:${name}` }],
+  );
+  const canView = isFree || allowed?.[0];
+  const stored = useQuery({ ...keyQuery(scope, name ?? ""), enabled: name !== null && canView === true });
+  if (canView === false) return <p className="quiet-text">You can't open or change this key.</p>;
   const fault = blockingError(stored);
   if (fault) {
     return (

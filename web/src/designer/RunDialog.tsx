@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useMemo, useState } from "react";
 import { actionQuery } from "../actions/queries.ts";
 import { runAction } from "../api/actions.ts";
 import { tryWorkflow } from "../api/workflows.ts";
-import { fieldsOf, parseForm, textsOf, withoutSecrets } from "../form/fields.ts";
+import { parseForm, runFields, textsOf, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
 import { useSession } from "../session.ts";
@@ -30,10 +30,7 @@ export function RunDialog({ action, draft, initial, isQuick, onClose }: Props): 
   const navigate = useNavigate();
   const { isOlder } = useSession();
   const known = useQuery(actionQuery(action));
-  const fields = useMemo(
-    () => (known.data ? fieldsOf(known.data.parameters, known.data.own) : []),
-    [known.data],
-  );
+  const fields = useMemo(() => (known.data ? runFields(known.data) : []), [known.data]);
   // A double click runs it once.
   const [key, setKey] = useState(randomName);
   const running = useMutation({

@@ -10,7 +10,7 @@ import { useSensors } from "../sensors/queries.ts";
 import { useSession } from "../session.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
-import { Failure, NotAllowed, Notice, Skeleton } from "../ui/Notice.tsx";
+import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { NewRuleLink } from "./NewRuleLink.tsx";
 import { triggersQuery, useTriggerNames } from "./triggerNames.ts";
@@ -92,10 +92,10 @@ function Rules({ type }: { type: string }): ReactNode {
   const { data } = useRules();
   const isHidden = useCan("rule_list") === false;
   const rules = data?.filter(rule => rule.trigger?.type === type) ?? [];
+  if (isHidden) return null;
   return (
     <section aria-label="Rules">
       <h2>Rules</h2>
-      {isHidden && <NotAllowed permission="rule_list" />}
       {data && rules.length === 0 && <p>No rules use this trigger.</p>}
       <ul>
         {rules.map(({ ref = "", enabled }) => (

@@ -9,11 +9,13 @@ import { groupOf, wordFor } from "../status/status.ts";
 import { clockWithMillis, date, duration } from "../time/format.ts";
 import { useZone } from "../time/zone.ts";
 import { blockingError } from "../ui/blockingError.ts";
+import { FileOwner, sizeText } from "../ui/FileLink.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { JsonTree } from "../ui/JsonTree.tsx";
 import { JsonView } from "../ui/JsonView.tsx";
 import { useKeys } from "../ui/keys.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
+import { Report } from "../ui/Report.tsx";
 import { DefinitionView } from "./Definition.tsx";
 import { EndedBy } from "./EndedBy.tsx";
 import { HostTable } from "./HostTable.tsx";
@@ -21,6 +23,7 @@ import { LogView } from "./log/LogView.tsx";
 import { useLog } from "./log/useLog.ts";
 import { executionQuery, resultQuery } from "./queries.ts";
 import { RerunFrom } from "./RerunFrom.tsx";
+import { prefersReport, reportOf } from "./report.ts";
 import type { RunSearch, View } from "./search.ts";
 
 const NAMES: Record<View, string> = {
@@ -52,7 +55,11 @@ export function Detail({ id, root, path, search }: Props): ReactNode {
       </section>
     );
   }
-  return <Views key={id} raw={execution.data} root={root} path={path} search={search} />;
+  return (
+    <FileOwner value={id}>
+      <Views key={id} raw={execution.data} root={root} path={path} search={search} />
+    </FileOwner>
+  );
 }
 
 function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecution }): ReactNode {
@@ -65,7 +72,9 @@ function Views({ raw, root, path, search }: Omit<Props, "id"> & { raw: RawExecut
   // What an action returns says more than a log without lines.
   const hasLog = !row.isWorkflow && !(log.isComplete && log.lines.length === 0 && !onlyErrors);
   const hasBegun = !["waiting", "asking"].includes(groupOf(row.status)) || row.isWorkflow;
-  const usual: View = !hasBegun ? "input" : hasLog ? "log" : "result";
+  // People start a runbook for its result.
+  const isFinishedRunbook = row.status === "succeeded" && Boolean(raw.action?.title);
+  const usual: View = !hasBegun ? "input" : hasLog && !isFinishedRunbook ? "log" : "result";
   const view = search.show ?? usual;
   const { isOlder } = useSession();
   const navigate = useNavigate({ from: "/executions/$id" });
@@ -133,22 +142,21 @@ function Result({ raw, task }: { raw: RawExecution; task: string | undefined }):
   if (result.isPending) return <Skeleton />;
   const size = raw.result_size ?? 0;
   const download = (
-    <a className="button" href={resultAddress(raw.id)} download>
-      <Icon name="download" /> Download result
+    <a className="button quiet" href={resultAddress(raw.id)} download>
+      <Icon name="download" /> Download raw result
     </a>
   );
   if (size > LARGEST_RESULT) {
-    return (
-      <Notice title={`The result is too large to display (${(size / 1024 / 1024).toFixed(1)} MiB)`}>
-        {download}
-      </Notice>
-    );
+    return <Notice title={`The result is too large to display (${sizeText(size)})`}>{download}</Notice>;
   }
   if (result.data === null) return <Notice title={raw.end_timestamp ? "No result" : "No result yet"} />;
   return (
     <div className="scrolls">
       <JsonView
+        key={raw.status}
         value={result.data}
+        report={<Report value={reportOf(result.data)} name={raw.liveaction.action} />}
+        startsWithReport={size <= FOLDED_FROM && prefersReport(raw, result.data)}
         path={task ? `task(${task}).result` : "result()"}
         openDepth={size > FOLDED_FROM ? 0 : undefined}
       />

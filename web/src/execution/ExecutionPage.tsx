@@ -9,6 +9,7 @@ import { useBackKey } from "../ui/useBackKey.ts";
 import { Cause } from "./Cause.tsx";
 import { Cleanup } from "./Cleanup.tsx";
 import { Detail } from "./Detail.tsx";
+import { Files } from "./Files.tsx";
 import { Head } from "./Head.tsx";
 import { executionQuery, findPath } from "./queries.ts";
 import { Tasks } from "./Tasks.tsx";
@@ -57,6 +58,7 @@ function Run({ raw }: { raw: RawExecution }): ReactNode {
       <Head raw={raw} row={row} awaitsResponse={explained.at(-1)?.status === "pending"} />
       {isReady && !decisive.isFormer && <Cause raw={raw} row={row} path={explained} />}
       {row.isWorkflow && <Cleanup row={row} />}
+      <Files id={row.id} status={row.status} />
       <div className="run-body">
         {row.isWorkflow && (
           <Tasks

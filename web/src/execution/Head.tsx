@@ -4,7 +4,7 @@ import { type ReactNode, useRef, useState } from "react";
 import { cancelExecution, changeStatus, type Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { findWait } from "../executions/waits.ts";
-import { useActionPermissions } from "../permissions.ts";
+import { useActionPermissions, useCan, useCanEdit } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { isCancelable, isCompleted } from "../status/status.ts";
 import { Elapsed, Time } from "../time/Time.tsx";
@@ -25,22 +25,24 @@ interface Props {
 
 /** What ran, how it went, who or what began it, and what can be done now. */
 export function Head({ raw, row, awaitsResponse }: Props): ReactNode {
+  const canEdit = useCanEdit(row.action);
+  const canList = useCan("execution_list");
   return (
     <header className="run-head">
       <nav aria-label="Breadcrumb">
-        <Link to="/executions">Executions</Link>
+        {canList === false ? <Link to="/">Overview</Link> : <Link to="/executions">Executions</Link>}
         {row.parent && <Parent id={row.parent} />}
         {row.task && <span>{row.task.name}</span>}
       </nav>
       <div className="run-title">
         <h1>
           <Link to="/actions/$ref" params={{ ref: row.action }} title="View action">
-            {row.action}
+            {raw.action?.title || row.action}
           </Link>
         </h1>
         <StatusText status={row.status} />
         <Actions row={row} awaitsResponse={awaitsResponse} />
-        {row.isWorkflow && (
+        {row.isWorkflow && canEdit && (
           <Link
             className="button"
             to="/workflows/$ref"

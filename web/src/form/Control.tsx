@@ -1,6 +1,11 @@
 import { type ReactNode, useId } from "react";
+import { isFields } from "../ui/values.ts";
+import { ChoiceInput } from "./ChoiceInput.tsx";
+import { DateTimeInput } from "./DateTimeInput.tsx";
 import { ExpressionInput } from "./ExpressionInput.tsx";
-import { type Field, textOf } from "./fields.ts";
+import { FileInput } from "./FileInput.tsx";
+import { type Field, hasChoices, textOf } from "./fields.ts";
+import { TextInput } from "./TextInput.tsx";
 
 interface ControlProps {
   field: Field;
@@ -17,19 +22,25 @@ interface ControlProps {
 export function Control(props: ControlProps): ReactNode {
   const { field, text, error, set, expressions = [], expression } = props;
   const id = useId();
-  const { name, schema, kind } = field;
-  const shared = {
+  const { name, schema, action } = field;
+  // A date picker can't hold a rule's template.
+  const kind = props.expressions && field.kind.startsWith("date") ? "text" : field.kind;
+  const isLookup = action !== undefined && hasChoices(field);
+  const attributes = {
     id,
     name,
     className: "input",
-    value: text,
     "aria-invalid": error !== undefined,
     "aria-describedby": `${id}-about`,
     "aria-required": schema.required === true,
   };
+  const shared = { ...attributes, value: text };
+  const own = { attributes, text, set };
   const onChange = (event: { target: { value: string } }): void => set(event.target.value);
   const input = (): ReactNode => {
     if (expression?.isOn) return <ExpressionInput {...shared} onChange={onChange} />;
+    if (isLookup) return <ChoiceInput {...own} field={field} action={action} />;
+    if (action && kind === "file") return <FileInput {...own} field={field} action={action} />;
     switch (kind) {
       case "switch":
         return (
@@ -41,30 +52,48 @@ export function Control(props: ControlProps): ReactNode {
             onChange={event => set(String(event.target.checked))}
           />
         );
-      case "choice":
+      case "choice": {
+        // Without an option for the current text, a browser would show the first one as selected.
+        const options = new Set([...(schema.enum ?? []).map(value => textOf(field, value)), text]);
+        options.delete("");
         return (
           <select {...shared} onChange={onChange}>
-            {!schema.required && <option value="" />}
-            {schema.enum?.map(value => (
-              <option key={String(value)}>{textOf(field, value)}</option>
+            {(text === "" || !schema.required) && (
+              <option value="">{schema.required ? "Select…" : ""}</option>
+            )}
+            {[...options].map(option => (
+              <option key={option} value={option}>
+                {option}
+              </option>
             ))}
           </select>
         );
+      }
+      case "date":
+        return <input {...shared} type="date" max="9999-12-31" onChange={onChange} />;
+      case "date-time":
+        return <DateTimeInput {...own} />;
       case "long text":
       case "list":
       case "object":
         return <textarea {...shared} rows={1} spellCheck={kind === "long text"} onChange={onChange} />;
-      case "secret":
-        return <input {...shared} type="password" autoComplete="new-password" onChange={onChange} />;
+      case "number":
+        return <input {...shared} inputMode="decimal" onChange={onChange} />;
       default:
-        return <input {...shared} inputMode={kind === "number" ? "decimal" : "text"} onChange={onChange} />;
+        return <TextInput {...own} isSecret={kind === "secret"} />;
     }
   };
-  const hints = { list: "One item per line, or JSON.", object: "JSON" } as Record<string, string>;
+  const hints = {
+    list:
+      isFields(schema.items) && /^(string|integer|number)$/.test(String(schema.items.type))
+        ? "One item per line."
+        : "One item per line, or JSON.",
+    object: "JSON",
+  } as Record<string, string>;
   return (
-    <div className="field" data-kind={expression?.isOn ? "text" : kind}>
+    <div className="field" data-kind={expression?.isOn ? "text" : kind} data-format={schema.format}>
       <label htmlFor={id}>
-        {name}
+        {schema.title || name}
         {schema.required && <small> required</small>}
       </label>
       {input()}
@@ -96,7 +125,7 @@ export function Control(props: ControlProps): ReactNode {
       )}
       <small id={`${id}-about`}>
         {error && <span role="alert">{error} </span>}
-        {schema.description} {hints[kind]}
+        {schema.description} {!isLookup && hints[kind]}
       </small>
     </div>
   );

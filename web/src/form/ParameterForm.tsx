@@ -1,3 +1,4 @@
+import { useIsMutating } from "@tanstack/react-query";
 import {
   type FormEvent,
   type KeyboardEvent,
@@ -8,6 +9,7 @@ import {
   useState,
 } from "react";
 import { Control } from "./Control.tsx";
+import { UPLOADS } from "./FileInput.tsx";
 import { type Field, fieldOf, parseForm, textOf } from "./fields.ts";
 import { useTexts } from "./useTexts.ts";
 import "./form.css";
@@ -37,12 +39,13 @@ export function ParameterForm(props: Props): ReactNode {
   const typed = useTexts({ fields, initial, keptAs, isSent: wasSent && !props.error });
   const { texts } = typed;
   const [expressions, setExpressions] = useState<ReadonlySet<string>>(() => {
-    // A switch or a list of choices can't show an expression.
+    // A switch, a drop-down or a picker can't show an expression.
     const isExpression = ({ name, kind }: Field): boolean =>
-      (kind === "switch" || kind === "choice") && /^[{$]\{/.test(texts[name] ?? "");
+      /^(switch|choice|date|date-time|file)$/.test(kind) && /^[{$]\{/.test(texts[name] ?? "");
     return new Set(fields.filter(isExpression).map(field => field.name));
   });
   const [errors, setErrors] = useState<Record<string, string>>({});
+  const isUploading = useIsMutating(UPLOADS) > 0;
   const form = useRef<HTMLFormElement>(null);
   const named = props.error && fieldOf(fields, props.error);
   const shown = named ? { ...errors, [named]: props.error?.message ?? "" } : errors;
@@ -68,7 +71,13 @@ export function ParameterForm(props: Props): ReactNode {
 
   const submit = (event: FormEvent): void => {
     event.preventDefault();
+    if (isUploading) return;
     const values = parseForm(fields, texts, initial);
+    // A picker that is half filled in has no value, and would be left out silently.
+    for (const { name } of form.current?.querySelectorAll<HTMLInputElement>("input[type^=date]:invalid") ??
+      []) {
+      values.errors[name] = "The date or time is incomplete or invalid.";
+    }
     setErrors(values.errors);
     const [first] = Object.keys(values.errors);
     if (first) focus(first);
@@ -95,8 +104,11 @@ export function ParameterForm(props: Props): ReactNode {
       field={field}
       text={texts[field.name] ?? ""}
       error={shown[field.name]}
-      set={text => typed.set(field.name, text)}
-      {...(props.takesExpressions
+      set={text => {
+        typed.set(field.name, text);
+        setErrors(({ [field.name]: _, ...others }) => others);
+      }}
+      {...((props.takesExpressions && field.kind !== "file") || expressions.has(field.name)
         ? { expression: { isOn: expressions.has(field.name), toggle: () => toggleExpression(field) } }
         : {})}
     />
@@ -117,7 +129,12 @@ export function ParameterForm(props: Props): ReactNode {
       )}
       {props.error && !named && <p role="alert">{props.error.message}</p>}
       <footer>
-        <button type="submit" className="button primary" disabled={props.isPending} title="Ctrl-Enter">
+        <button
+          type="submit"
+          className="button primary"
+          disabled={props.isPending || isUploading}
+          title="Ctrl-Enter"
+        >
           {props.submit}
         </button>
         {keptAs && typed.isChanged && (

@@ -1,10 +1,22 @@
+import type { Action } from "../api/actions.ts";
 import { ApiError } from "../api/request.ts";
 import type { Schema, Schemas } from "../api/schemas.ts";
 import { parseSpan } from "../time/format.ts";
 import { MASK } from "../ui/commands.ts";
 import { isFields } from "../ui/values.ts";
 
-export type Kind = "text" | "long text" | "secret" | "number" | "switch" | "choice" | "list" | "object";
+export type Kind =
+  | "text"
+  | "long text"
+  | "secret"
+  | "number"
+  | "switch"
+  | "choice"
+  | "list"
+  | "object"
+  | "date"
+  | "date-time"
+  | "file";
 
 export interface Field {
   name: string;
@@ -12,6 +24,8 @@ export interface Field {
   kind: Kind;
   /** Shown at once; the others are folded away. */
   isMain: boolean;
+  /** The action that the form runs. Uploads and live choices need it. */
+  action?: string;
 }
 
 /** Parameters that usually have several lines. */
@@ -19,12 +33,15 @@ const LONG = /^(cmd|script|body|message|text|content|payload)$/;
 
 function kindOf(name: string, schema: Schema): Kind {
   const type = Array.isArray(schema.type) ? schema.type[0] : schema.type;
+  if (type === "file" || (isFields(schema.items) && schema.items.type === "file")) return "file";
   if (schema.secret) return "secret";
   if (schema.enum) return "choice";
   if (type === "boolean") return "switch";
   if (type === "integer" || type === "number") return "number";
   if (type === "array") return "list";
   if (type === "object") return "object";
+  if (schema.format === "date" || schema.format === "date-time") return schema.format;
+  if (schema.format === "textarea") return "long text";
   return LONG.test(name) || String(schema.default ?? "").includes("\n") ? "long text" : "text";
 }
 
@@ -45,6 +62,23 @@ export function fieldsOf(schemas: Schemas, own: string[]): Field[] {
       position(a) - position(b) ||
       a.name.localeCompare(b.name),
   );
+}
+
+/** Returns the fields of a form that runs an action. */
+export function runFields(action: Action): Field[] {
+  return fieldsOf(action.parameters, action.own).map(field => ({ ...field, action: action.ref }));
+}
+
+/** Returns `true` if the server lists the field's values. Older packs use the keyword in other ways. */
+export function hasChoices({ schema: { choices }, kind }: Field): boolean {
+  if (kind === "switch" || !isFields(choices) || Object.keys(choices).length !== 1) return false;
+  return typeof (choices.key ?? choices.action) === "string";
+}
+
+/** Returns the values in the text of a field that takes one value or a list. */
+export function valuesIn(field: Field, text: string): unknown[] {
+  const parsed = parseField(field, text);
+  return text === "" || "error" in parsed ? [] : [parsed.value].flat();
 }
 
 /** Returns the parameters that nobody can change, as `name=value`. */
@@ -103,6 +137,7 @@ export function parseField(field: Field, text: string, former?: unknown): Parsed
       return { value: field.schema.enum?.find(value => textOf(field, value) === text) ?? text };
     case "list":
       return trimmed.startsWith("[") ? parseJson(trimmed) : { value: listOf(field, trimmed) };
+    case "file":
     case "object":
       return parseJson(trimmed);
     default:
@@ -150,7 +185,9 @@ export function parseForm(
     const text = texts[field.name] ?? "";
     const isDefault = text === textOf(field, field.schema.default);
     if (isDefault && isExpression(text)) continue;
-    if (text === "" || isDefault) {
+    // Inquiries don't apply defaults.
+    const isRequiredChoice = field.kind === "choice" && field.schema.required;
+    if (text === "" || (isDefault && !isRequiredChoice)) {
       // A switch that nobody has touched is off, which is an answer.
       if (field.schema.required && field.kind === "switch") values.parameters[field.name] = text === "true";
       else if (field.schema.required && text === "") values.errors[field.name] = "This field is required.";

@@ -28,7 +28,9 @@ export interface TypedTexts {
 export function useTexts({ fields, initial, keptAs, isSent }: Options): TypedTexts {
   const first = textsOf(fields, initial);
   const [kept] = useState(() => (keptAs ? keptTexts(keptAs) : {}));
-  const [texts, setTexts] = useState<Texts>(() => ({ ...first, ...kept }));
+  const [known, setTexts] = useState<Texts>(() => ({ ...first, ...kept }));
+  // A form gains fields when the user's permissions arrive.
+  const texts = { ...first, ...known };
   const changed = fields.filter(field => texts[field.name] !== first[field.name]);
   const plain = changed.filter(field => field.kind !== "secret").map(({ name }) => [name, texts[name]]);
   const text = isSent ? "[]" : JSON.stringify(plain);

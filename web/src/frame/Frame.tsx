@@ -1,10 +1,11 @@
 import { Link, useLocation } from "@tanstack/react-router";
-import { type ReactNode, useRef } from "react";
+import { type ReactNode, useRef, useState } from "react";
 import { useInquiries } from "../inquiries/useInquiries.ts";
 import { useLiveLists } from "../live/lists.ts";
+import { useIsRunbookUser } from "../permissions.ts";
 import { usePreferenceSync } from "../settings/useSettings.ts";
 import { Icon } from "../ui/Icon.tsx";
-import { useEntries } from "./entries.ts";
+import { isBasic, useEntries } from "./entries.ts";
 import { Health } from "./Health.tsx";
 import { Logo } from "./Logo.tsx";
 import { Palette } from "./Palette.tsx";
@@ -29,6 +30,9 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
   const path = useLocation({ select: location => location.pathname });
   useTitle(path);
   const entries = useEntries();
+  const [isExpanded, setExpanded] = useState(false);
+  const isFolded = useIsRunbookUser() && !isExpanded;
+  const shown = entries.filter(entry => !isFolded || isBasic(entry) || path.startsWith(entry.to));
   const inquiries = useInquiries(entries.some(entry => entry.to === "/inquiries"));
   // Others wait for an answer of somebody else.
   const asked = inquiries.filter(inquiry => inquiry.may_answer !== false).length;
@@ -48,7 +52,7 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
           <Icon name="menu" /> Menu <Count value={asked} />
         </button>
         <ul id="pages" popover="auto" ref={pages}>
-          {entries.map(entry => (
+          {shown.map(entry => (
             <li key={entry.to} data-starts-group={entry.startsGroup}>
               <Link
                 to={entry.to}
@@ -62,6 +66,14 @@ export function Frame({ children }: { children: ReactNode }): ReactNode {
               </Link>
             </li>
           ))}
+          {isFolded && (
+            <li>
+              <button type="button" className="button quiet more-pages" onClick={() => setExpanded(true)}>
+                <Icon name="down" />
+                <span>More</span>
+              </button>
+            </li>
+          )}
         </ul>
         <div className="bar-end">
           <Health />

@@ -140,7 +140,7 @@ function useTargets(text: string): Target[] {
     ...found.slice(0, MAX_ACTIONS).map(action => ({
       key: action.ref,
       icon: "play" as const,
-      name: action.ref,
+      name: action.title || action.ref,
       about: action.description ?? "",
       go: () => void navigate({ to: "/actions/$ref", params: { ref: action.ref } }),
     })),
@@ -160,6 +160,6 @@ function useTargets(text: string): Target[] {
     })),
     ...pages.filter(page => isMeant(page.name)),
     // Enter means the first target, which may be an action that isn't read yet.
-    ...(text === "" || isLoading ? [] : [executionsWith]),
+    ...(text === "" || isLoading || !has("/executions") ? [] : [executionsWith]),
   ];
 }

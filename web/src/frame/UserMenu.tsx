@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useSyncExternalStore } from "react";
 import { signOut } from "../api/session.ts";
 import { useSession } from "../session.ts";
+import { describeRole } from "../teams.ts";
 import { TIME_STYLES, timePreference } from "../time/style.ts";
 import { useZone, zonePreference, zones } from "../time/zone.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -48,7 +49,11 @@ function Settings(): ReactNode {
       <p>
         <b>{user.name}</b>
         <small>
-          {user.roles.length > 0 ? user.roles.join(", ") : user.isAdmin ? "All permissions" : "No roles"}
+          {user.roles.length > 0
+            ? user.roles.map(describeRole).join(", ")
+            : user.isAdmin
+              ? "All permissions"
+              : "No roles"}
         </small>
       </p>
       <label className="field">

@@ -32,7 +32,7 @@ interface Entry {
 
 const ENTRIES: Entry[] = [
   { to: "/", icon: "overview", name: "Overview", key: "h" },
-  { to: "/executions", icon: "executions", name: "Executions", key: "e" },
+  { to: "/executions", icon: "executions", name: "Executions", key: "e", permission: "execution_list" },
   { to: "/actions", icon: "actions", name: "Actions", key: "a", permission: "action_list" },
   { to: "/inquiries", icon: "inquiries", name: "Inquiries", key: "i", permission: "inquiry_list" },
   { to: "/rules", icon: "rules", name: "Rules", key: "r", permission: "rule_list", startsGroup: true },
@@ -47,6 +47,11 @@ const ENTRIES: Entry[] = [
   { to: "/access", icon: "access", name: "Access", key: "u", permission: "api_key_list" },
   { to: "/audit", icon: "audit", name: "Audit log", key: "l", permission: "audit_view" },
 ];
+
+const BASIC_PAGES = ["/", "/executions", "/actions", "/inquiries"];
+
+/** Returns `true` for the pages that users of runbooks need. */
+export const isBasic = ({ to }: Entry): boolean => BASIC_PAGES.includes(to);
 
 /** Returns the pages that the user may see. */
 export function useEntries(): Entry[] {

@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { Inquiry } from "../api/inquiries.ts";
+import { describeRole, isMembership } from "../teams.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { DecisionForm } from "./DecisionForm.tsx";
 import { inquiryQuery } from "./queries.ts";
@@ -20,7 +21,10 @@ export function Answer({ id }: { id: string }): ReactNode {
 
 /** The details of an inquiry, who may respond, and its form. */
 export function InquiryBody({ inquiry }: { inquiry: Inquiry }): ReactNode {
-  const whom = [...inquiry.users, ...inquiry.roles.map(role => `role ${role}`)];
+  const whom = [
+    ...inquiry.users,
+    ...inquiry.roles.map(role => (isMembership(role) ? `any ${describeRole(role)}` : `role ${role}`)),
+  ];
   return (
     <>
       {inquiry.schema.description && <p className="inquiry-text">{inquiry.schema.description}</p>}

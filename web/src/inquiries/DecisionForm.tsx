@@ -38,9 +38,9 @@ export function DecisionForm({ inquiry }: { inquiry: Inquiry }): ReactNode {
     const needsAnother = inquiry.approval?.allow_requester === false;
     return (
       <p>
-        You can't approve or reject this. It needs someone {needsAnother && "other than the requester "}who
-        has the <code>inquiry_respond</code> permission
-        {inquiry.users.length + inquiry.roles.length > 0 && " and is assigned to it"}.
+        You can't approve or reject this. It needs{" "}
+        {inquiry.users.length + inquiry.roles.length > 0 ? "an assigned approver" : "an approver"}
+        {needsAnother && " other than the requester"}.
       </p>
     );
   }

@@ -1,6 +1,8 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Inquiry } from "../api/inquiries.ts";
+import { Files } from "../execution/Files.tsx";
+import { usePermissions } from "../permissions.ts";
 import { useTimeText } from "../time/clock.ts";
 import { duration } from "../time/format.ts";
 import { Time } from "../time/Time.tsx";
@@ -9,6 +11,9 @@ import { InquiryBody } from "./Answer.tsx";
 /** An inquiry with its origin, its deadline and its form. */
 export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
   const { approval, workflow, asked_at, asked_by, completed_at, expires_at } = inquiry;
+  const execution = workflow?.id ?? inquiry.id;
+  const [canView] = usePermissions([{ permission: "execution_view", uid: `execution:${execution}` }]) ?? [];
+  const origin = [workflow?.action, workflow?.task].filter(Boolean).join(" › ");
   return (
     <article className="answer">
       <header>
@@ -16,10 +21,13 @@ export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
         {expires_at && !completed_at && <TimeLeft until={expires_at} />}
       </header>
       <p className="inquiry-facts">
-        <Link to="/executions/$id" params={{ id: workflow?.id ?? inquiry.id }}>
-          {workflow?.action ?? "View execution"}
-          {workflow?.task && ` › ${workflow.task}`}
-        </Link>
+        {canView ? (
+          <Link to="/executions/$id" params={{ id: execution }}>
+            {origin || "View execution"}
+          </Link>
+        ) : (
+          origin && <span>{origin}</span>
+        )}
         {asked_at && (
           <span>
             Requested {asked_by && `by ${asked_by} `}
@@ -27,6 +35,7 @@ export function InquiryCard({ inquiry }: { inquiry: Inquiry }): ReactNode {
           </span>
         )}
       </p>
+      {canView && workflow && <Files id={workflow.id} status={`asking ${inquiry.id}`} />}
       <InquiryBody inquiry={inquiry} />
     </article>
   );

@@ -88,7 +88,7 @@ interface YesOrNoProps {
 function YesOrNo({ field, isPending, error, answer }: YesOrNoProps): ReactNode {
   return (
     <fieldset disabled={isPending} className="yes-or-no">
-      <legend>{field.schema.description ?? field.name}</legend>
+      <legend>{field.schema.description ?? field.schema.title ?? field.name}</legend>
       <button type="button" className="button primary" onClick={() => answer({ [field.name]: true })}>
         Yes
       </button>

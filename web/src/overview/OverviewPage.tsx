@@ -1,19 +1,37 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { useCan, useIsRunbookUser } from "../permissions.ts";
+import { useSession } from "../session.ts";
 import { Activity } from "./Activity.tsx";
 import { Failures, RECENT_FAILURES } from "./Failures.tsx";
 import { Panel } from "./Panel.tsx";
+import { Personal } from "./Personal.tsx";
 import { RuleFailures } from "./RuleFailures.tsx";
 import { Approvals, BrakedRules, ClusterHealth, DownSensors, Workload } from "./summaries.tsx";
 import "./overview.css";
 
-/** The start page: what needs a person now, and the last 24 hours. */
+/** The start page, with only the panels that the user can use. */
 export function OverviewPage(): ReactNode {
+  const { isAdmin } = useSession().user;
+  const isRunbookUser = useIsRunbookUser();
+  const isKnown = useCan("execution_list") !== undefined;
   return (
-    <div className="page overview">
+    <div className="page overview" data-personal={isRunbookUser}>
       <header>
         <h1>Overview</h1>
       </header>
+      {/* Administrators look for problems first. */}
+      {isAdmin && <Operations />}
+      {isKnown && <Personal isAlone={isRunbookUser} />}
+      {!isAdmin && !isRunbookUser && <Operations />}
+    </div>
+  );
+}
+
+/** What needs a person now, and the last 24 hours. */
+function Operations(): ReactNode {
+  return (
+    <>
       <Panel
         title="Last 24 hours"
         permission="execution_list"
@@ -60,6 +78,6 @@ export function OverviewPage(): ReactNode {
           <DownSensors />
         </Panel>
       </div>
-    </div>
+    </>
   );
 }

@@ -6,26 +6,21 @@ interface Props {
   title: string;
   /** Link to the page that has the details. */
   link: ReactNode;
-  /** Without it the children aren't rendered, so they request nothing. */
+  /** Without it the panel is left out, and requests nothing. */
   permission?: GeneralPermission;
   children: ReactNode;
 }
 
 /** One part of the overview. */
 export function Panel({ title, link, permission, children }: Props): ReactNode {
-  const isAllowed = useCan(permission);
+  if (!useCan(permission)) return null;
   return (
     <section className="overview-panel" aria-label={title}>
       <header>
         <h2>{title}</h2>
-        {isAllowed && link}
+        {link}
       </header>
-      {isAllowed && children}
-      {isAllowed === false && (
-        <p className="quiet-text">
-          Requires the <code>{permission}</code> permission.
-        </p>
-      )}
+      {children}
     </section>
   );
 }

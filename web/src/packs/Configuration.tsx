@@ -5,7 +5,7 @@ import { address } from "../api/routes.ts";
 import type { Schemas } from "../api/schemas.ts";
 import { fieldsOf, withKeptSecrets, withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
@@ -22,7 +22,7 @@ const SECRET_REFERENCE = `\${secret:vault:secret/jira#token}`;
 /** The form for a pack's configuration, made from its schema. */
 export function Configuration({ pack }: { pack: string }): ReactNode {
   const config = useQuery(configQuery(pack));
-  const canChange = useCan("pack_config");
+  const canChange = useCanForPack("pack_config", pack);
   const [isSaved, setSaved] = useState(false);
   const fault = blockingError(config);
   if (fault) return <Failure error={fault} retry={config.refetch} />;

@@ -2,11 +2,11 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useActions } from "../actions/queries.ts";
-import { type GeneralPermission, useCan } from "../permissions.ts";
 import { usePolicies } from "../policies/queries.ts";
 import { triggerTypesQuery, useRules } from "../rules/queries.ts";
 import { useSensors } from "../sensors/queries.ts";
-import { Failure, NotAllowed, Notice } from "../ui/Notice.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
+import { Failure, Notice } from "../ui/Notice.tsx";
 
 /** What a pack defines, with links. */
 export function Contents({ pack }: { pack: string }): ReactNode {
@@ -31,7 +31,7 @@ export function Contents({ pack }: { pack: string }): ReactNode {
   }
   return (
     <>
-      <Part name="Actions" permission="action_list" error={actions.error}>
+      <Part name="Actions" error={actions.error}>
         {actions.data?.filter(isOwn).map(({ ref, name, description }) => (
           <li key={ref}>
             <Link to="/actions/$ref" params={{ ref }}>
@@ -41,7 +41,7 @@ export function Contents({ pack }: { pack: string }): ReactNode {
           </li>
         ))}
       </Part>
-      <Part name="Rules" permission="rule_list" error={rules.error}>
+      <Part name="Rules" error={rules.error}>
         {rules.data?.filter(isOwn).map(({ ref = "", name, description }) => (
           <li key={ref}>
             <Link to="/rules/$ref" params={{ ref }}>
@@ -51,7 +51,7 @@ export function Contents({ pack }: { pack: string }): ReactNode {
           </li>
         ))}
       </Part>
-      <Part name="Sensors" permission="sensor_type_list" error={sensors.error}>
+      <Part name="Sensors" all={sensors.data} error={sensors.error}>
         {sensors.data?.filter(isOwn).map(({ ref, name, description }) => (
           <li key={ref}>
             <Link to="/sensors/$ref" params={{ ref }}>
@@ -61,7 +61,7 @@ export function Contents({ pack }: { pack: string }): ReactNode {
           </li>
         ))}
       </Part>
-      <Part name="Triggers" error={triggers.error}>
+      <Part name="Triggers" all={triggers.data} error={triggers.error}>
         {triggers.data?.filter(isOwn).map(({ ref, name, description }) => (
           <li key={ref}>
             <Link to="/triggers/$ref" params={{ ref }}>
@@ -71,7 +71,7 @@ export function Contents({ pack }: { pack: string }): ReactNode {
           </li>
         ))}
       </Part>
-      <Part name="Policies" permission="policy_list" error={policies.error}>
+      <Part name="Policies" all={policies.data} error={policies.error}>
         {policies.data?.filter(isOwn).map(({ ref, name, resource_ref }) => (
           <li key={ref}>
             <Link to="/policies/$ref" params={{ ref }}>
@@ -87,19 +87,19 @@ export function Contents({ pack }: { pack: string }): ReactNode {
 
 interface PartProps {
   name: string;
-  /** Without it, the list isn't read. Everybody may read a list that takes none. */
-  permission?: GeneralPermission;
+  /** The entries of all packs, if their number is limited. */
+  all?: unknown[] | undefined;
   error: Error | null;
   children: ReactNode[] | undefined;
 }
 
-function Part({ name, permission, error, children = [] }: PartProps): ReactNode {
-  const isHidden = useCan(permission) === false;
-  if (!isHidden && !error && children.length === 0) return null;
+function Part({ name, all, error, children = [] }: PartProps): ReactNode {
+  const limit = <ListLimit list={all} name={name.toLowerCase()} />;
+  if (!error && children.length === 0) return limit;
   return (
     <section aria-label={name}>
       <h2>{name}</h2>
-      {isHidden && permission && <NotAllowed permission={permission} />}
+      {limit}
       {error && <Failure error={error} />}
       {children.length > 0 && <ul className="contents">{children}</ul>}
     </section>

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate } from "@tanstack/react-router";
 import { type FormEvent, type ReactNode, useState } from "react";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { FileEditor } from "./FileEditor.tsx";
@@ -12,7 +12,7 @@ import { READ_ONLY_PACK } from "./state.ts";
 /** The files of a pack as a tree, with the open one beside it. */
 export function Files({ pack, path }: { pack: string; path: string | undefined }): ReactNode {
   const tree = useQuery(treeQuery(pack));
-  const isAllowed = useCan("pack_install") === true;
+  const isAllowed = useCanForPack("pack_install", pack) === true;
   const fault = blockingError(tree);
   if (fault) return <Failure error={fault} retry={tree.refetch} />;
   if (tree.data === undefined) return <Skeleton />;

@@ -7,7 +7,7 @@ import { namedParameters } from "../api/raw.ts";
 import { useLog } from "../execution/log/useLog.ts";
 import { executionQuery, resultQuery } from "../execution/queries.ts";
 import { useRunEvents } from "../execution/useRunEvents.ts";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { isCompleted, isFailed } from "../status/status.ts";
 import { withoutAnsi } from "../ui/ansi.ts";
@@ -98,7 +98,7 @@ export function InstallationPage(): ReactNode {
 const MAX_NAMED_FILES = 5;
 
 function Undo({ pack, revision, edits }: ReplacedRevision): ReactNode {
-  const canInstall = useCan("pack_install");
+  const canInstall = useCanForPack("pack_install", pack);
   const more = edits.length > MAX_NAMED_FILES ? ` and ${edits.length - MAX_NAMED_FILES} more` : "";
   return (
     <div className="buttons">

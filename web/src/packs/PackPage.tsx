@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
+import { useCanForPack } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
@@ -28,6 +29,7 @@ export function PackPage(): ReactNode {
   const { isOlder } = useSession();
   const pack = useQuery(packQuery(ref));
   const missing = usePackSetup(ref)?.missing_config ?? [];
+  const canConfigure = useCanForPack("pack_config", ref);
   const fault = blockingError(pack);
   if (fault) return <Failure error={fault} retry={pack.refetch} />;
   if (!pack.data) return <Skeleton />;
@@ -67,7 +69,7 @@ export function PackPage(): ReactNode {
       {missing.length > 0 && (
         <p className="callout">
           <b>Needs configuration.</b> Required options aren't set: {missing.join(", ")}.{" "}
-          {show !== "config" && (
+          {canConfigure && show !== "config" && (
             <Link to="/packs/$ref" params={{ ref }} search={{ show: "config" }}>
               Configure
             </Link>

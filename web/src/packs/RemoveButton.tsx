@@ -2,7 +2,7 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { getDependents, removePack } from "../api/packs.ts";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { randomName } from "../platform.ts";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Failure } from "../ui/Notice.tsx";
@@ -13,7 +13,7 @@ import { SYSTEM_PACKS } from "./state.ts";
 export function RemoveButton({ pack }: { pack: string }): ReactNode {
   const navigate = useNavigate();
   const [isOpen, setOpen] = useState(false);
-  const canRemove = useCan("pack_uninstall");
+  const canRemove = useCanForPack("pack_uninstall", pack);
   const [key, setKey] = useState(randomName);
   const removing = useMutation({
     mutationFn: () => removePack(pack, key),

@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { isUpload, type Revision, rollbackOf } from "../api/packs.ts";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -13,7 +13,7 @@ import { differencesQuery, revisionsQuery } from "./queries.ts";
 /** The current revision of a pack and former ones, which can come back. */
 export function Revisions({ pack, selected }: { pack: string; selected: string | undefined }): ReactNode {
   const revisions = useQuery(revisionsQuery(pack));
-  const canChange = useCan("pack_install");
+  const canChange = useCanForPack("pack_install", pack);
   const fault = blockingError(revisions);
   if (fault) return <Failure error={fault} retry={revisions.refetch} />;
   if (!revisions.data) return <Skeleton />;

@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { changeFiles, getTree, readFile } from "../api/packs.ts";
-import { useCan } from "../permissions.ts";
+import { useCanForPack } from "../permissions.ts";
 import { hasSecrets } from "../ui/commands.ts";
 import { reloadPack } from "./queries.ts";
 import { READ_ONLY_PACK } from "./state.ts";
@@ -20,7 +20,7 @@ interface Props {
 /** Says that a file of the pack defines what is on the page, and writes to it what was changed here. */
 export function WriteToFile({ pack, file, values, isChanged, onWritten }: Props): ReactNode {
   const client = useQueryClient();
-  const canWrite = useCan("pack_install") === true && pack !== READ_ONLY_PACK;
+  const canWrite = useCanForPack("pack_install", pack) === true && pack !== READ_ONLY_PACK;
   const writing = useMutation({
     mutationFn: async () => {
       // The page has only masks of secrets, and the registration of the file would replace the real ones.

@@ -4,8 +4,8 @@ import { useCan, usePermissions } from "../permissions.ts";
 import { packSetupsQuery } from "./queries.ts";
 import { READ_ONLY_PACK } from "./state.ts";
 
-/** Returns the packs in which the user may make actions or rules; none until the server has told. */
-export function usePacksFor(kind: "action" | "rule"): string[] {
+/** Returns the packs in which the user may make actions, policies or rules; none until the server has told. */
+export function usePacksFor(kind: "action" | "policy" | "rule"): string[] {
   const { data: actions = [] } = useActions();
   // A new pack has no actions yet.
   const { data: installed } = useQuery({ ...packSetupsQuery, enabled: useCan("pack_list") === true });
@@ -15,5 +15,5 @@ export function usePacksFor(kind: "action" | "rule"): string[] {
   const allowed = usePermissions(
     packs.map(pack => ({ permission: `${kind}_create`, uid: `${kind}:${pack}:new` })),
   );
-  return packs.filter((pack, index) => allowed?.[index] && (kind === "rule" || pack !== READ_ONLY_PACK));
+  return packs.filter((pack, index) => allowed?.[index] && (kind !== "action" || pack !== READ_ONLY_PACK));
 }

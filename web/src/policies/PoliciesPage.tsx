@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useRef } from "react";
-import { useCan } from "../permissions.ts";
+import { usePacksFor } from "../packs/usePacksFor.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
@@ -18,7 +18,7 @@ export function PoliciesPage(): ReactNode {
   const { q = "" } = route.useSearch();
   const navigate = route.useNavigate();
   const policies = useQuery(policiesQuery);
-  const canCreate = useCan("policy_create");
+  const canCreate = usePacksFor("policy").length > 0;
   const text = useDeferredValue(q);
   const table = useRef<HTMLTableElement>(null);
   useRowKeys(table);

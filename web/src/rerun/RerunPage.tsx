@@ -1,13 +1,14 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link, useNavigate } from "@tanstack/react-router";
-import { type ReactNode, useMemo, useState } from "react";
+import { type ReactNode, useState } from "react";
 import { actionQuery } from "../actions/queries.ts";
+import { useRunFields } from "../actions/useRunFields.ts";
 import type { Action } from "../api/actions.ts";
 import { type Rerun, rerunExecution, rerunRequest } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
 import { executionQuery, workflowQuery } from "../execution/queries.ts";
 import { RerunWarning, useRerunWarning } from "../execution/RerunWarning.tsx";
-import { fieldsOf, withoutSecrets } from "../form/fields.ts";
+import { withoutSecrets } from "../form/fields.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
 import { randomName } from "../platform.ts";
 import { PoolSelect } from "../pools/PoolSelect.tsx";
@@ -33,7 +34,7 @@ export function RerunPage(): ReactNode {
   const error = blockingError(root) ?? blockingError(source) ?? blockingError(action);
   if (error) return <Failure error={error} retry={() => void action.refetch()} />;
   if (!root.data || !source.data || !action.data) return <Skeleton />;
-  const name = rowOfExecution(root.data).action;
+  const name = root.data.action?.title || rowOfExecution(root.data).action;
   return (
     <div className="rerun">
       <header>
@@ -76,10 +77,7 @@ interface FormProps {
 
 function Form({ id, task, source, action }: FormProps): ReactNode {
   const navigate = useNavigate();
-  const fields = useMemo(
-    () => keepingFields(fieldsOf(action.parameters, action.own), source),
-    [action, source],
-  );
+  const fields = keepingFields(useRunFields(action), source);
   const earlier = shownParameters(source);
   const hasItems = task !== undefined && rowOfExecution(source).task?.item != null;
   const [onlyFailedItems, setOnlyFailedItems] = useState(hasItems);

@@ -149,7 +149,7 @@ export function Editor({ stored, isText, onText }: Props): ReactNode {
           </Link>
         )}
         <CopyButton text={() => storeCommand(rule)} name="Copy as curl command" />
-        {ref && isAllowed && <MuteButton rule={base.rule} />}
+        {ref && <MuteButton rule={base.rule} />}
         {ref && <DeleteButton version={base} />}
         <button
           type="button"

@@ -1,8 +1,9 @@
 import { type ReactNode, useState } from "react";
 import { withoutAnsi } from "./ansi.ts";
 import { CopyButton } from "./CopyButton.tsx";
+import { FileLink } from "./FileLink.tsx";
 import { Icon } from "./Icon.tsx";
-import { pathOf } from "./values.ts";
+import { isFile, pathOf } from "./values.ts";
 import "./json.css";
 
 interface Props {
@@ -23,6 +24,15 @@ const MAX_TEXT = 5000;
 /** A value as a tree. Every part has its path and its text to copy. */
 export function JsonTree({ value, path, name, depth = 0, openDepth = OPEN_DEPTH }: Props): ReactNode {
   if (typeof value !== "object" || value === null) return <Leaf value={value} path={path} name={name} />;
+  if (isFile(value)) {
+    return (
+      <div className="leaf">
+        <b>{name}</b>
+        <FileLink file={value} />
+        <Tools value={value} path={path} />
+      </div>
+    );
+  }
   const size = Array.isArray(value) ? value.length : Object.keys(value).length;
   if (size === 0) return <Leaf value={Array.isArray(value) ? "[]" : "{}"} path={path} name={name} isPlain />;
   return <Branch value={value} size={size} path={path} name={name} depth={depth} openDepth={openDepth} />;

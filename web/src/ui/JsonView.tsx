@@ -1,7 +1,7 @@
 import { type ReactNode, useDeferredValue, useMemo, useState } from "react";
 import { Icon } from "./Icon.tsx";
 import { JsonTree } from "./JsonTree.tsx";
-import { columnsOf, findValues, type Table, tableOf } from "./values.ts";
+import { findValues } from "./values.ts";
 
 interface Props {
   value: unknown;
@@ -9,9 +9,12 @@ interface Props {
   path: string;
   /** Objects are open down to this depth. */
   openDepth?: number | undefined;
+  /** The value for people who don't read JSON. */
+  report: ReactNode;
+  startsWithReport: boolean;
 }
 
-const NAMES = { tree: "Tree", table: "Table", text: "Text" } as const;
+const NAMES = { report: "Report", tree: "Tree", text: "Text" } as const;
 type Form = keyof typeof NAMES;
 
 /** Most parts that a search shows. */
@@ -19,13 +22,12 @@ const MAX_FOUND = 200;
 /** Longest text in characters that a page shows as a whole. */
 const MAX_TEXT = 1_000_000;
 
-/** A value as a tree, as a table if it is one, or as text. A search shows the parts that match. */
-export function JsonView({ value, path, openDepth }: Props): ReactNode {
-  const [form, setForm] = useState<Form>("tree");
+/** A value as a report, a tree or text. A search shows the parts that match. */
+export function JsonView({ value, path, openDepth, report, startsWithReport }: Props): ReactNode {
+  const [form, setForm] = useState<Form>(startsWithReport ? "report" : "tree");
   const [typed, setTyped] = useState("");
   const wanted = useDeferredValue(typed.trim().toLowerCase());
-  const table = useMemo(() => tableOf(value), [value]);
-  const forms = (Object.keys(NAMES) as Form[]).filter(name => name !== "table" || table);
+  const forms = Object.keys(NAMES) as Form[];
   return (
     <div className="json-view">
       <div className="json-head">
@@ -52,8 +54,8 @@ export function JsonView({ value, path, openDepth }: Props): ReactNode {
       </div>
       {wanted !== "" ? (
         <Found value={value} path={path} wanted={wanted} />
-      ) : form === "table" && table ? (
-        <Rows table={table} />
+      ) : form === "report" ? (
+        <div className="value-report">{report}</div>
       ) : form === "text" ? (
         <Text value={value} />
       ) : (
@@ -85,48 +87,4 @@ function Text({ value }: { value: unknown }): ReactNode {
   const text = useMemo(() => JSON.stringify(value, null, 2), [value]);
   if (text.length > MAX_TEXT) return <p>Too large to display as text. Download it instead.</p>;
   return <pre className="json-text">{text}</pre>;
-}
-
-const PAGE = 100;
-
-function Rows({ table: { name, rows } }: { table: Table }): ReactNode {
-  const columns = useMemo(() => columnsOf(rows), [rows]);
-  const [shown, setShown] = useState(PAGE);
-  return (
-    <>
-      <table className="json-table">
-        {name !== null && <caption>{name}</caption>}
-        <thead>
-          <tr>
-            {columns.map(name => (
-              <th key={name}>{name}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, shown).map((row, index) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: the rows of a result never change places.
-            <tr key={index}>
-              {columns.map(name => (
-                <td key={name}>{textOf(row[name])}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {rows.length > shown && (
-        <button type="button" className="button" onClick={() => setShown(shown + PAGE)}>
-          {(rows.length - shown).toLocaleString("en")} more
-        </button>
-      )}
-    </>
-  );
-}
-
-const MAX_CELL = 200;
-
-function textOf(value: unknown): string {
-  if (value === undefined || value === null) return "";
-  const text = typeof value === "string" ? value : JSON.stringify(value);
-  return text.length > MAX_CELL ? `${text.slice(0, MAX_CELL)}…` : text;
 }

@@ -16,16 +16,20 @@ export function Notice({ title, children }: { title: ReactNode; children?: React
   );
 }
 
-/** Says which permission the user lacks, in place of what it would show. */
-export function NotAllowed({ permission }: { permission: string }): ReactNode {
+/** Replaces a page that the user has reached by a link, but may not see. */
+function NotAllowed({ permission }: { permission: string }): ReactNode {
   const roles = use(SessionContext)?.user.roles ?? [];
   return (
     <Notice title="You don't have permission to view this">
       <p>
-        This requires the <code>{permission}</code> permission. An administrator can grant it to one of your
-        roles
-        {roles.length > 0 && `: ${roles.join(", ")}`}.
+        Ask an administrator for access, or go to the <Link to="/">start page</Link>.
       </p>
+      <details>
+        <summary>Details for the administrator</summary>
+        <p>
+          Missing permission: <code>{permission}</code>. Roles: {roles.join(", ") || "none"}.
+        </p>
+      </details>
     </Notice>
   );
 }

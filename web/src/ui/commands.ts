@@ -1,4 +1,5 @@
 /** Commands to copy into a shell. */
+import { isFile } from "./values.ts";
 
 /** What the server shows instead of a secret. */
 export const MASK = "********";
@@ -6,6 +7,14 @@ export const MASK = "********";
 /** Returns a text as one word for a shell. */
 export function quote(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+function argumentOf(value: unknown): string {
+  if (typeof value === "string") return value;
+  const items = [value].flat();
+  return items.length > 0 && items.every(isFile)
+    ? items.map(file => `./${file.name}`).join(",")
+    : JSON.stringify(value);
 }
 
 /** Returns the action with its parameters as an `st2` command. */
@@ -16,7 +25,7 @@ export function st2Command(
 ): string {
   const words = Object.entries(parameters)
     .filter(([, value]) => value !== null && value !== undefined)
-    .map(([name, value]) => quote(`${name}=${typeof value === "string" ? value : JSON.stringify(value)}`));
+    .map(([name, value]) => quote(`${name}=${argumentOf(value)}`));
   return ["st2 run", ...(pool ? ["--pool", quote(pool)] : []), action, ...words].join(" ");
 }
 

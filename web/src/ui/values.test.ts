@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { columnsOf, findValues, pathOf, tableOf } from "./values.ts";
+import { columnsOf, findValues, hasTableOrFile, isTable, pathOf } from "./values.ts";
 
 it("writes expressions that lead to a part", () => {
   expect(pathOf("result()", "hosts", false)).toBe("result().hosts");
@@ -18,8 +18,9 @@ it("finds names and texts, but not the positions in lists", () => {
 
 it("makes a table of a list of objects", () => {
   const rows = [{ name: "web1" }, { name: "db1", port: 5432 }];
-  expect(tableOf(rows)).toEqual({ name: null, rows });
+  expect(isTable(rows)).toBe(true);
   expect(columnsOf(rows)).toEqual(["name", "port"]);
-  expect(tableOf({ exit_code: 0, result: rows })).toMatchObject({ name: "result", rows });
-  for (const other of [[], [1], { result: "text" }, null, "text"]) expect(tableOf(other)).toBeNull();
+  expect(hasTableOrFile({ output: { regions: [[rows]] } })).toBe(true);
+  expect(isTable([{ $file: "1", name: "a.csv", size: 1 }])).toBe(false);
+  for (const other of [[], [1], { result: "text" }, null, "text"]) expect(hasTableOrFile(other)).toBe(false);
 });

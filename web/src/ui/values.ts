@@ -1,4 +1,5 @@
 /** Values as JSON has them, and expressions that lead to their parts. */
+import type { FileRef } from "../api/generated.ts";
 
 /** Returns the expression for a part of the value that `path` stands for. */
 export function pathOf(path: string, key: string, isList: boolean): string {
@@ -31,37 +32,41 @@ export function findValues(value: unknown, path: string, wanted: string, limit: 
   return found;
 }
 
-/** A list of objects as a table. */
-export interface Table {
-  /** Name of the field that has the list; `null` if it is the whole value. */
-  name: string | null;
-  rows: Record<string, unknown>[];
-}
-
-const MAX_COLUMNS = 20;
-
 export function isFields(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function isTable(value: unknown): value is Record<string, unknown>[] {
-  return Array.isArray(value) && value.length > 0 && value.every(isFields);
+/** Returns `true` for an uploaded file, or one that an action wrote. */
+export function isFile(value: unknown): value is FileRef {
+  return (
+    isFields(value) &&
+    typeof value.$file === "string" &&
+    typeof value.name === "string" &&
+    typeof value.size === "number"
+  );
 }
 
-/** Returns the table that a value is, or the first one among its fields; `null` if there is none. */
-export function tableOf(value: unknown): Table | null {
-  const fields = isFields(value) ? Object.entries(value) : [[null, value] as const];
-  for (const [name, rows] of fields) {
-    if (isTable(rows)) return { name, rows };
-  }
-  return null;
+export type Rows = Record<string, unknown>[];
+
+export function isTable(value: unknown): value is Rows {
+  return Array.isArray(value) && value.length > 0 && value.every(row => isFields(row) && !isFile(row));
 }
 
-export function columnsOf(rows: Table["rows"]): string[] {
+/** Returns `true` if a value has a list of objects or a file, at any depth. */
+export function hasTableOrFile(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return isTable(value) || isFile(value) || Object.values(value).some(hasTableOrFile);
+}
+
+export function columnsOf(rows: Rows): string[] {
   const columns = new Set<string>();
   for (const row of rows) {
     for (const column of Object.keys(row)) columns.add(column);
-    if (columns.size >= MAX_COLUMNS) break;
   }
-  return [...columns].slice(0, MAX_COLUMNS);
+  return [...columns];
+}
+
+/** Returns a row's value in a column, even one that is named like an inherited property. */
+export function cellOf(row: Rows[number], column: string): unknown {
+  return Object.hasOwn(row, column) ? row[column] : undefined;
 }

@@ -10,7 +10,7 @@ import { useCan } from "../permissions.ts";
 import { useRules } from "../rules/queries.ts";
 import { Time } from "../time/Time.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
-import { Failure, NotAllowed, Skeleton } from "../ui/Notice.tsx";
+import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { Rejections } from "./Rejections.tsx";
 
 const SENDERS: Record<Exclude<WebhookSender, "any">, string> = {
@@ -74,7 +74,7 @@ function Deliveries({ trigger }: { trigger: string }): ReactNode {
     refetchInterval: every(REFRESH_INTERVAL),
     enabled: canList === true,
   });
-  if (canList === false) return <NotAllowed permission="trigger_list" />;
+  if (canList === false) return null;
   if (error) return <Failure error={error} retry={refetch} />;
   if (!data) return <Skeleton />;
   if (data.rows.length === 0) return <p className="quiet-text">No recent deliveries were accepted.</p>;

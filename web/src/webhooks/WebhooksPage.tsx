@@ -4,6 +4,7 @@ import { type ReactNode, useState } from "react";
 import { every } from "../api/every.ts";
 import { listWebhooks } from "../api/webhooks.ts";
 import { NewRuleLink } from "../events/NewRuleLink.tsx";
+import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { SearchField } from "../ui/SearchField.tsx";
 import { hasWords } from "../ui/words.ts";
@@ -38,6 +39,7 @@ export function WebhooksPage(): ReactNode {
         />
         <NewRuleLink trigger="core.st2.webhook">New webhook rule</NewRuleLink>
       </header>
+      <ListLimit list={data?.filter(webhook => webhook.settings)} name="webhook settings" />
       {isPending && <Skeleton />}
       {error && <Failure error={error} retry={refetch} asOf={dataUpdatedAt || undefined} />}
       {data && found.length === 0 && (

@@ -70,6 +70,7 @@ export function scopeOf(analysis: Analysis, site: Site, samples: Samples): Refer
     ...[...earlier].map(argument => ({ name: "task_status", argument, about: "Status of an earlier task" })),
     ...(isCleanup ? [OUTCOME] : []),
     { name: "st2kv", argument: "system.key", about: "Value of a datastore key" },
+    { name: "config", argument: "key", about: "Value in the pack's configuration" },
     { name: "callback_url", argument: "done", about: "URL that sends this signal to core.wait" },
   ];
 }

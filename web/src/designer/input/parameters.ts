@@ -41,7 +41,7 @@ export function withSchema(metadata: string, name: string, schema: Schema | null
     }, metadata);
 }
 
-const TYPES = ["string", "integer", "number", "boolean", "array", "object"];
+const TYPES = ["string", "integer", "number", "boolean", "array", "object", "file"];
 
 /** The form for a parameter. */
 export const FIELDS = fieldsOf(

@@ -79,11 +79,7 @@ export const ActionList = memo(function ActionList({ spot, pack, editing, onClos
             onKeyDown={onKeyDown}
           />
         </label>
-        {canList === false && (
-          <p className="hint">
-            Listing actions requires the action_list permission. Enter an action's full name instead.
-          </p>
-        )}
+        {canList === false && <p className="hint">Enter an action's full name.</p>}
         {actions.data && shown.length === 0 && <p role="status">No actions match “{search}”.</p>}
       </form>
       {actions.isLoading && <Skeleton />}

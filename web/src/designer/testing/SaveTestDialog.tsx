@@ -96,11 +96,7 @@ function TestForm({ test, canSave, onSaved, onClose }: Props & { test: ExportedT
           {warning}
         </p>
       ))}
-      {!canSave && (
-        <p>
-          Saving requires the pack_install permission. You can copy the test to the pack's repository instead.
-        </p>
-      )}
+      {!canSave && <p>You can't change this pack's files. Copy the test to the pack's repository instead.</p>}
       {saving.error && <p role="alert">{saving.error.message}</p>}
       <footer>
         <CopyButton text={content} name="Copy test" word="Copy" />

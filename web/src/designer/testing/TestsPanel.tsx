@@ -3,7 +3,7 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useState } from "react";
 import type { StoredAction } from "../../api/workflows.ts";
 import { runWorkflowTests } from "../../api/workflowTests.ts";
-import { useCan } from "../../permissions.ts";
+import { useCanForPack } from "../../permissions.ts";
 import { Icon } from "../../ui/Icon.tsx";
 import { Skeleton } from "../../ui/Notice.tsx";
 import { useStable } from "../../ui/useStable.ts";
@@ -26,7 +26,7 @@ interface Props {
 
 /** Runs the workflow's tests against the text in the editor, and makes new ones from executions. */
 export function TestsPanel({ action, text, draft, run, isReadOnly, onClose }: Props): ReactNode {
-  const canWriteFiles = useCan("pack_install") === true;
+  const canWriteFiles = useCanForPack("pack_install", action.pack) === true;
   const [isSaving, setSaving] = useState(false);
   const { data, error, isPending, mutate } = useMutation({
     mutationFn: async (tested: Text | null) => ({

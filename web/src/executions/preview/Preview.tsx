@@ -11,6 +11,7 @@ import { Answer } from "../../inquiries/Answer.tsx";
 import { StatusText } from "../../status/StatusIcon.tsx";
 import { isCompleted, isFailed } from "../../status/status.ts";
 import { Elapsed, Time } from "../../time/Time.tsx";
+import { FileOwner } from "../../ui/FileLink.tsx";
 import { Icon } from "../../ui/Icon.tsx";
 import { JsonTree } from "../../ui/JsonTree.tsx";
 import { useKeys } from "../../ui/keys.ts";
@@ -42,7 +43,7 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
   const decisive = path.at(-1) ?? row;
   const parameters = namedParameters(raw.parameters);
   return (
-    <>
+    <FileOwner value={raw.id}>
       <header>
         <StatusText status={row.status} />
         <h2>
@@ -68,7 +69,7 @@ function Content({ raw }: { raw: RawExecution }): ReactNode {
           <JsonTree value={parameters} path="ctx()" />
         </>
       )}
-    </>
+    </FileOwner>
   );
 }
 

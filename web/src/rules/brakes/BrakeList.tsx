@@ -36,7 +36,12 @@ function Suspended({ suspension: { rule, since, reason } }: { suspension: Suspen
         </Link>
         , <Time at={Date.parse(since)} />. Reason: {reason}
       </p>
-      <EndButton name="Resume" uid={uidOf("rule", rule)} end={() => resumeRule(rule)} />
+      <EndButton
+        name="Resume"
+        permission="rule_modify"
+        uid={uidOf("rule", rule)}
+        end={() => resumeRule(rule)}
+      />
     </li>
   );
 }
@@ -51,6 +56,7 @@ function Muted({ mute: { id, rule, pack, key, author, until, reason } }: { mute:
       </p>
       <EndButton
         name="Unmute"
+        permission="rule_mute"
         uid={rule ? uidOf("rule", rule) : pack && `pack:${pack}`}
         end={() => deleteMute(id)}
       />
@@ -60,15 +66,16 @@ function Muted({ mute: { id, rule, pack, key, author, until, reason } }: { mute:
 
 interface EndProps {
   name: string;
-  /** The rule or pack that the user must be allowed to change. Without one, only administrators get the button. */
+  permission: "rule_modify" | "rule_mute";
+  /** The rule or pack that the user needs the permission for. Without one, only administrators get the button. */
   uid: string | null | undefined;
   end: () => Promise<void>;
 }
 
-function EndButton({ name, uid, end }: EndProps): ReactNode {
+function EndButton({ name, permission, uid, end }: EndProps): ReactNode {
   const client = useQueryClient();
   const { user } = useSession();
-  const [isAllowed = user.isAdmin] = usePermissions(uid ? [{ permission: "rule_modify", uid }] : []) ?? [];
+  const [isAllowed = user.isAdmin] = usePermissions(uid ? [{ permission, uid }] : []) ?? [];
   const ending = useMutation({
     mutationFn: end,
     onSettled: () => client.invalidateQueries({ queryKey: BRAKES_KEY }),

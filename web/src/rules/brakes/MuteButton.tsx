@@ -2,6 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { createMute } from "../../api/brakes.ts";
 import type { Rule } from "../../api/rules.ts";
+import { uidOf, usePermissions } from "../../permissions.ts";
 import { Confirm } from "../../ui/Confirm.tsx";
 import { TextField } from "../../ui/TextField.tsx";
 import { BRAKES_KEY } from "./useBrakes.ts";
@@ -9,6 +10,8 @@ import { BRAKES_KEY } from "./useBrakes.ts";
 /** Mutes a stored rule, or one of its keys, for some time. */
 export function MuteButton({ rule }: { rule: Rule }): ReactNode {
   const [isOpen, setOpen] = useState(false);
+  const [canMute] = usePermissions([{ permission: "rule_mute", uid: uidOf("rule", rule.ref ?? "") }]) ?? [];
+  if (!canMute) return null;
   return (
     <>
       <button type="button" className="button" onClick={() => setOpen(true)}>

@@ -1,0 +1,46 @@
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useState } from "react";
+import { useFavourites } from "../actions/favourites.ts";
+import type { RunnableAction } from "../api/generated.ts";
+import { SearchField } from "../ui/SearchField.tsx";
+import { hasWords } from "../ui/words.ts";
+
+const SHOWN_ACTIONS = 12;
+
+/** Cards that lead to the forms of actions: favorites first, then those with titles. */
+export function Runbooks({ actions }: { actions: RunnableAction[] }): ReactNode {
+  const favourites = useFavourites();
+  const [text, setText] = useState("");
+  const [isExpanded, setExpanded] = useState(false);
+  // Every team may run some actions of `core`, but these are building blocks of workflows.
+  const rankOf = ({ ref, title, pack }: RunnableAction): number =>
+    favourites.includes(ref) ? 0 : title ? 1 : pack === "core" ? 3 : 2;
+  const found = actions
+    .filter(({ ref, title, description }) => hasWords(text, [ref, title, description]))
+    .sort((a, b) => rankOf(a) - rankOf(b));
+  const lastRank = found.some(action => action.title) ? 1 : 2;
+  const featured = text === "" ? found.filter(action => rankOf(action) <= lastRank) : [];
+  const shown = isExpanded ? found : (featured.length > 0 ? featured : found).slice(0, SHOWN_ACTIONS);
+  return (
+    <div className="runbooks">
+      {actions.length > SHOWN_ACTIONS && (
+        <SearchField name="Search actions" placeholder="Search" text={text} onChange={setText} />
+      )}
+      {found.length === 0 && <p className="quiet-text">No matches.</p>}
+      <ul>
+        {shown.map(({ ref, title, description }) => (
+          <li key={ref}>
+            <Link to="/actions/$ref" params={{ ref }}>
+              <b>{title || ref}</b> <span>{description}</span>
+            </Link>
+          </li>
+        ))}
+      </ul>
+      {shown.length < found.length && (
+        <button type="button" className="button quiet" onClick={() => setExpanded(true)}>
+          Show {found.length - shown.length} more
+        </button>
+      )}
+    </div>
+  );
+}

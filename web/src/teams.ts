@@ -1,0 +1,13 @@
+import type { User } from "./api/session.ts";
+
+/** A membership appears among a user's roles as `team:NAME:LEVEL`. */
+const MEMBERSHIP = /^team:([^:]+):(maintainer|operator|viewer)$/;
+
+export const isMembership = (role: string): boolean => MEMBERSHIP.test(role);
+
+/** Returns a role's name, or a membership in words. */
+export const describeRole = (role: string): string => role.replace(MEMBERSHIP, "$2 of $1");
+
+export function isOnlyOperator({ isAdmin, roles }: User): boolean {
+  return !isAdmin && roles.length > 0 && roles.every(role => MEMBERSHIP.exec(role)?.[2] === "operator");
+}
