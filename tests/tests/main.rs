@@ -19,6 +19,7 @@ mod golden_stream;
 mod hubot;
 mod import;
 mod inquiries;
+mod large_data;
 mod large_workflows;
 mod linux_pack;
 mod local_api;
