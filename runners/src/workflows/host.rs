@@ -19,6 +19,7 @@ use model::{
 };
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
+use tokio::sync::{Semaphore, SemaphorePermit};
 use workflow::engine::{
     ChildExecutionRequest, ControlOperation, ControlRequest, DatastoreValues, HostError, LaunchOutcome, StatusReport,
     WorkflowHost, message,
@@ -30,7 +31,7 @@ use super::control::{control_request, skips_cleanup};
 use super::interim_result::InterimResult;
 use super::launch::admit_task;
 use super::nesting::trimmed;
-use super::parents::{Parent, Parents};
+use super::parents::{MEMORY_TIMEOUT, Parent, Parents};
 use super::{domain_error, reconcile};
 
 #[derive(Debug)]
@@ -38,6 +39,8 @@ pub struct NodeHost {
     services: Arc<Services>,
     state: Arc<dyn WorkflowState>,
     parents: Parents,
+    /// Admission parses the input of a task, so the largest ones take turns.
+    large_input: Semaphore,
 }
 
 fn failed(error: impl std::fmt::Display) -> HostError {
@@ -46,7 +49,7 @@ fn failed(error: impl std::fmt::Display) -> HostError {
 
 impl NodeHost {
     pub fn new(services: Arc<Services>, state: Arc<dyn WorkflowState>) -> Self {
-        Self { services, state, parents: Parents::new() }
+        Self { services, state, parents: Parents::new(), large_input: Semaphore::new(1) }
     }
 
     async fn execution(&self, id: Id) -> Result<Option<Versioned<Execution>>, HostError> {
@@ -71,8 +74,17 @@ impl NodeHost {
         rendering::workflow_config::workflow_config(&self.services, execution, &authors).await
     }
 
+    async fn turn_for(&self, input: &Json) -> Result<Option<SemaphorePermit<'_>>, HostError> {
+        if !input.is_large() || input.parsed_footprint() <= budget::limits().document_memory() {
+            return Ok(None);
+        }
+        let turn = tokio::time::timeout(MEMORY_TIMEOUT, self.large_input.acquire()).await;
+        turn.map_err(|_| failed(budget::LimitExceeded::Node))?.map(Some).map_err(failed)
+    }
+
     /// Requests the execution of a task, unless it exists. It may exist although the request is refused.
     async fn request(&self, workflow: Id, order: &ChildExecutionRequest) -> Result<LaunchOutcome, HostError> {
+        let _turn = self.turn_for(&order.input).await?;
         let parent = self.parents.read_for_step(&*self.services.store, order.parent, order.at).await;
         let Some(Parent { execution: parent, memory: _memory }) = parent.map_err(failed)? else {
             return Ok(LaunchOutcome::Refused("The workflow's execution no longer exists.".to_owned()));

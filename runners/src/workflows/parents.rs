@@ -19,7 +19,7 @@ const MAX_PARSED_BYTES: usize = 12 << 10;
 /// Memory in MiB up to which an execution doesn't wait for others.
 const MAX_SMALL_MIB: usize = 2;
 /// Shorter than the reservation of a launch, after which it is tried again.
-const MEMORY_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const MEMORY_TIMEOUT: Duration = Duration::from_secs(5);
 
 type SharedRead = OnceCell<Option<Parent>>;
 
