@@ -270,12 +270,15 @@ async fn secrets_are_masked_unless_asked_for() {
     let bench = Bench::new().await;
     let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
     let execution = request(&bench.services, asking).await.unwrap();
-    let shown = view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_object();
+    let shown = model::resource::to_object(
+        &view::execution(&bench.services, &execution, ViewOptions::default()).await.unwrap().into_fields(),
+    );
     assert_eq!(shown["parameters"], json!({"name": "a", "password": "********"}));
     assert_eq!(shown["liveaction"]["parameters"]["password"], "********");
     assert!(!Value::Object(shown).to_string().contains("hunter2"));
     let clear = ViewOptions { show_secrets: true, ..ViewOptions::default() };
-    let shown = view::execution(&bench.services, &execution, clear).await.unwrap().into_object();
+    let shown =
+        model::resource::to_object(&view::execution(&bench.services, &execution, clear).await.unwrap().into_fields());
     assert_eq!(shown["parameters"]["password"], "hunter2");
     let live = view::liveaction(&bench.services, &execution).await.unwrap();
     assert!(!json!(live).to_string().contains("hunter2"));

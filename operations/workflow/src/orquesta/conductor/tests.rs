@@ -244,7 +244,7 @@ fn a_chain_of_five_thousand_tasks_that_publish() {
     }
     assert_eq!(conductor.status(), Status::Succeeded);
     assert_eq!(done, COUNT);
-    assert_eq!(conductor.terminal_context().unwrap().into_object()["p"], json!(COUNT - 1));
+    assert_eq!(conductor.terminal_context().unwrap().to_object()["p"], json!(COUNT - 1));
     let size = serde_json::to_string(conductor.state()).unwrap().len();
     assert!(size < 400 * COUNT, "the state takes {size} bytes");
     assert!(begin.elapsed() < Duration::from_secs(60), "{:?}", begin.elapsed());
