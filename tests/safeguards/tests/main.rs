@@ -38,7 +38,7 @@ fn fixed_seeds() {
         "ran for an event",
         "ran nested",
         "ran as cleanup",
-        "ran as a team",
+        "ran as a team after an approval",
         "ran for a team's rule",
     ] {
         assert!(search.has_reached(situation), "no action {situation}");

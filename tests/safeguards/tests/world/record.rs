@@ -112,6 +112,7 @@ impl World<'_> {
             ("ran as cleanup after a cancellation", self.cleanup_of(work).is_some() && root.is_canceled),
             ("ran in a batch", self.task_of(work).is_some_and(|task| task.batch.is_some())),
             ("ran as a team", self.scenario.teams),
+            ("ran as a team after an approval", self.scenario.teams && is_gated),
             ("ran for a team's rule", root.requester == User::OpsTeam),
             ("ran nested", work.depth > 1),
             ("ran in Mistral", server.mistral.is_present()),

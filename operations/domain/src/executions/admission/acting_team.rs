@@ -44,13 +44,17 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
             ParameterSource::Caller => std::slice::from_ref(&user),
             ParameterSource::Authors(authors) => authors.as_slice(),
         };
+        // The runners of approvals, inquiries and waits run no code, and their parameters are the action's input.
+        let starts_process = plan.runner.runner_parameters.contains_key("env");
         for writer in writers {
             let (action, parameter) = (request.action.clone(), parameter.to_owned());
             match team {
                 Some(team) if *writer != team.principal() && !rights.can_modify(writer, &action).await? => {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
-                None if rights.has_only_as_harmless(writer, &action).await? => {
+                // Approvals and waits start no process, and all their parameters are the runner's.
+                None if !plan.runner.runner_parameters.contains_key("env") => {}
+                None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
                     return Err(Denial::RunnerParameter { action, parameter }.into());
                 }
                 _ => {}
