@@ -62,14 +62,19 @@ async fn bytes_per_element(flow: &Value, elements: usize, executions: usize) -> 
     let (services, store) = (&bench.services, &bench.store);
     let mut rule =
         Bench::rule("alerts", "t.event", json!({}), "p.greet", json!({"name": "{{ trigger.to }} {{ item.n }}"}));
-    rule.rule.flow = settings::parse(&object(flow.clone())).unwrap();
-    rule.rule.flow.for_each = Some("trigger.alerts".to_owned());
+    let mut flow = object(flow.clone());
+    flow.insert("for_each".to_owned(), "trigger.alerts".into());
+    rule.rule.flow = settings::parse(&flow).unwrap();
     bench.add_rule(rule).await;
-    let _engine = Role::start(|cancel| run_rules_engine(services.clone(), RulesSettings::default(), cancel));
 
     counting.0.bytes.store(0, Ordering::Relaxed);
     let alerts: Value = (0..elements).map(|n| json!({"n": n, "text": "x".repeat(300)})).collect();
     let event = bench.event(json!({"to": "ops", "alerts": alerts})).await;
+    // As recovery does with an event that takes long.
+    for _ in 0..elements / 50 {
+        services.enqueue_instance(event.clone()).await;
+    }
+    let _engine = Role::start(|cancel| run_rules_engine(services.clone(), RulesSettings::default(), cancel));
     // The test's own reads bypass the count.
     bench.restarted().processed(event.id).await;
     clock.advance(Duration::from_secs(60));

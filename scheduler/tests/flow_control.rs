@@ -122,6 +122,17 @@ impl Alerts {
 }
 
 #[tokio::test]
+async fn a_key_with_many_executions_cancels_those_that_are_left() {
+    let alerts = Alerts::new(json!({"cancel_when": resolved()}), "many").await;
+    alerts.send(vec![json!({"host": "a"}); 12].into()).await;
+    alerts.end(&alerts.active(&["many"; 12]).await[0]).await;
+    alerts.active(&["many"; 11]).await;
+    assert_eq!(alerts.send(json!([{"host": "a", "ok": true}])).await, "cancel_when: canceled 11 executions for a");
+    alerts.active(&[]).await;
+    alerts.keys_expire().await;
+}
+
+#[tokio::test]
 async fn repeated_alerts_are_explained_and_resolved_ones_cancel() {
     let flow = json!({"while_running": "skip", "throttle": {"once_within": "15m"}, "cancel_when": resolved()});
     let alerts = Alerts::new(flow, "{{ rule_key }}").await;

@@ -8,6 +8,7 @@
 mod compiled;
 mod enforce;
 mod flow;
+mod in_progress;
 mod process;
 mod select;
 
@@ -28,6 +29,7 @@ use crate::queue::serve;
 use crate::recovery::dead_letters::fail_instance;
 use crate::settings::RulesSettings;
 use compiled::CompiledRules;
+use in_progress::InProgress;
 
 /// Shortest time between two messages that trigger instances were processed.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
@@ -39,6 +41,7 @@ struct RulesEngine {
     rules: CompiledRules,
     /// Long lists of rules are matched for at most as many instances at a time as there are processors.
     blocking_matches: Semaphore,
+    in_progress: InProgress,
     processed: Notify,
     locks: flow::KeyLocks,
     key_counts: flow::KeyCounts,
@@ -55,6 +58,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
             settings,
             rules,
             blocking_matches,
+            in_progress: InProgress::default(),
             processed: Notify::new(),
             locks: flow::KeyLocks::default(),
             key_counts: flow::KeyCounts::default(),
@@ -64,6 +68,7 @@ pub fn run_rules_engine(services: Arc<Services>, settings: RulesSettings, cancel
             let engine = engine.clone();
             async move {
                 let (services, Job::TriggerInstance { id, hint, .. }) = (&engine.services, job) else { return Ok(()) };
+                let Some(_entry) = engine.in_progress.enter(id) else { return Ok(()) };
                 let Some(instance) = jobs::load_for_rules(services, id, hint).await? else { return Ok(()) };
                 let since = instance.occurrence_time;
                 let work = jobs::beside_other_tasks(Box::pin(process::process(&engine, instance)));

@@ -60,6 +60,10 @@ pub(super) async fn on_event(
     for (nth, elements) in chunks.iter().enumerate() {
         let ended = ended.filter(|_| nth + 1 == chunks.len());
         let marker = enforcement_id(&target.compiled.rule, instance, number(&elements[0]));
+        // Another node, or an earlier attempt, may be far ahead.
+        if chunks.len() > 1 && target.engine.services.store.read::<RuleEnforcement>(marker).await?.is_some() {
+            continue;
+        }
         has_ended = Chunk { target, instance, lineage, elements, marker, ended }.enforce().await? && ended.is_some();
     }
     Ok(has_ended)
