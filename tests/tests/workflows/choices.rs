@@ -11,7 +11,8 @@ use super::rights::with_ana;
 async fn choices_are_listed_without_secrets_and_limit_tasks() -> Result<()> {
     let (bed, _) = with_ana().await?;
     let api = bed.node.admin().await?;
-    api.call(Method::PUT, "/v1/keys/token", Some(&json!({"value": "correct-horse", "secret": true}))).await?;
+    let secret = json!({"name": "token", "value": "correct-horse", "secret": true});
+    assert_eq!(api.call(Method::PUT, "/v1/keys/token", Some(&secret)).await?.status, 200);
     let token = "{{ st2kv.system.token | decrypt_kv }}";
     let customers = json!([{"value": "c1", "label": format!("Acme {token}")}, 7]).to_string();
     for (name, output) in [("customers", customers.as_str()), ("leak", token)] {
