@@ -115,6 +115,10 @@ impl UserRights for Access {
         Ok(self.grants(user).await?.has_only_as_harmless(action))
     }
 
+    async fn has_only_as_shared(&self, user: &str, action: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.has_only_as_shared(action))
+    }
+
     async fn teams(&self) -> Result<Arc<Teams>, DomainError> {
         let Some(directory) = &self.directory else { return Ok(Arc::default()) };
         let read = async { stored_teams(directory.store.as_ref()).await.map(Arc::new) };

@@ -40,6 +40,8 @@ pub enum DomainError {
 pub enum Denial {
     #[error("User \"{user}\" doesn't have required permission \"action_execute\" on action \"{action}\".")]
     Execute { user: String, action: String },
+    #[error("User \"{user}\" can't signal this execution: it belongs to another team.")]
+    Signal { user: String },
     #[error(
         "User \"{author}\", who wrote or changed the workflow, doesn't have required permission \"action_execute\" on \
          action \"{action}\"."

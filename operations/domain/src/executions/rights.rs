@@ -43,6 +43,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         Ok(false)
     }
 
+    /// Returns `true` if the user may run the action only because it is harmless, or used by or offered to a team.
+    async fn has_only_as_shared(&self, _user: &str, _action: &str) -> Result<bool> {
+        Ok(false)
+    }
+
     async fn teams(&self) -> Result<Arc<Teams>> {
         Ok(Arc::default())
     }

@@ -15,7 +15,7 @@ use store::{Batch, Condition, Order, Query, StoreExt};
 
 use super::settings::signal_name;
 use crate::executions::rights::require_execute;
-use crate::{DomainError, Result, Services};
+use crate::{Denial, DomainError, Rbac, Result, Services};
 
 /// Runner type of `core.signal`.
 pub const RUNNER: &str = "signal";
@@ -94,8 +94,15 @@ async fn addressed_run(services: &Services, id: Id, senders: &[String]) -> Resul
 }
 
 async fn require_senders(services: &Services, senders: &[String], execution: &Execution) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    let action = execution.governing_action().unwrap_or(&execution.action);
+    let is_own = senders.iter().any(|sender| execution.user() == Some(sender.as_str()));
     for sender in senders {
-        require_execute(services, sender, execution.governing_action().unwrap_or(&execution.action)).await?;
+        require_execute(services, sender, action).await?;
+        // Other teams run a shared action too.
+        if !is_own && rights.has_only_as_shared(sender, action).await? {
+            return Err(Denial::Signal { user: sender.clone() }.into());
+        }
     }
     Ok(())
 }
