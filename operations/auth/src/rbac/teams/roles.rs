@@ -70,9 +70,9 @@ enum On {
     SharedActions,
     /// Runner types and policy types.
     Types,
-    /// What the member has started or created.
+    /// The member's own executions and API keys.
     Personal,
-    /// What the team's rules and sensors have started.
+    /// Executions that the team's rules and sensors have started.
     Automated,
 }
 
