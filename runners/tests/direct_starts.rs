@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use crate::common::{Bed, object};
 use crate::intercept::{Intercept, Intercepted};
 
-/// What happens to the next direct start of `core.local`.
+/// The fault of the next direct start of `core.local`.
 #[derive(Debug)]
 enum Fault {
     LostWrite,
