@@ -19,7 +19,7 @@ declare -A filters=(
     [operators]='(package(jepsen) & kind(test)) - test(/^(faults|\w+_checker)::/) - test(after_the_leader_is_killed)'
     [browser]='(package(e2e) & test(/^web_ui::/)) - test(=web_ui::jobs) - test(every_file_is_listed)'
     [slow]='package(differential) + package(fuzz) + (package(expr) & binary(amplification))
-        + (package(e2e) & test(/^(large_workflows|oversized|schemathesis|cli::compare|pack_environment)::/))
+        + (package(e2e) & test(/^(large_data|large_workflows|oversized|schemathesis|cli::compare|pack_environment)::/))
         + (package(gateway) & kind(test) & test(/^(fuzz|large_executions|long_lists)::/))
         + test(dashboard_has_data) + test(calling_itself_500_times) + test(outlives_its_token) + test(/^many_sensors::/)'
 )

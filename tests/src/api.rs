@@ -130,6 +130,12 @@ impl Api {
         self.call(Method::GET, path, None).await
     }
 
+    /// Like [`get`](Self::get), but doesn't parse the response.
+    pub async fn text(&self, path: &str) -> Result<String> {
+        let request = self.http.get(format!("{}/api{path}", self.base)).header("X-Auth-Token", &self.token);
+        Ok(request.send().await?.error_for_status()?.text().await?)
+    }
+
     /// Sends a GET. Any status but 200 is an error.
     pub async fn get(&self, path: &str) -> Result<Value> {
         let reply = self.call(Method::GET, path, None).await?;

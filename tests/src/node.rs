@@ -121,6 +121,13 @@ impl Node {
         self.child.as_ref().map(Child::id)
     }
 
+    /// Returns the most resident memory that the process has had, in bytes.
+    pub fn peak_memory(&self) -> Result<u64> {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid().context("the node has ended")?))?;
+        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no peak")?;
+        Ok(peak.trim_end_matches("kB").trim().parse::<u64>()? * 1024)
+    }
+
     /// Returns the node's log of all its starts.
     pub fn log(&self) -> String {
         std::fs::read(self.data_dir.join("node.log"))

@@ -143,33 +143,26 @@ async fn ends(api: &Api, action: &str, parameters: Value) -> Result<Value> {
     Ok(api.finished(&id, TEST_TIMEOUT).await)
 }
 
-/// Returns the node's peak memory in bytes.
-fn peak(node: &Node) -> u64 {
-    let status = node.pid().and_then(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")).ok());
-    let line = status.as_deref().and_then(|text| text.lines().find(|line| line.starts_with("VmHWM:")));
-    line.and_then(|line| line.split_whitespace().nth(1)?.parse::<u64>().ok()).unwrap_or(u64::MAX / 1024) * 1024
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_result_of_100_mb_is_handled_or_refused_by_name() -> Result<()> {
     let (node, api) = bed().await?;
     let small = ends(&api, "large.result", json!({"megabytes": 10})).await?;
     assert_eq!((&small["status"], &small["result"]["output"]), (&json!("succeeded"), &json!({"size": 10_000_000})));
     let large = ends(&api, "large.result", json!({"megabytes": 100})).await?;
-    eprintln!("a result of 100 MB: {} {}; at most {} MB", large["status"], large["result"], peak(&node) >> 20);
+    eprintln!("a result of 100 MB: {} {}; at most {} MB", large["status"], large["result"], node.peak_memory()? >> 20);
     let handled = large["result"]["output"] == json!({"size": 100_000_000});
     let refused = large["result"].to_string().contains("runners.max_result_size");
     assert!(handled || (large["status"] == "failed" && refused), "{large}");
-    assert!(peak(&node) < MAX_RESIDENT, "the node held {} MB", peak(&node) >> 20);
+    assert!(node.peak_memory()? < MAX_RESIDENT, "the node held {} MB", node.peak_memory()? >> 20);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_context_of_20_mb_goes_through_forks_and_joins() -> Result<()> {
     let (node, api) = bed().await?;
-    let before = peak(&node);
+    let before = node.peak_memory()?;
     let ended = ends(&api, "large.context", json!({})).await?;
-    eprintln!("a context of 20 MB: {}; at most {} MB", ended["status"], peak(&node) >> 20);
+    eprintln!("a context of 20 MB: {}; at most {} MB", ended["status"], node.peak_memory()? >> 20);
     assert_eq!(
         ended["result"]["output"],
         json!({"said": "200000 lines of 100"}),
@@ -177,8 +170,8 @@ async fn a_context_of_20_mb_goes_through_forks_and_joins() -> Result<()> {
         ended["status"],
         ended["result"]
     );
-    let growth = peak(&node).saturating_sub(before);
-    assert!(growth < 20 * 20_000_000, "the node took {} MB more", growth >> 20);
+    let growth = node.peak_memory()?.saturating_sub(before);
+    assert!(growth < 12 * 20_000_000, "the node took {} MB more", growth >> 20);
     Ok(())
 }
 
@@ -186,11 +179,11 @@ async fn a_context_of_20_mb_goes_through_forks_and_joins() -> Result<()> {
 async fn graphs_of_5_000_tasks_and_10_000_items() -> Result<()> {
     let (node, api) = bed().await?;
     let ended = ends(&api, "large.graph", json!({})).await?;
-    eprintln!("a graph of {TASKS} tasks: {}; at most {} MB", ended["status"], peak(&node) >> 20);
+    eprintln!("a graph of {TASKS} tasks: {}; at most {} MB", ended["status"], node.peak_memory()? >> 20);
     assert_eq!(ended["result"]["output"], json!({"reached": "yes"}), "{}", ended["result"]);
     let ended = ends(&api, "large.items", json!({"count": ITEMS})).await?;
-    eprintln!("{ITEMS} items: {}; at most {} MB", ended["status"], peak(&node) >> 20);
+    eprintln!("{ITEMS} items: {}; at most {} MB", ended["status"], node.peak_memory()? >> 20);
     assert_eq!(ended["result"]["output"], json!({"done": ITEMS}), "{}", ended["status"]);
-    assert!(peak(&node) < MAX_RESIDENT, "the node held {} MB", peak(&node) >> 20);
+    assert!(node.peak_memory()? < MAX_RESIDENT, "the node held {} MB", node.peak_memory()? >> 20);
     Ok(())
 }

@@ -13,9 +13,7 @@ const AT_ONCE: usize = 16;
 const MAX_PEAK_BYTES: u64 = 1_000_000_000;
 
 fn assert_peak_is_bounded(node: &Node) -> Result<()> {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().context("the node has ended")?))?;
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no peak")?;
-    let peak = peak.trim_end_matches("kB").trim().parse::<u64>()? * 1024;
+    let peak = node.peak_memory()?;
     assert!(peak < MAX_PEAK_BYTES, "the node took {peak} bytes");
     Ok(())
 }

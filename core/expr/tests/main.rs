@@ -8,3 +8,4 @@ mod jinja2;
 mod limits;
 mod placeholders;
 mod recorded;
+mod unparsed;
