@@ -52,8 +52,6 @@ pub(super) async fn assign(services: &Services, plan: &Plan, request: &mut Execu
                 Some(team) if *writer != team.principal() && !rights.can_modify(writer, &action).await? => {
                     return Err(Denial::TeamParameter { team: team.name.clone(), action, parameter }.into());
                 }
-                // Approvals and waits start no process, and all their parameters are the runner's.
-                None if !plan.runner.runner_parameters.contains_key("env") => {}
                 None if starts_process && rights.has_only_as_harmless(writer, &action).await? => {
                     return Err(Denial::RunnerParameter { action, parameter }.into());
                 }
