@@ -89,8 +89,12 @@ export function Personal({ isAlone }: { isAlone: boolean }): ReactNode {
   );
 }
 
+/** Writes `["a","b"]` in a summary of parameters as `a, b`. The summary may cut a list short. */
+const withPlainLists = (about: string): string =>
+  about.replace(/\["(.*?)(?:"\]|(?=…))/g, (_, items: string) => items.replaceAll('","', ", "));
+
 function Run({ row, title }: { row: Row; title: string }): ReactNode {
-  const detail = row.error ?? row.about;
+  const detail = row.error ?? withPlainLists(row.about);
   return (
     <li>
       <Link to="/executions/$id" params={{ id: row.id }}>
