@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use tokio::io::AsyncSeekExt;
 
 use super::directory::{Directory, FileOwner};
+use super::spares::SpareKey;
 use super::with_retries;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 
@@ -26,12 +27,12 @@ struct Entries {
 
 /// Adds `files` and `skipped_files` to the result, if there are any. An action fails if its files can't be stored.
 pub async fn collect(run: &mut Attempt<'_>, mut outcome: AttemptOutcome) -> AttemptOutcome {
-    let Some((directory, owner)) = run.files.output.take() else { return outcome };
+    let Some((directory, key)) = run.files.output.take() else { return outcome };
     if run.stop.reason().is_some() || !outcome.result.is_object() {
         return outcome;
     }
     let (result, mut added) = (&mut outcome.result, Object::new());
-    let stored = Box::pin(store(run, directory, owner, &mut added)).await;
+    let stored = Box::pin(store(run, directory, key, &mut added)).await;
     added.into_iter().for_each(|(name, value)| result.insert(&name, value));
     if let Err(AttemptError(reason)) = stored {
         if result.get("error").is_none() {
@@ -50,11 +51,17 @@ pub async fn collect(run: &mut Attempt<'_>, mut outcome: AttemptOutcome) -> Atte
 
 async fn store(
     run: &Attempt<'_>,
-    directory: Directory,
-    owner: FileOwner,
+    mut directory: Directory,
+    key: SpareKey,
     result: &mut Object,
 ) -> Result<(), AttemptError> {
-    let Entries { files, skipped } = tokio::task::spawn_blocking(move || scan(directory, owner)).await??;
+    let owner = key.owner;
+    let (is_unused, directory) = tokio::task::spawn_blocking(move || (directory.renew(owner), directory)).await?;
+    if is_unused {
+        run.host.spare_directories.put(key, directory);
+        return Ok(());
+    }
+    let Entries { files, skipped } = tokio::task::spawn_blocking(move || scan(&directory, owner)).await??;
     if !skipped.is_empty() {
         result.insert("skipped_files".to_owned(), json!(skipped));
     }
@@ -71,10 +78,10 @@ async fn store(
     Ok(())
 }
 
-fn scan(mut directory: Directory, owner: FileOwner) -> Result<Entries, AttemptError> {
+fn scan(directory: &Directory, owner: FileOwner) -> Result<Entries, AttemptError> {
     let mut entries = Entries::default();
     // An action with the node's own rights can remove the directory, or replace it with a link.
-    if directory.remove_if_empty() || !fs::symlink_metadata(directory.path()).is_ok_and(|found| found.is_dir()) {
+    if !fs::symlink_metadata(directory.path()).is_ok_and(|found| found.is_dir()) {
         return Ok(entries);
     }
     for (index, entry) in fs::read_dir(directory.path())?.enumerate() {
