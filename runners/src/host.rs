@@ -8,7 +8,6 @@ use content::install::BasePackages;
 use domain::Settings;
 use domain::access::action_token::ActionTokens;
 
-use crate::attempt_files::SpareDirectories;
 use crate::http_request::Connector;
 use crate::process::spawn::{Environment, own_environment};
 use crate::process::{AttemptCgroup, CgroupParent, GroupLimits};
@@ -182,7 +181,6 @@ pub struct Host {
     pub http: Connector,
     pub host_keys: HostKeys,
     pub(crate) groups: Arc<CgroupParent>,
-    pub(crate) spare_directories: SpareDirectories,
 }
 
 impl Host {
@@ -195,7 +193,6 @@ impl Host {
         }
         Self {
             groups: Arc::new(groups),
-            spare_directories: SpareDirectories::default(),
             users: RunAs::find(&settings.system_user, options.system_user_required, options.isolate),
             environment: own_environment(),
             python: PythonHost::new(options.python.clone(), options.api.common_variables(settings)),

@@ -106,9 +106,7 @@ async fn files_pass_through_actions_and_workflows() -> Result<()> {
     only_regular_files_within_the_limits_are_stored(&api).await?;
 
     let own = std::fs::read_dir(dir.path().join("attempts"))?.next().context("the node's directory")??.path();
-    let is_empty = |entry: std::fs::DirEntry| entry.path().read_dir().is_ok_and(|entries| entries.count() == 0);
-    let has_no_copies = || async { own.read_dir().ok()?.flatten().all(is_empty).then_some(()) };
-    eventually("no copies are left", TIMEOUT, has_no_copies).await;
+    eventually("no copies are left", TIMEOUT, || async { (own.read_dir().ok()?.count() == 0).then_some(()) }).await;
     Ok(())
 }
 
@@ -154,9 +152,7 @@ async fn only_regular_files_within_the_limits_are_stored(api: &Api) -> Result<()
     let names = |key: &str| done["result"][key].as_object().map(|found| found.keys().cloned().collect::<Value>());
     assert_eq!(names("files"), Some(json!(["a_b"])), "{done}");
     assert_eq!(names("skipped_files"), Some(json!(["hard", "pipe", "soft", "sub"])));
-    let (first, second) = (run("pwd").await?, run("pwd; chmod 500 .").await?);
-    assert_eq!(first["result"].get("files"), None);
-    assert_ne!(first["result"]["stdout"], second["result"]["stdout"], "a late write could reach another run");
+    assert_eq!(run("true").await?["result"].get("files"), None);
     for (command, error) in
         [("truncate -s 257M a", "256 MiB"), ("touch $(seq 101)", "100 files"), ("touch a_b a+b", "Two files")]
     {

@@ -53,39 +53,32 @@ impl FileOwner {
 #[derive(Debug)]
 pub(super) struct Directory {
     path: PathBuf,
+    is_removed: bool,
 }
 
 impl Directory {
     pub fn new(root: &Path) -> Self {
-        let path = root.join(random_name());
-        Self { path: std::path::absolute(&path).unwrap_or(path) }
+        let path = root.join(format!("{:032x}", rand::random::<u128>()));
+        Self { path: std::path::absolute(&path).unwrap_or(path), is_removed: false }
     }
 
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Returns `true` if the directory is as it was created. It then has a new path, which no process knows. Blocks.
-    pub fn renew(&mut self, owner: FileOwner) -> bool {
-        let mode = if owner == FileOwner::Sudo { 0o777 } else { 0o700 };
-        let is_intact = |found: fs::Metadata| found.is_dir() && found.permissions().mode() & 0o777 == mode;
-        let renamed = self.path.with_file_name(random_name());
-        if !fs::symlink_metadata(&self.path).is_ok_and(is_intact) || fs::rename(&self.path, &renamed).is_err() {
-            return false;
-        }
-        self.path = renamed;
-        fs::read_dir(&self.path).is_ok_and(|mut entries| entries.next().is_none())
+    /// Returns `true` if the directory was empty, and is gone now. Blocks.
+    pub fn remove_if_empty(&mut self) -> bool {
+        self.is_removed = fs::remove_dir(&self.path).is_ok();
+        self.is_removed
     }
-}
-
-fn random_name() -> String {
-    format!("{:032x}", rand::random::<u128>())
 }
 
 impl Drop for Directory {
     fn drop(&mut self) {
         // Without a runtime the node is stopping, and its next start removes the directory.
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        if !self.is_removed
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
             let path = std::mem::take(&mut self.path);
             runtime.spawn_blocking(move || remove(&path));
         }

@@ -3,9 +3,8 @@
 mod directory;
 mod inputs;
 mod outputs;
-mod spares;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use domain::Services;
 use domain::executions::files::links;
@@ -17,8 +16,6 @@ use self::directory::Directory;
 pub use self::directory::FileOwner;
 use self::inputs::Inputs;
 pub(crate) use self::outputs::collect;
-pub(crate) use self::spares::SpareDirectories;
-use self::spares::SpareKey;
 use crate::host::Host;
 use crate::runner::{Attempt, AttemptError};
 use crate::stop::StopReceiver;
@@ -28,7 +25,7 @@ use crate::worker::until_store_answers;
 #[derive(Debug, Default)]
 pub struct AttemptFiles {
     inputs: Option<Inputs>,
-    output: Option<(Directory, SpareKey)>,
+    output: Option<(Directory, FileOwner)>,
 }
 
 impl AttemptFiles {
@@ -61,31 +58,21 @@ impl AttemptFiles {
 }
 
 impl Attempt<'_> {
-    /// Gives the input files and an empty output directory to the user of the action's process.
+    /// Gives the input files and a new output directory to the user of the action's process.
     pub async fn prepare_files(&mut self, owner: FileOwner) -> Result<(), AttemptError> {
-        if let Some(inputs) = self.files.inputs.take() {
-            self.files.inputs = Some(tokio::task::spawn_blocking(move || inputs.grant(owner).map(|()| inputs)).await??);
-        }
-        let key = SpareKey::new(owner, self.execution);
-        let output = match self.host.spare_directories.take(&key) {
-            Some(spare) => spare,
-            None => {
-                let root = root(self.host, self.services);
-                tokio::task::spawn_blocking(move || create_output(&root, owner)).await?
+        let output = Directory::new(&root(self.host, self.services));
+        let inputs = self.files.inputs.take();
+        let prepare = move || {
+            // On a full disk, the action may be the one that frees space.
+            if let Err(error) = directory::create(output.path()).and_then(|()| owner.grant(output.path(), 0o777)) {
+                tracing::warn!(%error, path = %output.path().display(), "can't create the action's output directory");
             }
+            inputs.iter().try_for_each(|inputs| inputs.grant(owner))?;
+            std::io::Result::Ok(AttemptFiles { inputs, output: Some((output, owner)) })
         };
-        self.files.output = Some((output, key));
+        self.files = tokio::task::spawn_blocking(prepare).await??;
         Ok(())
     }
-}
-
-/// Creates an output directory if it can: on a full disk, the action may be the one that frees space. Blocks.
-fn create_output(root: &Path, owner: FileOwner) -> Directory {
-    let output = Directory::new(root);
-    if let Err(error) = directory::create(output.path()).and_then(|()| owner.grant(output.path(), 0o777)) {
-        tracing::warn!(%error, path = %output.path().display(), "can't create the action's output directory");
-    }
-    output
 }
 
 /// Returns the parent of this node's directories. Several nodes may share a base path.

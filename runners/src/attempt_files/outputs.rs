@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 use tokio::io::AsyncSeekExt;
 
 use super::directory::{Directory, FileOwner};
-use super::spares::SpareKey;
 use super::with_retries;
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 
@@ -27,12 +26,12 @@ struct Entries {
 
 /// Adds `files` and `skipped_files` to the result, if there are any. An action fails if its files can't be stored.
 pub async fn collect(run: &mut Attempt<'_>, mut outcome: AttemptOutcome) -> AttemptOutcome {
-    let Some((directory, key)) = run.files.output.take() else { return outcome };
+    let Some((directory, owner)) = run.files.output.take() else { return outcome };
     if run.stop.reason().is_some() || !outcome.result.is_object() {
         return outcome;
     }
     let (result, mut added) = (&mut outcome.result, Object::new());
-    let stored = Box::pin(store(run, directory, key, &mut added)).await;
+    let stored = Box::pin(store(run, directory, owner, &mut added)).await;
     added.into_iter().for_each(|(name, value)| result.insert(&name, value));
     if let Err(AttemptError(reason)) = stored {
         if result.get("error").is_none() {
@@ -51,17 +50,11 @@ pub async fn collect(run: &mut Attempt<'_>, mut outcome: AttemptOutcome) -> Atte
 
 async fn store(
     run: &Attempt<'_>,
-    mut directory: Directory,
-    key: SpareKey,
+    directory: Directory,
+    owner: FileOwner,
     result: &mut Object,
 ) -> Result<(), AttemptError> {
-    let owner = key.owner;
-    let (is_unused, directory) = tokio::task::spawn_blocking(move || (directory.renew(owner), directory)).await?;
-    if is_unused {
-        run.host.spare_directories.put(key, directory);
-        return Ok(());
-    }
-    let Entries { files, skipped } = tokio::task::spawn_blocking(move || scan(&directory, owner)).await??;
+    let Entries { files, skipped } = tokio::task::spawn_blocking(move || scan(directory, owner)).await??;
     if !skipped.is_empty() {
         result.insert("skipped_files".to_owned(), json!(skipped));
     }
@@ -78,10 +71,10 @@ async fn store(
     Ok(())
 }
 
-fn scan(directory: &Directory, owner: FileOwner) -> Result<Entries, AttemptError> {
+fn scan(mut directory: Directory, owner: FileOwner) -> Result<Entries, AttemptError> {
     let mut entries = Entries::default();
     // An action with the node's own rights can remove the directory, or replace it with a link.
-    if !fs::symlink_metadata(directory.path()).is_ok_and(|found| found.is_dir()) {
+    if directory.remove_if_empty() || !fs::symlink_metadata(directory.path()).is_ok_and(|found| found.is_dir()) {
         return Ok(entries);
     }
     for (index, entry) in fs::read_dir(directory.path())?.enumerate() {
