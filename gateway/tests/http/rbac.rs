@@ -575,7 +575,7 @@ async fn roles_are_shown_and_applied() {
     assert_eq!(get(&server, "ana", &format!("/v1/rbac/role_assignments/{his}")).await.status, 404);
     let types = get(&server, "st2admin", "/v1/rbac/permission_types").await.json();
     assert_eq!(types.as_object().unwrap().len(), 20);
-    assert_eq!(types["pack"].as_object().unwrap().len(), 32, "what a pack holds can be granted on it");
+    assert_eq!(types["pack"].as_object().unwrap().len(), 33, "what a pack holds can be granted on it");
     assert!(types["pack"]["action_execute"].is_string());
 
     let bad = json!({"roles": [{"name": "x", "permission_grants": [{"permission_types": ["action_view"]}]}]});
