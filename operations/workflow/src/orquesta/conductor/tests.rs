@@ -144,7 +144,7 @@ fn reloaded(conductor: &Conductor) -> Conductor {
 /// Returns the statuses and results of all staged items.
 fn items(conductor: &Conductor) -> Vec<(Vec<Status>, Value)> {
     let items = conductor.state().staged.values().filter_map(|staged| staged.items.as_ref());
-    items.map(|items| (items.statuses().to_vec(), items.accumulated())).collect()
+    items.map(|items| (items.statuses().to_vec(), items.accumulated().into_value())).collect()
 }
 
 proptest! {
