@@ -8,11 +8,11 @@ import yaml
 DOCUMENTATION = """
 name: definition_files
 short_description: The files that define roles, for the module files
-description: Each role, each user's assignment and each mapping of an LDAP group has a file of its own.
+description: Each role, each team, each user's assignment and each mapping of an LDAP group has a file of its own.
 positional: _input, directory
 options:
   _input:
-    description: A mapping with the lists roles, assignments and mappings.
+    description: A mapping with the lists roles, assignments, mappings and teams.
     type: dict
     required: true
   directory:
@@ -32,7 +32,7 @@ _value:
 """
 
 # The key that identifies a definition of each kind.
-KEYS = {"roles": "name", "assignments": "username", "mappings": "group"}
+KEYS = {"roles": "name", "assignments": "username", "mappings": "group", "teams": "name"}
 
 
 def name(kind, definition):

@@ -4,7 +4,9 @@
     path: "{{ node_data_dir }}/rbac/{{ item }}"
     state: directory
     mode: "0750"
-  loop: [roles, assignments, mappings]
+  loop: [roles, assignments, mappings, teams]
+  # Without their directory, teams that were defined through the API stay.
+  when: item != 'teams' or 'teams' in st2_rbac
 
 - name: List the definitions on the node
   ansible.builtin.find:

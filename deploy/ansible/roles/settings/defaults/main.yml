@@ -50,7 +50,7 @@ st2_save_credentials: true
 st2_system_user: stanley
 st2_system_user_in_sudoers: true
 st2_ssh_key_file: "/home/{{ st2_system_user }}/.ssh/{{ st2_system_user }}_rsa"
-# Roles: { roles: [...], assignments: [...], mappings: [...] }, each in the format of the definition files.
+# Roles: { roles: [...], assignments: [...], mappings: [...], teams: [...] }, each as in the definition files.
 st2_rbac_enable: false
 st2_rbac: {}
 # Logins with LDAP: { backend_kwargs: { host: ..., bind_dn: ..., bind_password: ..., base_ou: ..., group_dns: [...] } }.
