@@ -57,8 +57,8 @@ pub async fn upload(context: &Context, action: &str, schemas: &Object, parameter
     Ok(())
 }
 
-async fn read_list(context: &Context) -> Result<Vec<ExecutionFile>> {
-    let (id, mut files) = (context.argument("id")?, Vec::<ExecutionFile>::new());
+pub async fn read_list(context: &Context, id: &str) -> Result<Vec<ExecutionFile>> {
+    let mut files = Vec::<ExecutionFile>::new();
     loop {
         let query = FileListQuery { after: files.last().map(|last| last.file.id.to_string()) };
         let page = context.client.call(ListExecutionFiles { id: id.to_owned() }.query(&query)).await?;
@@ -72,14 +72,14 @@ async fn read_list(context: &Context) -> Result<Vec<ExecutionFile>> {
 
 async fn list(context: &Context) -> Result<()> {
     let row = |ExecutionFile { file, kind, execution }| json!({"id": file.id, "name": file.name, "size": file.size, "kind": kind, "execution": execution});
-    let rows: Vec<_> = read_list(context).await?.into_iter().map(row).collect();
+    let rows: Vec<_> = read_list(context, context.argument("id")?).await?.into_iter().map(row).collect();
     context.show_list(&rows, &context.columns(&rows, &["id", "name", "size", "kind", "execution"]));
     Ok(())
 }
 
 async fn download(context: &Context) -> Result<()> {
     let (id, wanted) = (context.argument("id")?, context.argument("file")?);
-    let mut found = read_list(context).await?;
+    let mut found = read_list(context, id).await?;
     found.retain(|entry| entry.file.name == safe_name(wanted) || entry.file.id.to_string() == wanted);
     let [ExecutionFile { file, .. }] = &found[..] else {
         let count = if found.is_empty() { "no file" } else { "several files" };

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use model::execution::file::takes_files;
 use serde_json::{Map, Value, json};
 
 use crate::error::{Error, Result};
@@ -34,6 +35,7 @@ pub fn need_types(words: &[String]) -> bool {
 /// Converts the words from left to right. The first word without `=` and all after it become `cmd`. `http` is `true`
 /// for the action `core.http`, where a file is the content to send.
 pub fn parse(words: &[String], schemas: &Schemas, auto_dict: bool, http: bool) -> Result<Map<String, Value>> {
+    reject_files_as_text(words, &schemas.action)?;
     let mut out = Map::new();
     for (index, word) in words.iter().enumerate() {
         let Some((name, text)) = word.split_once('=') else {
@@ -70,6 +72,18 @@ pub fn parse(words: &[String], schemas: &Schemas, auto_dict: bool, http: bool) -
         }
     }
     Ok(out)
+}
+
+/// Fails if a word has the form `@key=FILE` for a parameter that takes the file itself.
+pub fn reject_files_as_text(words: &[String], schemas: &Map<String, Value>) -> Result<()> {
+    for (name, path) in words.iter().map_while(|word| word.split_once('=')) {
+        if let Some(name) = name.strip_prefix('@').filter(|name| schemas.get(*name).is_some_and(takes_files)) {
+            return Err(Error::failed(format!(
+                "Parameter \"{name}\" takes a file, not its text. Write {name}={path}, without \"@\"."
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn read_file(path: &str) -> Result<String> {

@@ -168,6 +168,9 @@ async fn get(context: &Context, resource: &Resource) -> Result<()> {
         }
         let order = [resource.order, rules::explanations(resource, std::slice::from_ref(&document))].concat();
         context.show(&document, &order, resource.exact);
+        if resource.name == "inquiry" {
+            crate::inquiry_subject::explain(context, &document).await;
+        }
         crate::webhooks::advise_of_rejections(context, resource, &document).await;
         rules::advise_of_brakes(context, resource, &[document]).await;
     }

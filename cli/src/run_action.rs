@@ -15,7 +15,7 @@ use crate::output::{execution, help, value};
 use crate::params::{self, Schemas};
 use crate::terminal::print_line;
 use crate::waiting::{poll, wait_until_settled};
-use crate::{execution_files, show_execution, tail};
+use crate::{choices, execution_files, show_execution, tail};
 
 pub fn run_command() -> Command {
     Command::new("run", "Run an action", arguments(), async |context: &Context| run(context, true).await)
@@ -98,9 +98,19 @@ pub async fn run(context: &Context, waits: bool) -> Result<()> {
         // for an unknown action this is a bad request: report it as if the action had been looked up first
         Err(error @ Error::Http { status: 400, .. }) => match action(context, reference).await {
             Ok(None) => Err(no_action(reference)),
-            _ => Err(error),
+            Ok(Some(action)) => Err(explain_refusal(context, &action, error).await),
+            Err(_) => Err(error),
         },
         Err(error) => Err(error),
+    }
+}
+
+/// Improves the error for a bad request with what the action's parameters tell.
+async fn explain_refusal(context: &Context, action: &Value, error: Error) -> Error {
+    let words = context.matches.all("parameters");
+    match action["parameters"].as_object().and_then(|schemas| params::reject_files_as_text(words, schemas).err()) {
+        Some(mistake) => mistake,
+        None => choices::add_to_error(context, action, error).await,
     }
 }
 
@@ -178,8 +188,11 @@ async fn re_run(context: &Context) -> Result<()> {
         options.tasks = Some(tasks.to_vec());
         options.reset = Some(tasks.iter().filter(|name| !keep.contains(name)).cloned().collect());
     }
-    let started = context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await?;
-    follow(context, started, true).await
+    match context.client.document(RerunExecution { id: id.to_owned() }.body(&options)).await {
+        Ok(started) => follow(context, started, true).await,
+        Err(error @ Error::Http { status: 400, .. }) => Err(explain_refusal(context, &old["action"], error).await),
+        Err(error) => Err(error),
+    }
 }
 
 /// Continues after the start. A rejected request says that the action has started, so that nobody runs it again.
@@ -234,6 +247,11 @@ pub async fn describe_action(context: &Context, reference: &str) -> Result<()> {
         return Ok(());
     };
     let runner = runner_parameters(context, &action).await?;
-    print_line(&help::action(&action, &runner));
+    let mut listed = Vec::new();
+    for name in choices::parameters(&action) {
+        let list = choices::list(context, &action, name).await;
+        listed.push((name, list.map_or_else(|error| error.fault(), |list| choices::describe(&list))));
+    }
+    print_line(&help::action(&action, &runner, &listed));
     Ok(())
 }

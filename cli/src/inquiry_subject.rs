@@ -1,0 +1,69 @@
+//! The notes of `st2 inquiry get`: who asks, and for which execution.
+
+use api::executions::GetExecution;
+use serde_json::Value;
+
+use crate::context::Context;
+use crate::output::{Format, control, value};
+use crate::terminal::{print_line_to_stderr, shows_advice};
+use crate::{choices, execution_files};
+
+/// Maximum number of files that the notes name.
+const MAX_FILES: usize = 20;
+
+/// Prints the notes to standard error, without what the user may not view. For the inquiries that StackStorm has too, only
+/// people at a terminal get them.
+pub async fn explain(context: &Context, inquiry: &Value) {
+    let approval = inquiry.get("approval");
+    if context.style.format != Format::Human
+        || context.attributes().is_some()
+        || !(approval.is_some() || shows_advice())
+    {
+        return;
+    }
+    let mut lines = Vec::new();
+    if let Some(approval) = approval {
+        lines.extend(["title", "details"].map(|field| value::text(approval, field).to_owned()));
+        lines.retain(|line| !line.is_empty());
+        // The indentation keeps the asker's text from passing for the lines below.
+        lines = vec![format!("Question: {}", lines.join("\n").replace('\n', "\n    "))];
+    }
+    if let Some(asking) = execution(context, &inquiry["id"]).await {
+        lines.extend(asking["context"]["user"].as_str().map(|user| format!("Requested by: {user}")));
+        let parent = asking.get("parent").unwrap_or(&asking["context"]["parent"]["execution_id"]);
+        if let Some(subject) = execution(context, parent).await {
+            lines.extend(describe(context, &subject).await);
+        }
+    }
+    for line in lines {
+        print_line_to_stderr(&control::escape(&line));
+    }
+}
+
+async fn execution(context: &Context, id: &Value) -> Option<Value> {
+    context.client.document(GetExecution { id: id.as_str()?.to_owned() }).await.ok()
+}
+
+/// Returns lines with an execution's ID, the labels of its chosen values, and its files.
+async fn describe(context: &Context, execution: &Value) -> Vec<String> {
+    let (id, action) = (value::text(execution, "id"), &execution["action"]);
+    let mut lines = vec![format!("Execution of {}: st2 execution get {id}", value::text(action, "ref"))];
+    for name in choices::parameters(action) {
+        let Some(given) = execution["parameters"].get(name) else { continue };
+        let given = given.as_array().map_or(std::slice::from_ref(given), Vec::as_slice);
+        let mut chosen = choices::list(context, action, name).await.unwrap_or_default();
+        chosen.retain(|choice| given.contains(&choice.value));
+        // A part of the values would mislead.
+        if chosen.len() == given.len() {
+            lines.push(format!("Parameter {name}: {}", choices::describe(&chosen)));
+        }
+    }
+    let files = execution_files::read_list(context, id).await.unwrap_or_default();
+    for file in files.iter().take(MAX_FILES).map(|entry| &entry.file) {
+        lines.push(format!("File {} ({} bytes): st2 execution download {id} {}", file.name, file.size, file.id));
+    }
+    if files.len() > MAX_FILES {
+        lines.push(format!("All files: st2 execution files {id}"));
+    }
+    lines
+}
