@@ -163,11 +163,16 @@ impl Handler for GetKey {
     async fn handle(self, ctx: RequestContext) -> Result<Response<KeyValuePair>> {
         let (name, query) = (self.name.as_str(), Self::query(&ctx)?);
         // All members of a team may read what the list shows them.
-        let is_listed = !query.decrypt
-            && ctx.identity.permissions.is_none()
+        let is_of_team = ctx.identity.permissions.is_none()
             && ctx.identity.grants.team_scope().keys.iter().any(|pattern| pattern.matches(name));
+        let is_listed = is_of_team && !query.decrypt;
         let permission = if is_listed { Permission::KeyValuePairList } else { Permission::KeyValuePairView };
-        let (scope, user) = place_of_key(&ctx, name, &query.scope, permission)?;
+        let (scope, user) = place_of_key(&ctx, name, &query.scope, permission).map_err(|mut error| {
+            if is_of_team && query.decrypt && query.scope.user.is_none() && error.status == 403 {
+                error.fault = format!("Of a team's members, only maintainers can decrypt its keys. {}", error.fault);
+            }
+            error
+        })?;
         ctx.note_permitted(Permission::KeyValuePairView);
         let pair = datastore::get(ctx.services(), scope, &user, name).await?.ok_or_else(|| unknown(name))?;
         if query.decrypt && pair.secret {
