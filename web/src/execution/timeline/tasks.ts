@@ -16,7 +16,11 @@ export interface TaskRow {
 
 /** Returns the task instances in the order in which they began, then the tasks still to come. Cleanup is last. */
 export function rowsOf(workflow: Workflow, isOver: boolean): TaskRow[] {
-  const begun = workflow.tasks.map(task => ({ key: task.id, name: task.name, note: noteOf(task), task }));
+  // A transition without `do` leads to the command `continue`, which does nothing.
+  const hidden = workflow.graph.nodes.find(node => node.kind === "command" && node.name === "continue");
+  const begun = workflow.tasks
+    .filter(task => task.name !== hidden?.name)
+    .map(task => ({ key: task.id, name: task.name, note: noteOf(task), task }));
   const names = new Set(begun.map(row => row.name));
   const planned = isOver
     ? []

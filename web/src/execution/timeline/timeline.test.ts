@@ -48,6 +48,13 @@ describe("tasks", () => {
     expect(rowsOf(workflow([tried]), true)).toHaveLength(1);
   });
 
+  it("leave out the command continue, but not a task of that name", () => {
+    const run = workflow([tried, task("continue", "succeeded")]);
+    expect(rowsOf(run, true)).toHaveLength(2);
+    run.graph.nodes.push({ name: "continue", kind: "command", action: null });
+    expect(rowsOf(run, true).map(row => row.name)).toEqual(["a"]);
+  });
+
   it("keep their order when some of them have changed", () => {
     const changed = mergeWorkflow(
       workflow([tried, items]),
