@@ -11,3 +11,10 @@ export const describeRole = (role: string): string => role.replace(MEMBERSHIP, "
 export function isOnlyOperator({ isAdmin, roles }: User): boolean {
   return !isAdmin && roles.length > 0 && roles.every(role => MEMBERSHIP.exec(role)?.[2] === "operator");
 }
+
+/** Returns `false` if none of the user's roles can set a system key. A custom role may grant single keys. */
+export function maySetSystemKeys({ isAdmin, roles }: User): boolean {
+  return (
+    isAdmin || roles.some(role => (isMembership(role) ? role.endsWith(":maintainer") : role !== "observer"))
+  );
+}

@@ -219,6 +219,29 @@ it.each(["bob", "ana"])("offers %s only pages that work", async user => {
   await page.getByRole("button", { name: "Mute" }).waitFor();
 });
 
+it.each([
+  ["bob", 0],
+  ["ana", 1],
+])("offers %s new keys only where they can be set", async (user, count) => {
+  await enter(user, "/datastore");
+  await button("Export").waitFor();
+  expect([await link("New key").count(), await button("Import").count()]).toEqual([count, count]);
+  await page.getByRole("navigation", { name: "Scope" }).getByText("User").click();
+  await link("New key").waitFor();
+});
+
+it("lets an operator replay an event of the team", async () => {
+  const trigger = { type: "core.st2.webhook", parameters: { url: "billing/paid" } };
+  const rule = { pack: "billing", name: "paid", enabled: true, trigger, action: { ref: "core.noop" } };
+  await call(api, "POST", "/rules", rule);
+  await call(api, "POST", "/webhooks/billing/paid", {});
+  const events = () => call<{ id: string }[]>(api, "GET", "/triggerinstances?trigger_type=core.st2.webhook");
+  await expect.poll(events).toHaveLength(1);
+  await enter("bob", `/events/${(await events())[0]?.id}`);
+  await button("Replay event").click();
+  await expect.poll(events).toHaveLength(2);
+});
+
 it("creates, edits and deletes a team", async () => {
   await enter("st2admin", "/access/roles");
   await link("Teams").click();

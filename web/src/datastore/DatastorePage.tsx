@@ -2,6 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useDeferredValue, useMemo, useRef } from "react";
 import type { KeyValue, Scope } from "../api/keys.ts";
+import { useSession } from "../session.ts";
+import { maySetSystemKeys } from "../teams.ts";
 import { useNow } from "../time/clock.ts";
 import { duration } from "../time/format.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -24,6 +26,7 @@ export function DatastorePage(): ReactNode {
   const { scope = "system", q = "", key, add } = route.useSearch();
   const navigate = route.useNavigate();
   const keys = useQuery(keysQuery(scope));
+  const canAdd = maySetSystemKeys(useSession().user) || scope === "user";
   const tree = useRef<HTMLElement>(null);
   useRowKeys(tree);
   const text = useDeferredValue(q);
@@ -54,23 +57,25 @@ export function DatastorePage(): ReactNode {
           text={q}
           onChange={q => void navigate({ search: old => ({ ...old, q }), replace: true })}
         />
-        <Link className="button primary" to="." search={old => ({ ...old, key: undefined, add: "yes" })}>
-          <Icon name="plus" /> New key
-        </Link>
-        <FileButtons scope={scope} keys={found} />
+        {canAdd && (
+          <Link className="button primary" to="." search={old => ({ ...old, key: undefined, add: "yes" })}>
+            <Icon name="plus" /> New key
+          </Link>
+        )}
+        <FileButtons scope={scope} keys={found} canImport={canAdd} />
       </header>
       {keys.isPending && <Skeleton />}
       <ListLimit list={keys.data} name="keys" />
       {keys.error && (
         <Failure error={keys.error} retry={keys.refetch} asOf={keys.dataUpdatedAt || undefined} />
       )}
-      {keys.data && found.length === 0 && <Nothing text={text} />}
+      {keys.data && found.length === 0 && <Nothing text={text} canAdd={canAdd} />}
       {found.length > 0 && (
         <section aria-label="Keys" className="keys-tree" ref={tree}>
           <Entries branch={treeOf(found)} scope={scope} current={key} isOpen={text !== ""} />
         </section>
       )}
-      {(key || add) && (
+      {(key || (add && canAdd)) && (
         <Editor
           key={`${scope} ${key}`}
           scope={scope}
@@ -103,7 +108,7 @@ function ScopeLink({
   );
 }
 
-function Nothing({ text }: { text: string }): ReactNode {
+function Nothing({ text, canAdd }: { text: string; canAdd: boolean }): ReactNode {
   if (text) {
     return (
       <Notice title={`No keys match "${text}"`}>
@@ -116,10 +121,14 @@ function Nothing({ text }: { text: string }): ReactNode {
   return (
     <Notice title="No keys yet">
       <p>Actions, rules and configurations can read the values stored here.</p>
-      <Link className="button primary" to="." search={old => ({ ...old, add: "yes" as const })}>
-        Create a key
-      </Link>
-      <pre>st2 key set NAME VALUE</pre>
+      {canAdd && (
+        <>
+          <Link className="button primary" to="." search={old => ({ ...old, add: "yes" as const })}>
+            Create a key
+          </Link>
+          <pre>st2 key set NAME VALUE</pre>
+        </>
+      )}
     </Notice>
   );
 }

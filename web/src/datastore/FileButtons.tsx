@@ -6,8 +6,14 @@ import { saveFile } from "../platform.ts";
 import { Icon } from "../ui/Icon.tsx";
 import { readKeys, writeKeys } from "./files.ts";
 
+interface Props {
+  scope: Scope;
+  keys: KeyValue[];
+  canImport: boolean;
+}
+
 /** Saves the keys on the page as a file, and sets those of a file. */
-export function FileButtons({ scope, keys }: { scope: Scope; keys: KeyValue[] }): ReactNode {
+export function FileButtons({ scope, keys, canImport }: Props): ReactNode {
   const client = useQueryClient();
   const input = useRef<HTMLInputElement>(null);
   const exporting = useMutation({
@@ -26,9 +32,11 @@ export function FileButtons({ scope, keys }: { scope: Scope; keys: KeyValue[] })
   const error = importing.error ?? exporting.error;
   return (
     <>
-      <button type="button" className="button quiet" onClick={() => input.current?.click()}>
-        <Icon name="upload" /> Import
-      </button>
+      {canImport && (
+        <button type="button" className="button quiet" onClick={() => input.current?.click()}>
+          <Icon name="upload" /> Import
+        </button>
+      )}
       <input
         ref={input}
         type="file"

@@ -3,10 +3,10 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { type Enforcement, type EventStatus, enforcementsOf, getEvent, sendAgain } from "../api/events.ts";
 import { tryEvent } from "../api/rules.ts";
+import { usePermissions } from "../permissions.ts";
 import { randomName } from "../platform.ts";
 import { decisionOf } from "../rules/decisions.ts";
 import { TrialLine } from "../rules/TrialLine.tsx";
-import { useSession } from "../session.ts";
 import { StatusText } from "../status/StatusIcon.tsx";
 import { isStatus } from "../status/status.ts";
 import { Time } from "../time/Time.tsx";
@@ -64,13 +64,13 @@ export function EventPage(): ReactNode {
 
 /** Sends the event once more, as a new one. */
 function SendAgain({ id }: { id: string }): ReactNode {
-  const { user } = useSession();
+  const allowed = usePermissions([{ permission: "trigger_all", uid: `trigger_instance:${id}` }]);
   const [key, setKey] = useState(randomName);
   const sending = useMutation({
     mutationFn: () => sendAgain(id, key),
     onSettled: () => setKey(randomName()),
   });
-  if (!user.isAdmin) return null;
+  if (!allowed?.[0]) return null;
   return (
     <>
       <button

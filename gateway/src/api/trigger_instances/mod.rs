@@ -126,7 +126,7 @@ async fn stored(ctx: &RequestContext, id: Id) -> Result<TriggerInstance> {
 
 /// Returns `true` for administrators, and for the operators of the event's team. A shared event would also fire the rules
 /// of other teams.
-async fn can_re_emit(ctx: &RequestContext, id: &str) -> Result<bool> {
+pub async fn can_re_emit(ctx: &RequestContext, id: &str) -> Result<bool> {
     let (services, identity) = (ctx.services(), &ctx.identity);
     if identity.permissions.is_some() || identity.is_admin() {
         return Ok(identity.permissions.is_none());

@@ -7,6 +7,7 @@ use auth::rbac::{find_reason, roles_of};
 use auth::{Permission, Target};
 use model::{AuditEvent, Execution};
 
+use crate::api::trigger_instances::can_re_emit;
 use crate::auth::authorization;
 use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
 use crate::lookup;
@@ -51,6 +52,7 @@ async fn is_allowed(ctx: &RequestContext, Check { permission, uid }: Check) -> R
             let Some(execution) = lookup::by_id::<Execution>(services, id).await? else { return Ok(false) };
             Ok(grants.can_on(permission, &authorization::find_target(services, &execution).await?))
         }
+        Some(("trigger_instance", id)) if permission == Permission::TriggerAll => can_re_emit(ctx, id).await,
         Some(("policy", name)) => {
             authorization::has_as_creator(services, &ctx.identity.user, permission, &name.replacen(':', ".", 1)).await
         }
