@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions};
+use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions, steering};
 use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{DomainError, Missing, Services};
 use futures::future::join_all;
@@ -107,18 +107,30 @@ async fn carry_out(
 
 /// Changes one execution; returns the reason if that isn't possible. A repetition changes nothing.
 async fn change(services: &Services, operation: &BulkOperation, id: Id) -> Result<Option<String>, StoreError> {
-    let user = &operation.user;
-    let outcome = match operation.change {
-        BulkChange::Cancel => cancel_one(services, id, user).await,
-        BulkChange::Pause => executions::pause(services, id, user).await,
-        BulkChange::Resume => executions::resume(services, id, user).await,
-        BulkChange::Rerun => Box::pin(rerun(services, operation, id)).await,
-    };
-    match outcome {
+    match Box::pin(try_change(services, operation, id)).await {
         Ok(()) => Ok(None),
         Err(DomainError::Store(error)) if error.is_retryable() => Err(error),
         // As a request for this execution alone would answer, without details of the store.
         Err(error) => Ok(Some(ApiError::from(error).fault)),
+    }
+}
+
+async fn try_change(services: &Services, operation: &BulkOperation, id: Id) -> Result<(), DomainError> {
+    let user = &operation.user;
+    if !services.rbac.teams().await?.is_empty()
+        && let Some(execution) = services.store.read::<Execution>(id).await?
+    {
+        match operation.change {
+            BulkChange::Cancel => steering::require_cancel(services, user, &execution).await?,
+            BulkChange::Pause | BulkChange::Resume => steering::require_steer(services, user, &execution).await?,
+            BulkChange::Rerun => {}
+        }
+    }
+    match operation.change {
+        BulkChange::Cancel => cancel_one(services, id, user).await,
+        BulkChange::Pause => executions::pause(services, id, user).await,
+        BulkChange::Resume => executions::resume(services, id, user).await,
+        BulkChange::Rerun => Box::pin(rerun(services, operation, id)).await,
     }
 }
 

@@ -78,6 +78,11 @@ pub enum Denial {
          parameters."
     )]
     TeamRerun { team: String },
+    #[error(
+        "Only team \"{team}\" can steer a run of \"{action}\" or its tasks. Its callers can cancel it, or re-run it from the \
+         start."
+    )]
+    TeamSteering { team: String, action: String },
     #[error("To set \"{parameter}\" for action \"{action}\", a team needs that action in its \"uses\".")]
     RunnerParameter { action: String, parameter: String },
 }

@@ -100,6 +100,14 @@ impl Workflows {
                 "WorkflowIsActiveAndNotRerunableError: Unable to rerun workflow because it is not in a completed state.",
             ));
         }
+        // Admission has checked only the outermost workflow of the re-run.
+        if head.execution != execution.id && execution.parent.is_some() {
+            let user = execution.user().unwrap_or_default();
+            match executions::steering::require_steer(&self.services, user, execution).await {
+                Err(DomainError::Forbidden(denial)) => return Err(HandoffError::refused(&denial.to_string())),
+                checked => checked?,
+            }
+        }
         if head.execution != execution.id
             && let Some(reason) = Box::pin(reapproval::refusal(&self.services, execution)).await?
         {

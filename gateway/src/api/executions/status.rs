@@ -7,7 +7,7 @@ use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::Event;
 use domain::executions::results::store_result;
-use domain::executions::{self, CancelOutcome};
+use domain::executions::{self, CancelOutcome, steering};
 use http::StatusCode;
 use model::execution::CancelMode;
 use model::{Execution, Status, Versioned};
@@ -40,6 +40,8 @@ async fn stop(
     mode: CancelMode,
     secrets: SecretsQuery,
 ) -> Result<Response<UpdateOutcome>> {
+    // A forced cancellation skips the workflow's cleanup.
+    require_team_rights(ctx, execution, mode == CancelMode::Graceful).await?;
     let (expected, user) = (ctx.expected(execution), &ctx.identity.user);
     match executions::cancel::cancel_with_mode(ctx.services(), execution.id, expected, user, mode).await? {
         CancelOutcome::Accepted(execution) | CancelOutcome::AlreadyCanceled(execution) => {
@@ -93,6 +95,7 @@ impl Handler for UpdateExecution {
                 "You can cancel this execution, but not set its outcome: its action isn't your team's.",
             ));
         }
+        require_team_rights(&ctx, &execution, finishes_cancel && result.is_none()).await?;
         let finishes_pause = executions::pause::awaits_pause(&execution) && status == Status::Paused;
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
             return accepted(&ctx, &execution, secrets).await;
@@ -123,6 +126,18 @@ impl Handler for UpdateExecution {
         executions::request_workflow_cancel(ctx.services(), &changed).await;
         tracing::info!(execution = %changed.id, status = %changed.status, "status changed by request");
         accepted(&ctx, &changed, secrets).await
+    }
+}
+
+/// Returns 403 if the change would steer the action of a team from outside.
+async fn require_team_rights(ctx: &RequestContext, execution: &Execution, only_cancels: bool) -> Result<()> {
+    let (services, user) = (ctx.services(), &ctx.identity.user);
+    if ctx.identity.is_admin() {
+        Ok(())
+    } else if only_cancels {
+        Ok(steering::require_cancel(services, user, execution).await?)
+    } else {
+        Ok(steering::require_steer(services, user, execution).await?)
     }
 }
 

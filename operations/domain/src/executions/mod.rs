@@ -44,6 +44,7 @@ pub mod rights;
 mod running_claims;
 pub mod schedule;
 pub mod secrets;
+pub mod steering;
 pub mod unfinished;
 pub mod untrusted;
 pub mod update;

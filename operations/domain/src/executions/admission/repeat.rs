@@ -8,7 +8,7 @@ use super::history::History;
 use super::{ExecutionRequest, Origin, Requester, Work, acting_team, edits};
 use crate::cluster::pools::PoolRequest;
 use crate::executions::secrets::{self, ExecutionSecrets};
-use crate::executions::{draft, rights, untrusted};
+use crate::executions::{draft, rights, steering, untrusted};
 use crate::secrets::external_secrets::check_rerun;
 use crate::{Result, Services};
 
@@ -73,6 +73,8 @@ impl Rerun<'_> {
     pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
         let Self { original, requester, mut context, options } = *self;
         let RerunOptions { parameters, tasks, reset, input, delay, pool, id } = options;
+        // A route checks permissions on actions, but not the limits of teams.
+        let caller = if matches!(requester, Requester::Route) { context.user.as_deref() } else { requester.user() };
         let requester = requester.user();
         if let Some(user) = requester {
             rights::require_execute(services, user, &original.action).await?;
@@ -80,8 +82,11 @@ impl Rerun<'_> {
         let mut request = inherit(services, original).await?;
         check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;
         let changed = edits::changed_names(&request.parameters, &parameters);
-        if let Some(user) = requester {
+        if let Some(user) = caller {
             acting_team::require_rerun(services, user, original, &changed).await?;
+            if !tasks.is_empty() {
+                steering::require_steer(services, user, original).await?;
+            }
         }
         context.server.acting_team = original.context.server.acting_team.clone();
         request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
