@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use auth::{Permission, TeamScope};
 use domain::Services;
-use domain::triggers::ownership::{EventOwner, owner_of_trigger};
+use domain::triggers::ownership::{EventOwner, lacks_use, owner_of_trigger};
 use model::{Resource, Rule, Trigger, TriggerInstance};
 use store::{Condition, Query, StoreExt};
 
@@ -36,7 +36,11 @@ impl TeamEvents {
         let teams = services.rbac.teams().await?;
         let is_visible = |trigger: &&Trigger| match owner_of_trigger(&teams, trigger) {
             EventOwner::Team(team) => scope.teams.contains(team),
-            EventOwner::Shared => true,
+            EventOwner::Shared => scope
+                .teams
+                .iter()
+                .filter_map(|name| teams.get(name))
+                .any(|team| !lacks_use(&teams, team, &trigger.type_ref, &trigger.parameters)),
             EventOwner::Administrators => false,
         };
         let candidates = related.iter().map(|row| &row.doc).chain(webhooks.iter().map(|trigger| &**trigger));

@@ -90,8 +90,11 @@ impl Handler for UpdateRule {
         let input = input(&ctx, &Self::body(&ctx)?.0, &old.pack)?;
         // The route's permission covers the stored rule; what it becomes needs the permission as well.
         require(&ctx, Permission::RuleModify, &input)?;
-        // A rule that exceeds the limits of its new team can still be disabled.
-        if input.rule.enabled {
+        // A rule that exceeds the limits of its new team can still be disabled. Its trigger is created even then.
+        let keeps_trigger = ctx.services().catalog.trigger(&old.trigger).await?.is_some_and(|trigger| {
+            trigger.type_ref == input.trigger_type && trigger.parameters == input.trigger_parameters
+        });
+        if input.rule.enabled || !keeps_trigger {
             super::teams::check_limits(&ctx, &input.rule.pack, |limits| limits.check_rule(&input)).await?;
         }
         let rule = rules::replace(ctx.services(), old.id, ctx.expected(&old), input).await?;

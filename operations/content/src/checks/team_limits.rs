@@ -5,6 +5,7 @@ use auth::{Grants, Permission, Target};
 use domain::Result;
 use domain::rules::RuleInput;
 use domain::secrets::external_secrets::reference;
+use domain::triggers::ownership::lacks_use;
 use model::{ActionAlias, Policy, PoolName, Team, Teams, Trigger, WebhookSettings};
 use serde_json::Value;
 
@@ -27,7 +28,7 @@ impl<'a> TeamLimits<'a> {
     }
 
     /// Fails unless the team may run the action.
-    fn check_action(&self, action: &str) -> Result<()> {
+    pub fn check_action(&self, action: &str) -> Result<()> {
         let grants = Grants::from_roles(&team_roles(self.teams, &self.team.principal(), &[]));
         if grants.can_on(Permission::ActionExecute, &Target::action(action)) {
             return Ok(());
@@ -53,17 +54,13 @@ impl<'a> TeamLimits<'a> {
         if trigger == Trigger::WEBHOOK_TYPE {
             return self.check_url(input.trigger_parameters.get("url").and_then(Value::as_str).unwrap_or_default());
         }
-        // Parameters tell a shared sensor what to read, such as a file, with that sensor's rights.
-        let directs_sensor = !input.trigger_parameters.is_empty() && !trigger.starts_with("core.");
         match self.teams.of_ref(trigger) {
             Some(owner) if owner.name != self.team.name => {
                 self.refuse(&format!("receive \"{trigger}\", which belongs to another team"))
             }
-            None if directs_sensor && !self.team.uses.iter().any(|used| used.matches(trigger)) => {
-                self.refuse(&format!(
-                    "set the parameters of \"{trigger}\". An administrator can add the trigger to the team's `uses`"
-                ))
-            }
+            None if lacks_use(self.teams, self.team, trigger, &input.trigger_parameters) => self.refuse(&format!(
+                "set the parameters of \"{trigger}\". An administrator can add the trigger to the team's `uses`"
+            )),
             _ => Ok(()),
         }
     }
@@ -88,10 +85,14 @@ impl<'a> TeamLimits<'a> {
     /// Secret references pass, because each read is checked against the pack's allowed paths.
     pub fn check_webhook(&self, settings: &WebhookSettings) -> Result<()> {
         self.check_url(&settings.url)?;
-        match settings.secret_keys.iter().find(|key| !reference::occurs_in(key) && !self.team.has_key(key)) {
-            Some(key) => self.refuse(&format!("read the key \"{key}\", which doesn't match its `keys`")),
-            None => Ok(()),
+        settings.secret_keys.iter().filter(|key| !reference::occurs_in(key)).try_for_each(|key| self.check_key(key))
+    }
+
+    pub fn check_key(&self, key: &str) -> Result<()> {
+        if self.team.has_key(key) {
+            return Ok(());
         }
+        self.refuse(&format!("read the key \"{key}\", which doesn't match its `keys`"))
     }
 
     fn check_url(&self, url: &str) -> Result<()> {

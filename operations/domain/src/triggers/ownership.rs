@@ -1,6 +1,6 @@
 //! The owner of an event, which decides who sees it and whose rules receive it.
 
-use model::{Execution, Scope, Team, Teams, Trigger, TriggerInstance};
+use model::{Execution, Object, Scope, Team, Teams, Trigger, TriggerInstance};
 use serde_json::Value;
 use store::StoreExt;
 
@@ -47,6 +47,15 @@ pub fn owner_of_trigger<'a>(teams: &'a Teams, trigger: &Trigger) -> EventOwner<'
         type_ref => (teams.of_ref(type_ref), EventOwner::Shared),
     };
     team.map_or(otherwise, |team| EventOwner::Team(&team.name))
+}
+
+/// Returns `true` for a trigger that the team would need in its `uses`, but lacks. Parameters tell the sensor of a pack
+/// without a team what to read, such as a file, with that sensor's rights.
+pub fn lacks_use(teams: &Teams, team: &Team, type_ref: &str, parameters: &Object) -> bool {
+    !parameters.is_empty()
+        && !type_ref.starts_with(SYSTEM_PREFIX)
+        && teams.of_ref(type_ref).is_none()
+        && !team.uses.iter().any(|used| used.matches(type_ref))
 }
 
 /// Returns the team of the governing action, or else the team whose rule or code has started the execution.
