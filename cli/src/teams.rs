@@ -48,7 +48,7 @@ async fn set(context: &Context) -> Result<()> {
 async fn delete(context: &Context) -> Result<()> {
     let name = context.argument("name")?;
     context.client.send(DeleteTeam { name: name.to_owned() }).await?;
-    print_line(&format!("Team \"{name}\" was deleted. Rules in its former packs now act as the system user."));
+    print_line(&format!("Team \"{name}\" was deleted. Review its packs before you enable their rules or sensors."));
     Ok(())
 }
 

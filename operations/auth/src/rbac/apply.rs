@@ -5,11 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use api::rbac::Applied;
-use model::{AppliedManifest, GroupMapping, Id, Resource, Role, RoleAssignment, Team, User, Versioned};
+use model::{AppliedManifest, GroupMapping, Id, Resource, Role, RoleAssignment, Team, Teams, User, Versioned};
 use store::{Batch, Query, Store, StoreError, StoreExt};
 
 use super::definitions::{Definitions, UserFile, check};
-use super::teams::{check_teams, group_assignments};
+use super::teams::{check_released_packs, check_teams, group_assignments};
 use super::{DefinitionError, SYSTEM_ADMIN, SYSTEM_ROLES, stored_teams};
 
 /// Maximum number of retries after a conflict with a concurrent change.
@@ -101,7 +101,9 @@ pub async fn set_team(
         if expected.is_some() && expected != old.first().map(|old| old.rev) {
             return Err(ApplyError::Superseded);
         }
-        check_teams(&others.into_iter().map(|other| other.doc).chain(team.cloned()).collect())?;
+        let after: Teams = others.into_iter().map(|other| other.doc).chain(team.cloned()).collect();
+        check_teams(&after)?;
+        check_released_packs(store, &after).await?;
         replace(old.into_iter(), team.cloned().into_iter(), &mut batch);
         match store.commit(batch).await {
             Err(StoreError::Stale { .. }) if tries < MAX_CONFLICT_RETRIES => tries += 1,
@@ -123,7 +125,7 @@ pub async fn preview(store: &dyn Store, definitions: &Definitions) -> Result<App
 }
 
 /// Returns the writes that make the store as the definitions say.
-async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Applied), StoreError> {
+async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Applied), ApplyError> {
     let (mut batch, mut done) = (Batch::new(), Applied::default());
     let old = store.find_all::<Role>(&Query::all()).await?.into_iter().filter(|role| !role.system);
     let files = definitions.roles.iter().filter(|file| file.enabled);
@@ -151,8 +153,10 @@ async fn plan(store: &dyn Store, definitions: &Definitions) -> Result<(Batch, Ap
     (done.mappings_changed, done.mappings_removed) = replace(old, mappings, &mut batch);
 
     if let Some(teams) = &definitions.teams {
+        let after: Teams = teams.iter().cloned().map(Team::from).collect();
+        check_released_packs(store, &after).await?;
         let old = store.find_all::<Team>(&Query::all()).await?.into_iter();
-        let (changed, removed) = replace(old, teams.iter().cloned().map(Team::from), &mut batch);
+        let (changed, removed) = replace(old, after.iter().cloned(), &mut batch);
         (done.teams_changed, done.teams_removed) = ((changed > 0).then_some(changed), (removed > 0).then_some(removed));
     }
 

@@ -1,8 +1,9 @@
 //! The documents that a manifest defines: their names, and the batches that write and restore them.
 
+use auth::rbac::apply::ApplyError;
 use domain::{DomainError, Result, Services, datastore};
 use model::pack::apply::{Journal, ManagedKind, Setting, SettingChange};
-use model::{AppliedManifest, Id, KeyValue, PackDeployment, Resource};
+use model::{AppliedManifest, Id, KeyValue, PackDeployment, Resource, Teams};
 use store::{Batch, StoreExt};
 
 /// Evaluates the expression with the document of a setting, whatever its type.
@@ -65,7 +66,7 @@ pub async fn forward(services: &Services, changes: &[SettingChange]) -> Result<B
     Ok(batch)
 }
 
-/// Fails if the teams of the plan collide with one that was stored since.
+/// Fails if the teams of the plan conflict with what was stored since.
 async fn check_teams(services: &Services, changes: &[SettingChange]) -> Result<()> {
     let mut teams = Vec::from_iter(auth::rbac::stored_teams(&*services.store).await?.iter().cloned());
     for change in changes {
@@ -74,7 +75,16 @@ async fn check_teams(services: &Services, changes: &[SettingChange]) -> Result<(
             teams.extend(change.after.is_some().then(|| team.clone()));
         }
     }
-    auth::rbac::teams::check_teams(&teams.into_iter().collect()).map_err(DomainError::invalid)
+    check_new_teams(services, &Teams::from_iter(teams)).await
+}
+
+/// Fails unless these teams can replace the stored ones.
+pub async fn check_new_teams(services: &Services, teams: &Teams) -> Result<()> {
+    auth::rbac::teams::check_teams(teams).map_err(DomainError::invalid)?;
+    auth::rbac::teams::check_released_packs(&*services.store, teams).await.map_err(|error| match error {
+        ApplyError::Store(error) => error.into(),
+        ApplyError::Definitions(_) | ApplyError::Superseded => DomainError::invalid(error),
+    })
 }
 
 /// Returns the batch that undoes the changes. Documents that others have changed since stay as they are.

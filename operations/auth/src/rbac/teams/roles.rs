@@ -158,6 +158,11 @@ fn uids(on: On, teams: &Teams, team: &Team, user: &str) -> Vec<String> {
     }
 }
 
+/// Returns the names of all roles that members can have.
+pub fn member_roles(teams: &Teams) -> Vec<String> {
+    teams.iter().flat_map(|team| Level::OF_MEMBERS.map(|level| level.role_name(team))).collect()
+}
+
 /// Returns the users whom teams name, each with the name of a role. Members of groups aren't among them.
 pub fn named_members(teams: &Teams) -> Vec<(&str, String)> {
     let mut members = Vec::new();

@@ -1,19 +1,18 @@
 //! Plans the teams of a manifest, and keeps a maintainer's run within the team's resources.
 
 use api::apply::Manifest;
-use auth::rbac::teams::check_teams;
 use domain::{DomainError, Result, Services};
 use model::pack::apply::{ManagedKind, Setting};
-use model::{Pack, Team, Teams};
-use store::{Query, StoreExt};
+use model::{Team, Teams};
+use store::StoreExt;
 
 use super::all_by;
 use super::ledger::Ledger;
+use crate::apply::settings::check_new_teams;
 
 /// Returns the teams after the run.
 pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger) -> Result<Teams> {
     let mut unlisted = all_by(services, |team: &Team| team.name.clone()).await?;
-    let before: Teams = unlisted.values().cloned().collect();
     let listed: Vec<Team> = manifest.teams.iter().cloned().map(Team::from).collect();
     for team in &listed {
         ledger.set(unlisted.remove(&team.name).map(Setting::Team), Setting::Team(team.clone()));
@@ -28,15 +27,7 @@ pub async fn plan(services: &Services, manifest: &Manifest, ledger: &mut Ledger)
         ledger.warnings.push("RBAC is disabled, so teams have no effect".to_owned());
     }
     let after: Teams = unlisted.into_values().chain(listed).collect();
-    check_teams(&after).map_err(DomainError::invalid)?;
-    let released: Vec<&String> =
-        before.iter().flat_map(|team| &team.packs).filter(|pack| after.of_pack(pack).is_none()).collect();
-    for pack in released {
-        if services.store.count_all::<Pack>(&Query::eq("ref", pack.as_str())).await? > 0 {
-            let text = format!("pack {pack} leaves its team; while it is installed, its rules act as the system user");
-            ledger.warnings.push(text);
-        }
-    }
+    check_new_teams(services, &after).await?;
     Ok(after)
 }
 

@@ -1,0 +1,38 @@
+//! Packs that leave their team. Rules and sensors without a team act as the system user, so an administrator has to enable
+//! them after the change.
+
+use model::{Rule, SensorType, Teams};
+use store::{Query, Store, StoreExt};
+
+use crate::rbac::apply::ApplyError;
+use crate::rbac::{DefinitionError, stored_teams};
+
+/// Maximum number of rules and sensors that the error names.
+const MAX_NAMED: usize = 10;
+
+/// Fails if replacing the stored teams with `after` would leave enabled rules or sensors without their team.
+pub async fn check_released_packs(store: &dyn Store, after: &Teams) -> Result<(), ApplyError> {
+    let before = stored_teams(store).await?;
+    for team in before.iter() {
+        for pack in &team.packs {
+            if after.of_pack(pack).is_some() {
+                continue;
+            }
+            let in_pack = Query::eq("pack", pack.as_str());
+            let rules = store.find_all::<Rule>(&in_pack).await?;
+            let sensors = store.find_all::<SensorType>(&in_pack).await?;
+            let rules = rules.iter().filter(|rule| rule.enabled).map(|rule| format!("rule {}", rule.reference));
+            let sensors = sensors.iter().filter(|one| one.enabled).map(|one| format!("sensor {}", one.reference));
+            let enabled: Vec<String> = rules.chain(sensors).take(MAX_NAMED).collect();
+            if !enabled.is_empty() {
+                return Err(ApplyError::Definitions(DefinitionError(format!(
+                    "Pack \"{pack}\" can't leave team \"{}\": its rules and sensors would act as the system user. First \
+                     remove the pack, or disable them, with overrides if that should outlast its next registration: {}",
+                    team.name,
+                    enabled.join(", ")
+                ))));
+            }
+        }
+    }
+    Ok(())
+}
