@@ -40,7 +40,7 @@ impl<'a> Converter<'a> {
     fn check_policies(&mut self, path: &str, task: &Task) {
         let policies = &task.policies;
         for (policy, value, text) in [
-            ("timeout", &policies.timeout, "Orquesta has no timeout for tasks: set one in the action's parameters."),
+            ("timeout", &policies.timeout, "The timeout isn't converted: set one for the task or its action."),
             ("wait-after", &policies.wait_after, "Orquesta has no \"wait-after\": set a \"delay\" in the next tasks."),
             ("pause-before", &policies.pause_before, "Orquesta has no \"pause-before\": use an inquiry (core.ask)."),
             ("fail-on", &policies.fail_on, "Orquesta has no \"fail-on\": use a transition with the command \"fail\"."),
