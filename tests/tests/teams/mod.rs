@@ -1,7 +1,9 @@
 //! Two teams on a real node: `db`, whose members try things, and `zebra`, which they must not reach.
 
+mod boundaries;
 mod deployment;
 mod every_route;
+mod guidance;
 
 use std::time::Duration;
 

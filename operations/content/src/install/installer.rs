@@ -138,9 +138,10 @@ async fn review(context: &InstallContext, staged: &mut [StagedPack], request: &I
     Box::pin(plan::fill(&context.services, staged, request)).await?;
     let together: Vec<_> = staged.iter().map(StagedPack::to_pack_dir).collect();
     let python = context.python.as_deref().unwrap_or(Path::new("python3"));
+    let teams = request.options.teams.as_deref();
     for (one, dir) in staged.iter_mut().zip(&together) {
         one.plan.warnings.extend(one.describe_ignored_version());
-        let findings = Box::pin(crate::lint::install_findings(&context.services, dir, &together, python)).await;
+        let findings = Box::pin(crate::lint::install_findings(&context.services, dir, &together, teams, python)).await;
         one.errors.clone_from(&findings.errors);
         one.plan.warnings.extend(findings.into_lines());
     }

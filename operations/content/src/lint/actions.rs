@@ -1,6 +1,4 @@
-//! Checks of the defaults, choices and pools of actions.
-
-use model::schema::ChoiceSource;
+//! Checks of the defaults and pools of actions.
 
 use super::calls::Signature;
 use super::findings::Findings;
@@ -27,11 +25,6 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     let scope = Scope { variables: Some(variables.collect()), keeps_invalid_text: true };
     let (pool, place) = (&file.content["pool"], file.place.at("pool"));
     pools::check_template(pool, &place, scope.variables.clone(), &action.pack, known, findings);
-    for (name, schema) in &action.parameters {
-        if let Some(ChoiceSource::Action(source)) = ChoiceSource::of(schema) {
-            known.resolve_action(source, &file.place.at(format_args!("parameters.{name}.choices.action")), findings);
-        }
-    }
     for (name, schema) in action.parameters.iter().filter(|(_, schema)| !schema["default"].is_null()) {
         let (default, place) = (&schema["default"], file.place.at(format_args!("parameters.{name}.default")));
         scope.check(default, &place, findings);

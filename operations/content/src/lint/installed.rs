@@ -7,9 +7,10 @@ use std::path::Path;
 use api::file_schemas::FileKind;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
-use model::{Action, Object};
+use model::{Action, Object, Teams};
 use store::{Query, StoreExt};
 
+use super::access::Reader;
 use super::findings::Findings;
 use super::known::{self, Known, PackInterface};
 use super::report::{Report, Severity};
@@ -56,11 +57,17 @@ impl Summary {
     }
 }
 
-/// Checks a pack that is being installed `together` with others.
-pub async fn install_findings(services: &Services, dir: &PackDir, together: &[PackDir], python: &Path) -> Summary {
+/// Checks a pack that is being installed `together` with others, and with these `teams` if a manifest has them.
+pub async fn install_findings(
+    services: &Services,
+    dir: &PackDir,
+    together: &[PackDir],
+    teams: Option<&Teams>,
+    python: &Path,
+) -> Summary {
     let runner_types = &services.settings.runner_types;
     let environment = Environment { runner_types, packs: together, installation: Some(services), python };
-    Summary::new(&dir.name, super::check(dir.clone(), environment).await)
+    Summary::new(&dir.name, super::check_with_teams(dir.clone(), environment, teams).await)
 }
 
 /// Checks the packs of a registration, except those that come with Squall; `None` means all. Python isn't compiled,
@@ -106,6 +113,7 @@ async fn check_whole(services: &Services, dir: PackDir, together: Vec<PackDir>) 
     let known = known_runners(services)?;
     let mut run = blocking(move || Ok(Run::read(dir, &together, known))).await?;
     run.load_missing_packs(services).await?;
+    run.check_access(services, &*services.rbac.teams().await?, Reader::Installer).await?;
     Ok(blocking(move || Ok(run.resolve())).await?)
 }
 
@@ -148,5 +156,6 @@ async fn check_part(services: &Services, pack: &str, part: Part) -> Result<Repor
         run.known.packs.extend(own.map(|own| (pack.to_owned(), own)));
         run.load_missing_packs(services).await?;
     }
+    run.check_access(services, &*services.rbac.teams().await?, Reader::Editor).await?;
     Ok(blocking(move || Ok(run.resolve())).await?)
 }

@@ -4,9 +4,11 @@
 //! it refers to, and only those are loaded (`known`). Then the references are resolved, by one module for each kind of
 //! resource. What can't work is an error; what may be wrong is a warning.
 
+mod access;
 mod actions;
 mod aliases;
 mod calls;
+mod choices;
 pub(crate) mod code;
 mod criteria;
 mod fields;
@@ -33,8 +35,10 @@ use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
-use model::Timestamp;
+use model::schema::ChoiceSource;
+use model::{Teams, Timestamp};
 
+use self::access::Reader;
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
 use self::findings::{Findings, Place};
 pub use self::installed::{Summary, definition_warnings, edit_warnings, install_findings, registration_warnings};
@@ -71,6 +75,15 @@ pub fn pack_at(path: PathBuf) -> PackDir {
 
 /// Checks a pack. Mistakes in it are findings, not errors.
 pub fn check(dir: PackDir, environment: Environment<'_>) -> BoxFuture<'_, Result<Report>> {
+    check_with_teams(dir, environment, None)
+}
+
+/// Like [`check`], with teams that are about to replace those of the installation.
+fn check_with_teams<'a>(
+    dir: PackDir,
+    environment: Environment<'a>,
+    teams: Option<&'a Teams>,
+) -> BoxFuture<'a, Result<Report>> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
         let runners = known::runners(environment.runner_types)?;
@@ -79,6 +92,8 @@ pub fn check(dir: PackDir, environment: Environment<'_>) -> BoxFuture<'_, Result
         let mut run = blocking(move || Ok(Run::read(dir, &others, known))).await?;
         if let Some(services) = environment.installation {
             run.load_missing_packs(services).await?;
+            let current = services.rbac.teams().await?;
+            run.check_access(services, teams.unwrap_or(&current), Reader::Installer).await?;
         }
         python::check_syntax(environment.python, &run.python_files, &mut run.findings).await;
         Ok(blocking(move || Ok(run.resolve())).await?)
@@ -132,7 +147,12 @@ impl Run {
         const REFERENCES: [&str; 4] = ["/action/ref", "/trigger/type", "/action_ref", "/resource_ref"];
         let in_metadata = self.source.metadata.iter().flat_map(|file| REFERENCES.map(|pointer| file.text(pointer)));
         let calls = self.workflows.values().flat_map(|workflow| &workflow.calls);
-        in_metadata.chain(calls.map(|call| call.action.as_str())).filter(|reference| !reference.is_empty()).collect()
+        let listings = choices::sources(&self.source).into_iter().filter_map(|(source, _)| match source {
+            ChoiceSource::Action(action) => Some(action),
+            ChoiceSource::Key(_) => None,
+        });
+        let all = in_metadata.chain(calls.map(|call| call.action.as_str())).chain(listings);
+        all.filter(|reference| !reference.is_empty()).collect()
     }
 
     /// Returns the packs that files refer to and that aren't loaded. `core` is always needed, for suggestions.
@@ -169,6 +189,7 @@ impl Run {
                 _ => {}
             });
         }
+        Budget::within(|| choices::check_actions(&source, &known, &mut findings));
         workflows::check(&source, &workflows, &known, &mut findings);
         policies::check_deadlocks(&source, &workflows, &mut findings);
         shell::check(&source, &workflows, &known, &mut findings);

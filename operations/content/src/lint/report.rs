@@ -27,6 +27,8 @@ pub enum Code {
     UnknownAction,
     UnknownTrigger,
     UnknownTask,
+    UnknownRole,
+    NotPermitted,
     UnknownParameter,
     MissingParameter,
     InvalidParameter,
