@@ -214,6 +214,7 @@ async fn system_packs_are_as_recorded() {
                 "override_requirements",
                 "exclude_requirements",
                 "reset_python",
+                "only_packs",
             ];
             ours["parameters"].as_object_mut().unwrap().retain(|name, _| !added.contains(&name.as_str()));
         }
