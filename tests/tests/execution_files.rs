@@ -105,7 +105,7 @@ async fn files_pass_through_actions_and_workflows() -> Result<()> {
     retries_get_files_and_rules_do_not(&api, &file).await?;
     only_regular_files_within_the_limits_are_stored(&api).await?;
 
-    let own = std::fs::read_dir(dir.path().join("attempts"))?.next().context("the node's directory")??.path();
+    let own = std::fs::read_dir(dir.path().join("action-files"))?.next().context("the node's directory")??.path();
     eventually("no copies are left", TIMEOUT, || async { (own.read_dir().ok()?.count() == 0).then_some(()) }).await;
     Ok(())
 }

@@ -43,7 +43,7 @@ pub fn kind(name: &str) -> Kind {
         "imported-with-rbac" | "import-incomplete" => Kind::Plain,
         "admin-password" | "action-token-secret" | "configs" => Kind::Secret,
         "pki" | "cluster.json" | "store-client.pem" | "api.sock" | "addresses.json" | "lost+found" => Kind::Local,
-        RAFT | STAGING | SAVING | INCOMPLETE | "sensor-files" | "attempts" => Kind::Local,
+        RAFT | STAGING | SAVING | INCOMPLETE | "sensor-files" | "action-files" => Kind::Local,
         // It may contain the passwords of the node's configuration, which archives don't have either.
         "imported.toml" => Kind::Local,
         "squall.db-lock" | "workflow.db-lock" => Kind::Local,

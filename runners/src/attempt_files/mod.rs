@@ -77,7 +77,7 @@ impl Attempt<'_> {
 
 /// Returns the parent of this node's directories. Several nodes may share a base path.
 fn root(host: &Host, services: &Services) -> PathBuf {
-    services.settings.base_path.join("attempts").join(model::execution::file::safe_name(&host.options.hostname))
+    services.settings.base_path.join("action-files").join(model::execution::file::safe_name(&host.options.hostname))
 }
 
 /// Removes what the attempts of a killed node have left. Must end before the first attempt starts.
