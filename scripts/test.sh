@@ -46,6 +46,11 @@ mkdir -p "$results"
 export SQUALL_TEST_RESULTS=$results
 # Everything below this directory is ended, so it differs from that of a fault lab that runs meanwhile.
 servers=$PWD/target/tested
+# A new cluster syncs hundreds of files, so the servers' data stays in memory if 12 GiB are free there. Tests kill
+# processes, not the machine, so they find the same data either way.
+if [ "$(findmnt -bnfo AVAIL -O nonoexec /dev/shm || echo 0)" -gt $((12 << 30)) ]; then
+    servers=/dev/shm/squall-tested-$(id -u)-$(cksum <<<"$PWD" | cut -d ' ' -f 1)
+fi
 export SQUALL_TEST_SERVERS_DIR=$servers
 # The report decides on skips, because a test that lacks root gets a second run.
 no_skips=${SQUALL_TEST_NO_SKIPS:-}
@@ -129,9 +134,9 @@ tests() {
         step "Helm chart" scripts/test-helm.sh rendering
     fi
     if wants slow; then step manual scripts/manual.sh test; fi
-    if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$servers.env"; then
+    if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
         # shellcheck disable=SC1090
-        . "$servers.env"
+        . "$results/servers.env"
     fi
     step "Rust tests" rust_tests rust "$filter"
     local need_root
