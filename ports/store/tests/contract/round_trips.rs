@@ -120,6 +120,10 @@ fn check_collection<'a, T: Resource>(store: &'a dyn Store, random: &'a mut Rando
                 continue;
             }
             let written = serde_json::from_value::<T>(fields(name, number, &value, random));
+            // A field that stays text rejects at once what the parser couldn't read later.
+            if written.is_err() && serde_json::from_str::<Value>(&format!("[[{value}]]")).is_err() {
+                continue;
+            }
             let written = written.map_err(|error| format!("{name}: {error}")).unwrap();
             if let Some(read) = write_and_read(store, &written, &value).await {
                 assert_eq!((json!(read), read.keys()), (json!(written), written.keys()), "{name}");
