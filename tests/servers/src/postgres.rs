@@ -135,6 +135,8 @@ impl Postgres {
         let listen = if self.bind == "127.0.0.1" { "127.0.0.1".to_owned() } else { format!("127.0.0.1,{}", self.bind) };
         command.arg("-D").arg(self.data()).arg("-p").arg(self.port.to_string());
         command.arg("-h").arg(listen).arg("-k").arg("").args(["-c", "shared_buffers=32MB"]);
+        // A killed server would leave its segments in /dev/shm.
+        command.args(["-c", "dynamic_shared_memory_type=mmap"]);
         let mut ready = self.program("pg_isready")?;
         ready.args(["-q", "-h", "127.0.0.1", "-p"]).arg(self.port.to_string());
         self.process.start(&mut command, START, || Ok(ready.status()?.success()))
