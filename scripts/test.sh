@@ -135,7 +135,7 @@ tests() {
     fi
     if wants slow; then step manual scripts/manual.sh test; fi
     if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
-        # shellcheck disable=SC1090
+        # shellcheck disable=SC1091
         . "$results/servers.env"
     fi
     step "Rust tests" rust_tests rust "$filter"
