@@ -139,10 +139,13 @@ describe.skipIf(process.env.SQUALL_TEST_LISTEN)("with roles", () => {
     await page.getByText("You have read-only access to this key.").waitFor();
     expect(await page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
     expect(await page.getByRole("button", { name: "Delete" }).count()).toBe(0);
-    await page.getByRole("link", { name: "New key" }).click();
-    await page.getByLabel("Name", { exact: true }).fill("another");
-    await page.getByText("You don't have permission to create a key with this name.").waitFor();
-    expect(await page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
+    expect(await page.getByRole("link", { name: "New key" }).count()).toBe(0);
+    // A custom role may grant single keys, so the name decides.
+    const oscar = await enter("oscar", "/datastore?add=yes");
+    await oscar.page.getByLabel("Name", { exact: true }).fill("another");
+    await oscar.page.getByText("You don't have permission to create a key with this name.").waitFor();
+    expect(await oscar.page.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
+    await oscar.context.close();
     const { id } = await start(api, "acme.hold", {});
     await page.goto("/executions");
     await page
