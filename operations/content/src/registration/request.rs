@@ -15,7 +15,8 @@ pub struct RegisterRequest {
     pub packs: Option<Vec<String>>,
     /// Kinds of resources; `None` means all.
     pub kinds: Option<Vec<Kind>>,
-    /// Fails at the first bad file. Otherwise bad files are skipped and listed in [`RegistrationCounts::skipped`].
+    /// Fails at the first bad file. Otherwise bad files are skipped and listed in
+    /// [`crate::RegistrationCounts::skipped`].
     pub fail_on_failure: bool,
 }
 
