@@ -10,7 +10,7 @@ use crate::http::{Reply, RequestContext, Result};
 const REQUEST_ORIGIN: &str = "webhook-request-origin";
 const EVENT_GRID_VALIDATION: &str = "Microsoft.EventGrid.SubscriptionValidationEvent";
 
-/// Returns the answer to Slack's challenge, which is no event.
+/// Returns the answer to Slack's challenge, which is not an event.
 pub(super) fn answer_slack(body: &Value) -> Option<Value> {
     (body["type"] == "url_verification").then(|| json!({"challenge": body["challenge"]}))
 }
