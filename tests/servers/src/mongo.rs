@@ -171,11 +171,40 @@ impl ReplicaSet {
 
     /// Replaces the short election times of tests by MongoDB's defaults.
     pub fn use_default_elections(&self) -> Result<()> {
+        self.reconfigure(|config| {
+            let times = doc! {"electionTimeoutMillis": 10_000, "heartbeatIntervalMillis": 2_000};
+            config.get_document_mut("settings")?.extend(times);
+            Ok(())
+        })
+    }
+
+    /// Lets only one secondary stand for election, and waits until it has all writes. The next election then takes one
+    /// round: a split vote or a candidate that lags would add another timeout.
+    pub fn leave_one_candidate(&self) -> Result<()> {
+        let primary = self.wait_for_primary()?;
+        let electable = [primary, (primary + 1) % self.members.len()];
+        self.reconfigure(|config| {
+            let members = config.get_array_mut("members")?.iter_mut().filter_map(Bson::as_document_mut);
+            for (at, member) in members.enumerate() {
+                member.insert("priority", i32::from(electable.contains(&at)));
+            }
+            Ok(())
+        })?;
+        wait_for("all members have the configuration and the last write", START, || {
+            let progress = |member: &Mongo| -> Result<_> {
+                let hello = member.command(doc! {"hello": 1})?;
+                Ok((hello.get_i32("setVersion")?, hello.get_document("lastWrite")?.get_document("opTime")?.clone()))
+            };
+            let all = self.members.iter().map(progress).collect::<Result<Vec<_>>>()?;
+            Ok(all.iter().all(|one| *one == all[primary]))
+        })
+    }
+
+    fn reconfigure(&self, change: impl FnOnce(&mut Document) -> Result<()>) -> Result<()> {
         let primary = &self.members[self.wait_for_primary()?];
         let mut config = primary.command(doc! {"replSetGetConfig": 1})?.get_document("config")?.clone();
         config.insert("version", config.get_i32("version")? + 1);
-        let times = doc! {"electionTimeoutMillis": 10_000, "heartbeatIntervalMillis": 2_000};
-        config.get_document_mut("settings")?.extend(times);
+        change(&mut config)?;
         primary.command(doc! {"replSetReconfig": config}).map(drop)
     }
 

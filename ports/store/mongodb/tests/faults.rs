@@ -149,7 +149,7 @@ async fn writes_of_ended_sessions_are_applied_once() {
     assert_eq!(store.count(DOCS, &Query::all()).await, Ok(600));
 }
 
-/// Calls with default options outlast an election with the server's default settings.
+/// Calls with default options outlast one round of an election with the server's default settings.
 #[tokio::test(flavor = "multi_thread")]
 async fn calls_outlast_an_election_with_default_settings() {
     if shared::address(shared::MONGODB).is_none() {
@@ -165,6 +165,7 @@ async fn calls_outlast_an_election_with_default_settings() {
     options.collections = COLLECTIONS.to_vec();
     let store = open_when_available(options).await;
     store.commit(batch([insert(id(1), "1", vec![])])).await.unwrap();
+    set.leave_one_candidate().unwrap();
     let primary = set.wait_for_primary().unwrap();
     set.members[primary].process.kill().unwrap();
     let begin = Instant::now();
@@ -175,7 +176,7 @@ async fn calls_outlast_an_election_with_default_settings() {
         store.commit(fenced("duty", 1, [insert(id(3), "3", vec![]), insert(id(4), "4", vec![])])),
         store.find(DOCS, &everything),
     );
-    println!("all answered after {:?}", begin.elapsed());
+    println!("all answered after {:?}; the primary is {:?}", begin.elapsed(), set.primary());
     assert!(read.unwrap().is_some() && !query.unwrap().is_empty());
     assert_eq!((write.unwrap().len(), both.unwrap().len()), (1, 2));
 }
