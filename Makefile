@@ -23,6 +23,9 @@ ONLY ?=
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
 CHECKS ?= single cluster failover recover grow operate servers
 
+# What `make bench` measures, such as `latency cluster-failover`; by default all published figures.
+PARTS ?=
+
 # Length of `make soak`.
 HOURS ?= 8
 
@@ -138,7 +141,7 @@ soak: ## The same for hours (HOURS=8)
 
 bench: build ## Measure the figures of docs/reference/benchmarks.md on this machine
 	$(CARGO) build --release --locked -p benches
-	"$(CARGO_TARGET_DIR)/release/squall-bench"
+	scripts/bench.py run $(PARTS)
 
 lint: ## Check format and lints
 	@scripts/deps.sh lint

@@ -2,7 +2,7 @@
 //! `squall-bench fill DATA_DIR COUNT` measures nothing: it gives a stopped node a long history.
 //!
 //! It starts `squall dev` on a temporary directory, drives it over HTTP with a light client on the same machine, and
-//! prints one line per figure. `make bench` runs everything against the release build. Each run on a single box first
+//! prints one line per figure. `scripts/bench.py` reads these lines for the manual. Each run on a single box first
 //! measures the limits of the machine, and shows figures as shares of them.
 
 mod client;

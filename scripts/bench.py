@@ -1,0 +1,240 @@
+#!/usr/bin/env python3
+"""Runs the parts of squall-bench, and fills the tables of docs/reference/benchmarks.md and the README from their output.
+
+A table stands between `<!-- bench: NAME -->` and `<!-- /bench -->`. Results are kept in target/bench.
+"""
+
+import argparse
+import hashlib
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+import time
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+RESULTS = ROOT / "target/bench"
+PAGES = [ROOT / "docs/reference/benchmarks.md", ROOT / "README.md"]
+BLOCK = re.compile(r"(<!-- bench: ([\w-]+) -->\n).*?(<!-- /bench -->)", re.DOTALL)
+
+
+@dataclass(frozen=True)
+class Row:
+    label: str
+    part: str
+    # The start of a line of the part's output. `#` is a figure, and `*` skips text within the line.
+    pattern: str
+    # The other cells, with `{}` for each figure.
+    cells: str
+
+
+def latency(label: str, part: str, line: str) -> Row:
+    return Row(label, part, line + ": p50 # ms, p99 # ms", "{} / {} ms")
+
+
+def median(row: Row, label: str) -> Row:
+    return replace(row, label=label, cells="{} ms")
+
+
+def limit(label: str) -> Row:
+    return Row(label, "limits", f"limit of the machine, {label.strip('`')}: # ms, # per second", "{} ms | {}")
+
+
+def throughput(label: str, action: str) -> Row:
+    return Row(label, "throughput", f"executions/s, {action}: #, *; # ms of the node's CPU", "{}; {} ms")
+
+
+def context(label: str, shape: str) -> Row:
+    return Row(label, "workflow-context", f"context of 10 MB, {shape}: # times", "{} times its size")
+
+
+def waits(label: str, when: str) -> Row:
+    return Row(label, "waits", f"100000 waiting workflows, {when}: # MB*, # % of a core", "{} MB; {} % of a core")
+
+
+def elements(setting: str) -> Row:
+    costs = ": # ms among 100, # ms among 10000;*"
+    pattern = f'*"{setting.split()[-1]}"*\n  10 keys{costs}\n  a key for each{costs}'
+    return Row(f"`{setting}`", "elements", pattern, "{} / {} | {} / {}")
+
+
+def oversized(case: str, outcome: str = "rejected") -> Row:
+    pattern = f"{case}, 16 at once: all {outcome} within # s, peak # MB;* max # ms"
+    return Row(case, "oversized", pattern, "{} | {} | {}")
+
+
+NOOP = latency("request to result, p50 / p99: `core.noop`", "latency", "POST to terminal state, noop")
+NOOPS = throughput("executions per second; the node's CPU time for each: `core.noop`", "noop")
+TEN_TASKS = latency("… a workflow of ten", "workflows", "workflow of 10 tasks in sequence, POST to terminal state")
+IDLE = Row("idle memory, without program pages", "idle", "idle memory without program pages*: # MB", "{} MB")
+FAILOVER = latency("leader killed until another has committed, p50 / p99", "cluster-failover", "leader killed*")
+RESULT = "measurement | result"
+
+TABLES: dict[str, tuple[str, list[Row]]] = {
+    "limits": ("operation | one at a time | per second", [
+        limit("`fdatasync`"),
+        limit("`sh -c true`"),
+        limit("a bare fork in Python"),
+    ]),
+    "node": (RESULT, [
+        NOOP,
+        latency("… `core.local true`", "latency", "POST to terminal state, core.local true"),
+        latency("… a trivial Python action", "latency", "POST to terminal state, Python, warm"),
+        latency("… a workflow of one task", "workflows", "workflow of 1 task, POST to terminal state"),
+        TEN_TASKS,
+        NOOPS,
+        throughput("… `core.local true`", "core.local true"),
+        throughput("… Python", "Python, warm"),
+        Row("webhooks to completed executions, with 100 rules on their trigger and 1,000 on others", "rules",
+            "webhook to execution ended, 1000 + 100 rules: # events/s", "{} per second"),
+        Row("1,000 concurrent workflows of ten tasks", "workflows",
+            "1000 workflows of 10 tasks at once:* all ended after # s", "{} s"),
+        Row("a task with 10,000 items", "workflows", "workflow of 10000 items: # s", "{} s"),
+        Row("restart to ready, p50", "idle", "start to ready: p50 # ms", "{} ms"),
+        IDLE,
+    ]),
+    "history": ("request | p50", [
+        Row("last page of 200,000 executions", "history", "last page of 200,000 executions: p50 # ms", "{} ms"),
+        Row("first page of 1,000,000 executions of 100 teams: member / administrator", "teams",
+            "first page of 1000000 executions of 100 teams, rows: member p50 # ms*administrator p50 # ms", "{} / {} ms"),
+    ]),
+    "workflows": ("load | added cost", [
+        context("peak memory for a context of 10 MB: one string", "text"),
+        context("… a list of strings", "lines"),
+        context("… a list of small objects", "records"),
+        waits("100,000 workflows that wait for a signal", "after their start"),
+        waits("… after a restart", "after a restart"),
+    ]),
+    "elements": ("setting | 10 keys | a key for each", [
+        *(elements(f"while_running: {mode}") for mode in ["run", "skip", "queue", "replace"]),
+        *map(elements, ["cancel_when", "once_within", "once_after", "threshold", "missing_for", "max_rate"]),
+    ]),
+    "oversized": ("input | all done, s | peak memory, MB | slowest `core.noop` meanwhile, ms", [
+        oversized("many small objects"),
+        oversized("YAML aliases in a pack"),
+        oversized("a repeated text in a workflow"),
+        oversized("a workflow that calls itself"),
+        oversized("the largest event, for an action", "processed"),
+        oversized("the largest event, for a workflow", "processed"),
+    ]),
+    "cluster": (RESULT, [
+        latency(NOOP.label, "cluster-latency", "cluster, POST to terminal state, noop"),
+        Row("executions per second, from 48 connections", "cluster-latency", "cluster, executions/s, noop: # (", "{}"),
+        Row("200 concurrent workflows of ten tasks", "cluster-workflows",
+            "cluster: 200 workflows of 10 tasks at once:* all ended after # s", "{} s"),
+        FAILOVER,
+    ]),
+    "headlines": ("Measurement | Result", [
+        median(NOOP, "Empty action, from request to result (median)"),
+        replace(NOOPS, label="Empty actions per second on one node", cells="{}"),
+        median(TEN_TASKS, "Workflow of ten tasks (median)"),
+        replace(IDLE, label="Memory of an idle node, without program pages"),
+        median(FAILOVER, "New Raft leader after the old one is killed (median)"),
+    ]),
+}
+ROWS = [row for _, rows in TABLES.values() for row in rows]
+PUBLISHED_PARTS = list(dict.fromkeys(row.part for row in ROWS))
+
+
+@dataclass(frozen=True)
+class Subject:
+    """The program and the machine that all results must share."""
+
+    version: str
+    sha256: str
+    machine: str
+
+    @staticmethod
+    def of(program: Path) -> "Subject":
+        version = subprocess.check_output([program, "--version"], text=True).split()[1]
+        model = re.search(r"^model name\s*: (.+)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
+        processor = model[1] if model else platform.machine()
+        memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
+        machine = f"{len(os.sched_getaffinity(0))} cores ({processor}) with {memory:.0f} GiB of memory"
+        return Subject(version, hashlib.sha256(program.read_bytes()).hexdigest(), machine)
+
+    @staticmethod
+    def recorded() -> "Subject":
+        return Subject(**json.loads((RESULTS / "subject.json").read_text()))
+
+    def record(self) -> None:
+        path = RESULTS / "subject.json"
+        if path.exists() and self != Subject.recorded():
+            sys.exit(f"{RESULTS} has results of another program or machine. Remove it to start again.")
+        RESULTS.mkdir(parents=True, exist_ok=True)
+        path.write_text(json.dumps(asdict(self)))
+
+
+def run_part(part: str, bin_dir: Path) -> bool:
+    Subject.of(bin_dir / "squall").record()
+    outcome, output = RESULTS / f"{part}.json", RESULTS / f"{part}.txt"
+    outcome.unlink(missing_ok=True)
+    names = part.split("-", 1) if part.startswith("cluster-") else [part]
+    print(f"== {part}", flush=True)
+    begin = time.monotonic()
+    with output.open("w") as file:
+        status = subprocess.call([bin_dir / "squall-bench", "--bin-dir", bin_dir, *names], stdout=file, stderr=file)
+    seconds = round(time.monotonic() - begin)
+    # A build may have replaced the program meanwhile.
+    Subject.of(bin_dir / "squall").record()
+    outcome.write_text(json.dumps({"status": status, "seconds": seconds}))
+    print(f"{output.read_text()}== {part} {'failed' if status else 'completed'} after {seconds} s", flush=True)
+    return status == 0
+
+
+def figures(row: Row) -> list[str]:
+    """Returns nothing unless the part has succeeded and printed the row's line."""
+    outcome = RESULTS / f"{row.part}.json"
+    if not outcome.exists() or json.loads(outcome.read_text())["status"] != 0:
+        return []
+    pattern = re.escape(row.pattern).replace(r"\*", ".*?").replace(r"\#", r"([+-]?\d+(?:\.\d+)?)")
+    found = re.search("^" + pattern, (RESULTS / f"{row.part}.txt").read_text(), re.MULTILINE)
+    numbers = map(float, found.groups()) if found else []
+    return [f"{number:,.0f}" if abs(number) >= 10 else f"{number:.2g}" for number in numbers]
+
+
+def block(name: str) -> str:
+    if name == "subject":
+        subject = Subject.recorded()
+        return f"Measured with `make bench`: Squall {subject.version} on {subject.machine}.\n"
+    header, rows = TABLES[name]
+    lines = [f"| {header} |", "|---" * len(header.split("|")) + "|"]
+    lines += [f"| {row.label} | {row.cells.format(*figures(row))} |" for row in rows]
+    return "\n".join(lines) + "\n"
+
+
+def write() -> None:
+    if missing := [f"  {row.part}: {row.pattern!r}" for row in ROWS if not figures(row)]:
+        sys.exit("\n".join(["Nothing was written. No successful part has printed these figures:", *missing]))
+    texts = {page: page.read_text() for page in PAGES}
+    marked = {found[2] for text in texts.values() for found in BLOCK.finditer(text)}
+    if unmatched := marked ^ {"subject", *TABLES}:
+        sys.exit(f"Nothing was written. These lack a marker or a table: {', '.join(sorted(unmatched))}")
+    for page, text in texts.items():
+        page.write_text(BLOCK.sub(lambda found: f"{found[1]}\n{block(found[2])}\n{found[3]}", text))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    run = commands.add_parser("run", help="measure, and keep the output")
+    run.add_argument("parts", nargs="*", metavar="PART", help=f"by default: {' '.join(PUBLISHED_PARTS)}")
+    release = Path(os.environ.get("CARGO_TARGET_DIR", Path.home() / ".cache/squall/target")) / "release"
+    run.add_argument("--bin-dir", type=Path, default=release, help="directory of squall, st2 and squall-bench")
+    commands.add_parser("write", help="fill the tables from the kept output")
+    arguments = parser.parse_args()
+    if arguments.command == "write":
+        write()
+    elif failed := [part for part in arguments.parts or PUBLISHED_PARTS if not run_part(part, arguments.bin_dir.resolve())]:
+        sys.exit(f"These parts failed: {' '.join(failed)}")
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(str(error))
