@@ -27,8 +27,7 @@ pub async fn run(bench: &Bench) -> Result<()> {
     let (idle_mb, idle_percent) = idle_cost(&server).await;
     println!("idle node: {idle_mb:.1} MB resident, {idle_percent:.2} % of a core");
     let report = async |server: &Server, when: &str| {
-        // A node that starts checks each workflow once.
-        sleep(SETTLING_TIME + Duration::from_millis(count)).await;
+        sleep(SETTLING_TIME).await;
         let (mb, percent) = idle_cost(server).await;
         let (mb, percent) = (mb - idle_mb, percent - idle_percent);
         println!("{count} waiting workflows, {when}: {mb:+.1} MB (target: 50), {percent:+.2} % of a core (target: 1)");
@@ -38,6 +37,8 @@ pub async fn run(bench: &Bench) -> Result<()> {
     report(&server, "after their start").await;
     drop(server);
     let (server, client) = bench.start().await?;
+    // A node that starts checks each workflow once.
+    sleep(Duration::from_millis(count)).await;
     report(&server, "after a restart").await;
 
     let (mut client, begin) = (Client::connect(&client.access).await?, Instant::now());
