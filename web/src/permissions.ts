@@ -58,8 +58,10 @@ export function uidOf(kind: "action" | "policy" | "rule" | "sensor_type", ref: s
 
 export interface ActionPermissions {
   canRun: boolean;
-  /** Cancel, pause and resume its executions. */
+  /** Cancel its executions. */
   canStop: boolean;
+  /** Pause, resume and force-cancel them, and re-run them from a task. */
+  canSteer: boolean;
 }
 
 /**
@@ -71,8 +73,13 @@ export function useActionPermissions(action: string, task?: string): ActionPermi
   const allowed = usePermissions([
     { permission: "action_execute", uid },
     { permission: "execution_stop", uid: task ? `execution:${task}` : uid },
+    ...(task ? [{ permission: "execution_stop", uid }] : []),
   ]);
-  return allowed && { canRun: allowed[0] ?? false, canStop: allowed[1] ?? false };
+  if (!allowed) return undefined;
+  const [canRun = false, canStop = false, canStopAll = canStop] = allowed;
+  // Only an action that is shared with the user's team can be run without the right to stop all its executions.
+  const isShared = canRun && !canStopAll;
+  return { canRun, canStop, canSteer: canStop && !isShared };
 }
 
 /** Returns whether the user may view an action; `undefined` until the server has told, and without an action. */

@@ -75,6 +75,8 @@ async fn callers_cannot_steer_an_offered_workflow() -> Result<()> {
         refused(zoe, 403, &update, body, STEERING).await?;
     }
     refused(zoe, 403, &format!("DELETE /executions/{approval}"), Value::Null, STEERING).await?;
+    let checks = [&run, &approval].map(|id| json!({"permission": "execution_stop", "uid": format!("execution:{id}")}));
+    assert_eq!(zoe.post("/v1/user/may", &json!({"checks": checks})).await?["allowed"], json!([true, false]));
     refused_in_bulk(zoe, "resume", &run, STEERING).await?;
     expect(ana, 200, &update, json!({"status": "resuming"})).await?;
     approve(ana).await?;

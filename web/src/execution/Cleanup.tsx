@@ -56,7 +56,7 @@ function SkipButton({ row }: { row: Row }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const skipping = useMutation({ mutationFn: () => forceCancel(row.id), onSuccess: () => setOpen(false) });
   const permissions = useActionPermissions(row.action, row.parent ? row.id : undefined);
-  if (!permissions?.canStop) return null;
+  if (!permissions?.canSteer) return null;
   return (
     <>
       <button type="button" className="button" onClick={() => setOpen(true)}>

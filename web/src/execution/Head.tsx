@@ -137,8 +137,11 @@ function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
   const canResume = row.status === "paused" && (!isAsking || wait.data?.reason === "pause");
   const canPause = !canResume && (row.status === "running" || awaitsResponse) && isCancelable(row.status);
   const [isRerunning, setRerunning] = useState(false);
-  const { canRun = false, canStop = false } =
-    useActionPermissions(row.action, row.parent ? row.id : undefined) ?? {};
+  const {
+    canRun = false,
+    canStop = false,
+    canSteer = false,
+  } = useActionPermissions(row.action, row.parent ? row.id : undefined) ?? {};
   const canRerun = canRun && isCompleted(row.status);
   const canCancel = canStop && isCancelable(row.status);
   // One key alone starts and stops nothing: it may be meant for another window.
@@ -154,7 +157,7 @@ function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
   return (
     <div className="run-actions">
       {error && <span role="alert">{error.message}</span>}
-      {canStop && row.isWorkflow && canPause && (
+      {canSteer && row.isWorkflow && canPause && (
         <button
           type="button"
           className="button"
@@ -164,7 +167,7 @@ function Actions({ row, awaitsResponse }: Omit<Props, "raw">): ReactNode {
           <Icon name="pause" /> Pause
         </button>
       )}
-      {canStop && row.isWorkflow && canResume && (
+      {canSteer && row.isWorkflow && canResume && (
         <button
           type="button"
           className="button"

@@ -31,7 +31,7 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
   const warning = useRerunWarning(isPossible ? path.flatMap(row => row.parent ?? []) : []);
-  if (!last || task === "" || !isPossible || !permissions?.canRun) return null;
+  if (!last || task === "" || !isPossible || !permissions?.canRun || !permissions.canSteer) return null;
   return (
     <>
       <button

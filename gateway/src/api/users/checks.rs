@@ -5,6 +5,8 @@ use api::users::{
 };
 use auth::rbac::{find_reason, roles_of};
 use auth::{Permission, Target};
+use domain::DomainError;
+use domain::executions::steering;
 use model::{AuditEvent, Execution};
 
 use crate::api::trigger_instances::can_re_emit;
@@ -50,6 +52,12 @@ async fn is_allowed(ctx: &RequestContext, Check { permission, uid }: Check) -> R
     match uid.split_once(':') {
         Some(("execution", id)) if permission.kind() == "execution" => {
             let Some(execution) = lookup::by_id::<Execution>(services, id).await? else { return Ok(false) };
+            if permission == Permission::ExecutionStop {
+                match steering::require_cancel(services, &ctx.identity.user, &execution).await {
+                    Err(DomainError::Forbidden(_)) => return Ok(false),
+                    checked => checked?,
+                }
+            }
             Ok(grants.can_on(permission, &authorization::find_target(services, &execution).await?))
         }
         Some(("trigger_instance", id)) if permission == Permission::TriggerAll => can_re_emit(ctx, id).await,
