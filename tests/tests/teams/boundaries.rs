@@ -148,3 +148,16 @@ async fn pack_with_enabled_rules_stays_in_its_team() -> Result<()> {
     expect(ana, 200, "PUT /rules/db.watch", rule(&hook, false)).await?;
     expect(admin, 204, "DELETE /teams/db", Value::Null).await.map(drop)
 }
+
+#[tokio::test]
+async fn pack_whose_files_enable_rules_stays_in_its_team() -> Result<()> {
+    let teams = Teams::start().await?;
+    let Teams { admin, ana, .. } = &teams;
+    let hook = json!({"type": "core.st2.webhook", "parameters": {"url": "db/watch"}});
+    let files = |enabled| json!({"pack/pack.yaml": pack_manifest("db", "1.0.0"), "pack/rules/watch.yaml": rule(&hook, enabled)});
+    st2(ana, "pack install ./pack", &files(true)).await?;
+    expect(ana, 200, "PUT /rules/db.watch", rule(&hook, false)).await?;
+    refused(admin, 400, "DELETE /teams/db", Value::Null, LEAVING).await?;
+    st2(ana, "pack install ./pack", &files(false)).await?;
+    expect(admin, 204, "DELETE /teams/db", Value::Null).await.map(drop)
+}

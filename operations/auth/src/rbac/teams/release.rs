@@ -1,7 +1,9 @@
 //! Packs that leave their team. Rules and sensors without a team act as the system user, so an administrator has to enable
 //! them after the change.
 
-use model::{Rule, SensorType, Teams};
+use std::collections::BTreeSet;
+
+use model::{Id, ResourceOrigin, Rule, SensorType, Teams};
 use store::{Query, Store, StoreExt};
 
 use crate::rbac::apply::ApplyError;
@@ -10,7 +12,8 @@ use crate::rbac::{DefinitionError, stored_teams};
 /// Maximum number of rules and sensors that the error names.
 const MAX_NAMED: usize = 10;
 
-/// Fails if replacing the stored teams with `after` would leave enabled rules or sensors without their team.
+/// Fails if replacing the stored teams with `after` would leave rules or sensors without their team that are enabled,
+/// or that the next registration would enable.
 pub async fn check_released_packs(store: &dyn Store, after: &Teams) -> Result<(), ApplyError> {
     let before = stored_teams(store).await?;
     for team in before.iter() {
@@ -21,13 +24,21 @@ pub async fn check_released_packs(store: &dyn Store, after: &Teams) -> Result<()
             let in_pack = Query::eq("pack", pack.as_str());
             let rules = store.find_all::<Rule>(&in_pack).await?;
             let sensors = store.find_all::<SensorType>(&in_pack).await?;
-            let rules = rules.iter().filter(|rule| rule.enabled).map(|rule| format!("rule {}", rule.reference));
-            let sensors = sensors.iter().filter(|one| one.enabled).map(|one| format!("sensor {}", one.reference));
+            let origins = store.find_all::<ResourceOrigin>(&in_pack).await?;
+            let by_files: BTreeSet<Id> = origins.iter().filter(|one| one.enabled).map(|one| one.id).collect();
+            let rules = rules
+                .iter()
+                .filter(|rule| rule.enabled || by_files.contains(&rule.id))
+                .map(|rule| format!("rule {}", rule.reference));
+            let sensors = sensors
+                .iter()
+                .filter(|one| one.enabled || by_files.contains(&one.id))
+                .map(|one| format!("sensor {}", one.reference));
             let enabled: Vec<String> = rules.chain(sensors).take(MAX_NAMED).collect();
             if !enabled.is_empty() {
                 return Err(ApplyError::Definitions(DefinitionError(format!(
                     "Pack \"{pack}\" can't leave team \"{}\": its rules and sensors would act as the system user. First \
-                     remove the pack, or disable them, with overrides if that should outlast its next registration: {}",
+                     remove the pack, or disable them, in their files or with overrides if they have files: {}",
                     team.name,
                     enabled.join(", ")
                 ))));
