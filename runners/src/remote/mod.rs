@@ -25,7 +25,7 @@ pub mod wait_for_ssh;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use model::Action;
+use model::{Action, Object};
 use serde_json::Value;
 
 use crate::process::spawn::Environment;
@@ -66,6 +66,7 @@ impl Runner for RemoteShell {
             }
         };
         check_key_file(run).await?;
+        check_node_credentials(run, parameters)?;
         let hosts = plan::hosts(parameters, &run.host.options.ssh, &run.execution.id.to_string()).await?;
         let mut environment = Environment::new();
         user_environment(parameters, &mut environment)?;
@@ -97,6 +98,19 @@ async fn check_key_file(run: &Attempt<'_>) -> Result<(), AttemptError> {
         ));
     }
     Ok(())
+}
+
+/// Fails if a team would log in with the node's keys or agent, and `ssh.teams` doesn't list it.
+fn check_node_credentials(run: &Attempt<'_>, login: &Object) -> Result<(), AttemptError> {
+    let Some(team) = run.execution.context.server.acting_team.as_deref() else { return Ok(()) };
+    let has_own = text(login, "password").is_some() || text(login, "private_key").is_some();
+    if has_own || run.host.options.ssh.teams.iter().any(|allowed| allowed == team) {
+        return Ok(());
+    }
+    Err(AttemptError(format!(
+        "Team \"{team}\" can't use the node's SSH keys. Pass a private key or a password, or ask an administrator to add \
+         the team to ssh.teams."
+    )))
 }
 
 /// Reads the action's script, to be copied into a directory of this execution.

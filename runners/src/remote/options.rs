@@ -30,6 +30,8 @@ pub struct SshOptions {
     /// Socket of the agent whose keys are tried where there is no other credential (`SSH_AUTH_SOCK`).
     #[serde(skip)]
     pub agent: Option<PathBuf>,
+    /// Teams whose actions may log in with the node's keys and agent.
+    pub teams: Vec<String>,
     pub host_keys: HostKeyPolicy,
     /// File of known hosts; `~/.ssh/known_hosts` by default.
     pub known_hosts: Option<PathBuf>,
@@ -51,6 +53,7 @@ impl Default for SshOptions {
             user: "stanley".to_owned(),
             key_file: None,
             agent: std::env::var_os("SSH_AUTH_SOCK").filter(|path| !path.is_empty()).map(PathBuf::from),
+            teams: Vec::new(),
             host_keys: HostKeyPolicy::default(),
             known_hosts: None,
             config_file: None,

@@ -36,7 +36,9 @@ impl Runner for WaitForSsh {
         let login_timeout = Duration::from_secs(number("ssh_timeout", SSH_TIMEOUT));
         let pause = Duration::from_secs(number("sleep_delay", SLEEP_DELAY));
         let options = &run.host.options;
-        let hosts = plan::hosts(&login(parameters), &options.ssh, &run.execution.id.to_string()).await?;
+        let login_parameters = login(parameters);
+        super::check_node_credentials(run, &login_parameters)?;
+        let hosts = plan::hosts(&login_parameters, &options.ssh, &run.execution.id.to_string()).await?;
         let host = hosts.into_iter().next().ok_or_else(|| AttemptError::new("No host to wait for."))?;
         let route = host.route?;
         let mut said = String::new();

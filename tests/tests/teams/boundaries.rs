@@ -5,7 +5,7 @@ use e2e::{Api, binary, eventually};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::{DEADLINE, Teams, expect, first_id, pack_manifest, st2};
+use super::{DEADLINE, MISSING_SSH_KEY, Teams, expect, first_id, pack_manifest, st2};
 
 const STEERING: &str = "can steer";
 const LEAVING: &str = "can't leave team";
@@ -160,4 +160,19 @@ async fn pack_whose_files_enable_rules_stays_in_its_team() -> Result<()> {
     refused(admin, 400, "DELETE /teams/db", Value::Null, LEAVING).await?;
     st2(ana, "pack install ./pack", &files(false)).await?;
     expect(admin, 204, "DELETE /teams/db", Value::Null).await.map(drop)
+}
+
+#[tokio::test]
+async fn only_listed_teams_use_the_ssh_keys_of_the_node() -> Result<()> {
+    let teams = Teams::start().await?;
+    // The node's key file is missing, so no connection is attempted.
+    for (api, pack, error) in [(&teams.ana, "db", "ssh.teams"), (&teams.zoe, "zebra", MISSING_SSH_KEY)] {
+        let action = json!({"name": "remote", "runner_type": "remote-shell-cmd"});
+        let files = json!({"pack/pack.yaml": pack_manifest(pack, "1.0.0"), "pack/actions/remote.yaml": action});
+        st2(api, "pack install ./pack", &files).await?;
+        let run = api.run(&format!("{pack}.remote"), json!({"hosts": "127.0.0.1", "cmd": "true"})).await?;
+        let ended = api.finished(&run, DEADLINE).await;
+        assert!(ended["result"].to_string().contains(error), "{ended}");
+    }
+    Ok(())
 }

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use tokio::process::Command;
 
 const DEADLINE: Duration = Duration::from_secs(60);
+const MISSING_SSH_KEY: &str = "/nonexistent/ssh-key";
 
 struct Teams {
     node: Node,
@@ -26,7 +27,12 @@ struct Teams {
 
 impl Teams {
     async fn start() -> Result<Self> {
-        let env = [("SQUALL_RBAC__ENABLE", "true"), ("SQUALL_CONTENT__INDEX_URLS", "[]")];
+        let env = [
+            ("SQUALL_RBAC__ENABLE", "true"),
+            ("SQUALL_CONTENT__INDEX_URLS", "[]"),
+            ("SQUALL_SSH__TEAMS", "[zebra]"),
+            ("SQUALL_SSH__KEY_FILE", MISSING_SSH_KEY),
+        ];
         let env = env.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let node = Node::start_with(NodeOptions { env }).await?;
         let team = |name: &str, maintainer: &str| {
