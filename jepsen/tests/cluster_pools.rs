@@ -22,6 +22,9 @@ class Zoned(Plain):
     pass
 ";
 
+const UPPER: &str = r#"{name: upper, runner_type: local-shell-cmd, parameters: {data: {type: file},
+    cmd: {default: 'tr a-z A-Z <{{ data }} >"$SQUALL_OUTPUT_DIR/upper"'}}}"#;
+
 async fn request(api: &Api, body: Value) -> Result<String> {
     Ok(api.post("/v1/executions", &body).await?["id"].as_str().context("no id")?.to_owned())
 }
@@ -35,6 +38,18 @@ async fn until(api: &Api, path: &str, holds: impl Fn(&Value) -> bool) {
     eventually(path, TEST_TIMEOUT, || async { api.get(path).await.ok().filter(&holds) }).await;
 }
 
+/// Uploads a file, has an action read it on a node without the API, and downloads the action's output.
+async fn pass_files(api: &Api, node: &str) -> Result<()> {
+    let file = api.post("/v1/files?action=lab.upper&name=a.txt", &json!(true)).await?;
+    let id = request(api, json!({"action": "lab.upper", "pool": "dmz", "parameters": {"data": file}})).await?;
+    expect_run_on(api, &id, node).await;
+    let path = format!("/v1/executions/{id}/files");
+    let listed = api.get(&path).await?;
+    let output = listed[1]["$file"].as_str().with_context(|| listed.to_string())?;
+    assert_eq!(api.call(reqwest::Method::GET, &format!("{path}/{output}"), None).await?.text, "TRUE");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
     let options = TestClusterOptions { nodes: 1, ..TestClusterOptions::default() };
@@ -46,6 +61,7 @@ async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
     for node in &lab.nodes {
         let pack = node.dir.join("data/packs/lab");
         write(&pack, "pack.yaml", &manifest("lab", "1.0.0", ""))?;
+        write(&pack, "actions/upper.yaml", UPPER)?;
         write(&pack, "sensors/idle.py", SENSOR)?;
         write(&pack, "sensors/plain.yaml", "class_name: Plain\nentry_point: idle.py")?;
         write(&pack, "sensors/zoned.yaml", "class_name: Zoned\nentry_point: idle.py\npool: dmz")?;
@@ -56,6 +72,7 @@ async fn work_stays_in_its_pool_and_users_take_turns() -> Result<()> {
     until(&api, zoned_state, |sensor| sensor["state"] == "running" && sensor["node"] == inside).await;
     let noop = |pool: &str| request(&api, json!({"action": "core.noop", "pool": pool}));
     expect_run_on(&api, &noop("dmz").await?, &inside).await;
+    pass_files(&api, &inside).await?;
 
     // Without its node, the pool's work waits and says why.
     lab.stop(zoned, TEST_TIMEOUT).await?;
