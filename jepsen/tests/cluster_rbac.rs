@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use e2e::{binary, eventually};
+use e2e::{Api, binary, eventually};
 use jepsen::test_cluster::{TestCluster, TestClusterOptions};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -83,5 +83,32 @@ async fn a_role_change_on_one_node_holds_on_all_of_them() -> Result<()> {
     }
     let roles = admin.get("/v1/rbac/role_assignments").await?;
     roles.as_array().context("assignments")?;
+    member_lists_only_the_executions_of_the_team(&lab, &admin, &client).await
+}
+
+async fn member_lists_only_the_executions_of_the_team(
+    lab: &TestCluster,
+    admin: &Api,
+    client: &reqwest::Client,
+) -> Result<()> {
+    let team = json!({"name": "db", "packs": ["db"], "operators": ["bob"]});
+    let reply = admin.call(Method::PUT, "/v1/teams/db", Some(&team)).await?;
+    ensure!(reply.status < 300, "{}", reply.text);
+    std::fs::create_dir_all(lab.nodes[0].dir.join("data/packs/db/actions"))?;
+    admin.post("/v1/actions", &json!({"pack": "db", "name": "check", "runner_type": "noop"})).await?;
+    let made = admin.post("/v1/apikeys", &json!({"user": "bob"})).await?;
+    let key = made["key"].as_str().context("a key")?;
+    admin.run("db.check", json!({})).await?;
+    let latest = admin.run("db.check", json!({})).await?;
+    admin.run("core.noop", json!({})).await?;
+    for base in lab.bases() {
+        let page = eventually("bob is a member", Duration::from_secs(30), || async {
+            let request = client.get(format!("{base}/api/v1/executions?limit=1")).header("st2-api-key", key);
+            request.send().await.ok()?.error_for_status().ok()
+        })
+        .await;
+        assert_eq!(page.headers()["x-total-count"], "2");
+        assert_eq!(serde_json::from_str::<Value>(&page.text().await?)?[0]["id"], latest);
+    }
     Ok(())
 }
