@@ -145,6 +145,36 @@ async fn rule_reads_a_webhook_of_8_mib() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn rule_reads_cloud_events_of_8_mib() -> Result<()> {
+    let (_node, api) = start().await?;
+    let rule = json!({
+        "name": "hosts", "enabled": true,
+        "trigger": {"type": "core.st2.webhook", "parameters": {"url": "hosts"}},
+        "criteria": {
+            "trigger.body.hosts[2].name": {"type": "equals", "pattern": "host-000002"},
+            "trigger.cloudevent.type": {"type": "equals", "pattern": "t"},
+        },
+        "action": {"ref": "core.noop"},
+    });
+    api.post("/v1/rules", &rule).await?;
+    let data = format!(r#"{{"hosts":{}}}"#, records(count_for(8)));
+    let event = |id| format!(r#"{{"specversion":"1.0","type":"t","source":"s","id":"{id}","data":{data}}}"#);
+    let modes = [("cloudevents+json", event(1)), ("cloudevents-batch+json", format!("[{}]", event(2))), ("json", data)];
+    let client = reqwest::Client::builder().no_proxy().build()?;
+    for (subtype, body) in modes {
+        let mut request = client.post(format!("{}/api/v1/webhooks/hosts", api.base)).header("X-Auth-Token", &api.token);
+        for (name, value) in [("ce-specversion", "1.0"), ("ce-type", "t"), ("ce-source", "s"), ("ce-id", "3")] {
+            request = request.header(name, value);
+        }
+        let reply = request.header("Content-Type", format!("application/{subtype}")).body(body).send().await?;
+        assert_eq!(reply.status(), 202, "{subtype}");
+    }
+    let third = || async { api.get("/v1/executions?include_attributes=id").await.ok()?.get(2).cloned() };
+    eventually("the rule fires for each mode", TEST_TIMEOUT, third).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn secrets_in_unparsed_results_are_masked() -> Result<()> {
     let (_node, api) = start().await?;
     let id = api.run("inventory.records", json!({"count": 1_000, "password": "hünter\"2"})).await?;

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
-use model::Object;
+use model::{Json, Object};
 use percent_encoding::percent_decode;
 use serde_json::Value;
 
@@ -21,21 +21,21 @@ pub struct CloudEvent {
     pub source: String,
     pub id: String,
     /// All members of the event's JSON format except `data`.
-    pub attributes: Object,
+    pub attributes: Json,
     /// An empty object if the event has no data, or has it in `data_base64`.
-    pub data: Value,
+    pub data: Json,
 }
 
 /// Returns the events of a request; `None` if it isn't in one of the modes. One invalid event fails a whole batch.
 pub fn parse(headers: &HeaderMap, bytes: &[u8]) -> Result<Option<Vec<CloudEvent>>> {
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let is_binary = || REQUIRED_HEADERS.iter().all(|name| headers.get(*name).is_some_and(|value| !value.is_empty()));
-    let json = || lossy_json::parse(&body::decoded(content_type.unwrap_or_default(), bytes));
+    let json = || lossy_json::event(&body::decoded(content_type.unwrap_or_default(), bytes));
     let event = match body::essence(content_type.unwrap_or_default()).as_str() {
         "application/cloudevents-batch+json" => return parse_batch(json()?).map(Some),
         "application/cloudevents+json" => json()?,
         _ if is_binary() => {
-            let mut members = header_attributes(headers);
+            let mut members = Json::fields_of(header_attributes(headers));
             members.extend(content_type.map(|text| ("datacontenttype".to_owned(), text.into())));
             let (name, data) = binary_data(content_type.unwrap_or_default(), headers, bytes)?;
             members.insert(name.to_owned(), data);
@@ -46,8 +46,16 @@ pub fn parse(headers: &HeaderMap, bytes: &[u8]) -> Result<Option<Vec<CloudEvent>
     Ok(Some(vec![parse_event(event, "The CloudEvent")?]))
 }
 
-fn parse_batch(batch: Value) -> Result<Vec<CloudEvent>> {
-    let Value::Array(events) = batch else {
+/// Charges the memory of a value that has to be parsed to get at its members.
+fn charged(value: Json) -> Result<Json> {
+    if matches!(value, Json::Text(_)) {
+        budget::charge(value.parsed_footprint()).map_err(body::over)?;
+    }
+    Ok(value)
+}
+
+fn parse_batch(batch: Json) -> Result<Vec<CloudEvent>> {
+    let Some(events) = charged(batch)?.into_items() else {
         return Err(ApiError::bad_request("A batch of CloudEvents must be an array."));
     };
     if events.len() > MAX_BATCH_EVENTS {
@@ -62,18 +70,19 @@ fn parse_batch(batch: Value) -> Result<Vec<CloudEvent>> {
 }
 
 /// Parses the JSON format of an event. `subject` names it in errors.
-fn parse_event(event: Value, subject: &str) -> Result<CloudEvent> {
-    let Value::Object(mut attributes) = event else {
+fn parse_event(event: Json, subject: &str) -> Result<CloudEvent> {
+    let Some(mut attributes) = charged(event)?.into_fields() else {
         return Err(ApiError::bad_request(format!("{subject} must be an object.")));
     };
     let data = attributes.shift_remove("data").unwrap_or_else(|| Object::new().into());
-    let require = |name: &str| match attributes.get(name) {
-        Some(Value::String(text)) if !text.is_empty() => Ok(text.clone()),
+    let scalar = |name: &str| attributes.get(name).filter(|value| !value.is_array() && !value.is_object());
+    let require = |name: &str| match scalar(name).map(Json::to_value) {
+        Some(Value::String(text)) if !text.is_empty() => Ok(text),
         _ => Err(ApiError::bad_request(format!("{subject} needs \"{name}\" as a non-empty string.")).field(name)),
     };
     require("specversion")?;
     require("type")?;
-    Ok(CloudEvent { source: require("source")?, id: require("id")?, attributes, data })
+    Ok(CloudEvent { source: require("source")?, id: require("id")?, attributes: attributes.into(), data })
 }
 
 fn header_attributes(headers: &HeaderMap) -> Object {
@@ -102,16 +111,16 @@ fn unquote(text: &str) -> Option<String> {
 }
 
 /// Returns the body of the binary mode as a member of the JSON format.
-fn binary_data(content_type: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<(&'static str, Value)> {
+fn binary_data(content_type: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<(&'static str, Json)> {
     let essence = body::essence(content_type);
-    if essence.ends_with("+json") {
-        return Ok(("data", lossy_json::parse(&body::decoded(content_type, bytes))?));
+    if essence == "application/json" || essence.ends_with("+json") {
+        return Ok(("data", lossy_json::event(&body::decoded(content_type, bytes))?));
     }
     match body::parse(headers, bytes) {
-        Ok(data) => Ok(("data", data)),
-        Err(error) if essence == "application/json" || error.status != StatusCode::BAD_REQUEST => Err(error),
+        Ok(data) => Ok(("data", data.into())),
+        Err(error) if error.status != StatusCode::BAD_REQUEST => Err(error),
         Err(_) => Ok(match media_type::decode(media_type::charset(content_type), bytes) {
-            Some(text) => ("data", text.into()),
+            Some(text) => ("data", Value::from(text).into()),
             None => (DATA_BASE64, STANDARD.encode(bytes).into()),
         }),
     }

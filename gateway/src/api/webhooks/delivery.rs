@@ -25,7 +25,7 @@ impl Event {
     fn body(&self) -> Json {
         match self {
             Self::Plain(body) => body.clone(),
-            Self::Cloud(event) => Json::from(&event.data),
+            Self::Cloud(event) => event.data.clone(),
         }
     }
 }
@@ -95,7 +95,7 @@ async fn to_instances(ctx: &RequestContext, hook: &str, events: Vec<Event>) -> R
             Event::Plain(body) => (body, None),
             Event::Cloud(event) => {
                 payload.insert("cloudevent", event.attributes);
-                (Json::from(event.data), Some(record_id(hook, &[&event.source, &event.id])))
+                (event.data, Some(record_id(hook, &[&event.source, &event.id])))
             }
         };
         payload.insert("body", body);
