@@ -1,5 +1,6 @@
 //! JSON of senders that shorten texts by UTF-16 units, and so cut an emoji in half.
 
+use http::StatusCode;
 use model::Json;
 use serde_json::Value;
 
@@ -20,7 +21,7 @@ pub fn event(bytes: &[u8]) -> Result<Json> {
 
 fn repairing<T>(bytes: &[u8], parse: fn(&[u8]) -> Result<T>) -> Result<T> {
     parse(bytes).or_else(|error| {
-        if next_unpaired(bytes, 0).is_none() {
+        if error.status != StatusCode::BAD_REQUEST || next_unpaired(bytes, 0).is_none() {
             return Err(error);
         }
         budget::charge(bytes.len()).map_err(body::over)?;
