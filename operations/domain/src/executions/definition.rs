@@ -116,7 +116,7 @@ impl Plan {
         let default = |name: &str| of_action.get(name).or_else(|| of_runner.get(name))?.get("default");
         let mut secrets = SecretTexts::default();
         for given in [&parameters.runner, &parameters.action] {
-            let hidden = mask::hide(&self.action.reference, [Some(of_action), Some(of_runner)], given);
+            let hidden = mask::hide_candidates(&self.action.reference, [Some(of_action), Some(of_runner)], given);
             for (name, masked) in hidden.into_iter().flatten() {
                 if let Some(clear) = given.get(&name).filter(|clear| Some(*clear) != default(&name)) {
                     secrets.add_hidden(&masked, clear);

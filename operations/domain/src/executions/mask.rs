@@ -204,18 +204,31 @@ pub(super) fn can_mark(schema: &Value) -> bool {
     has_text(schema, &|text| matches!(text, "secret" | "$ref"))
 }
 
+const RESPOND_ACTION: &str = "st2.inquiry.respond";
+const DOWNLOAD_ACTIONS: [&str; 2] = ["packs.install", "packs.download"];
+
+/// Like [`hide`], but leaves out the parameters that can't have a secret, which may be large.
+pub(super) fn hide_candidates(action: &str, schemas: [Option<&Object>; 2], given: &Object) -> Option<Object> {
+    if action == RESPOND_ACTION || DOWNLOAD_ACTIONS.contains(&action) {
+        return hide(action, schemas, given);
+    }
+    let is_marked = |name: &str| schemas.iter().flatten().any(|all| all.get(name).is_some_and(can_mark));
+    let marked = given.iter().filter(|(name, _)| is_marked(name));
+    hide(action, schemas, &marked.map(|(name, value)| (name.clone(), value.clone())).collect())
+}
+
 /// Returns an execution's parameters with each secret masked: those that the schemas of action and runner mark,
 /// responses to inquiries, and credentials in addresses of packs. `None` if there can't be any.
 pub(crate) fn hide(action: &str, schemas: [Option<&Object>; 2], given: &Object) -> Option<Object> {
     let mut shown = mask_declared(schemas, given);
-    if action == "st2.inquiry.respond"
+    if action == RESPOND_ACTION
         && let Some(Value::Object(response)) = shown.get_or_insert_with(|| given.clone()).get_mut("response")
     {
         for value in response.values_mut() {
             *value = MASK.into();
         }
     }
-    if matches!(action, "packs.install" | "packs.download") {
+    if DOWNLOAD_ACTIONS.contains(&action) {
         let parameters = shown.get_or_insert_with(|| given.clone());
         // The URL of a pack may contain a token.
         for name in ["packs", "dependency_list"] {
