@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use expr::params::{GivenParameters, LiveParameters, ParamError, needs_context, render_request, render_templates};
 use model::{JsonMap, Object};
+use serde_json::Value;
 
 use super::request::{ExecutionRequest, Origin};
 use crate::datastore::DatastoreCaller;
@@ -55,6 +56,8 @@ pub(super) async fn live_parameters(
     request: &mut ExecutionRequest,
 ) -> Result<Result<Object, ParamError>> {
     let mut vars = std::mem::take(&mut request.vars);
+    let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
+    let plain = take_plain_data(plan, request);
     let (user, team) = (request.requester(services), request.context.team_principal());
     let key_user = request.requesting_team.as_deref().or(request.context.datastore_user());
     let reader = DatastoreCaller { user: key_user.unwrap_or(user), trusted: false };
@@ -74,27 +77,21 @@ pub(super) async fn live_parameters(
     let untrusted_variables =
         own_variables.iter().map(String::as_str).chain(untrusted.in_context.then_some(ACTION_CONTEXT));
     let untrusted_variables: Vec<&str> = untrusted_variables.collect();
-    let wants_config = plan.wants_config || request.parameters.values().any(mentions_config);
     let action_schemas = &*deferred.other_schemas(plan);
     let rendering =
         Rendering { services, plan, action_schemas, request, user, reader, team: team.as_deref(), wants_config };
-    let given = GivenParameters {
-        values: &request.parameters,
-        is_rendered: matches!(request.origin, Origin::ChainNode { .. }),
-        untrusted: &request.untrusted.parameters,
-        fragments: &request.fragments,
-        untrusted_variables: &untrusted_variables,
-    };
+    let given = GivenParameters { untrusted_variables: &untrusted_variables, ..given_in(request) };
     if needs_context(rendering.schemas(), given) {
         vars.insert(ACTION_CONTEXT.to_owned(), request.context.to_object().into());
     }
     let mut secrets = SecretTexts::default();
-    let live = match is_limited {
+    let mut live = match is_limited {
         // Boxed, so that other requests don't carry its large future.
         true => Box::pin(rendering.limited(given, &authors, &mut vars, &mut secrets)).await?,
         false => rendering.all(given, &mut vars, &mut secrets).await?,
     };
-    let values = live.as_ref().map_or(&request.parameters, |live| &live.values);
+    let values = live.as_mut().map_or(&mut request.parameters, |live| &mut live.values);
+    values.extend(plain);
     secrets.extend(&crate::secrets::former_secrets::in_parameters(services, &plan.action.reference, values).await?);
     request.secrets.extend(&secrets);
     Ok(live.map(|live| {
@@ -116,6 +113,34 @@ pub(super) async fn live_parameters(
         request.untrusted = untrusted;
         live.values
     }))
+}
+
+fn given_in(request: &ExecutionRequest) -> GivenParameters<'_> {
+    GivenParameters {
+        untrusted: &request.untrusted.parameters,
+        fragments: &request.fragments,
+        ..GivenParameters::new(&request.parameters, matches!(request.origin, Origin::ChainNode { .. }))
+    }
+}
+
+/// Takes the lists and mappings that rendering would only copy: no template can read them, and they need no cast. Empty
+/// lists keep their places, so that they get no defaults and are marked as untrusted like other parameters.
+fn take_plain_data(plan: &Plan, request: &mut ExecutionRequest) -> Object {
+    let (action, runner) = (&plan.action.parameters, &plan.runner.runner_parameters);
+    let keeps_data = |schema: &Value| {
+        matches!(schema["type"].as_str(), None | Some("array" | "object")) && schema["immutable"] != true
+    };
+    let is_plain = |name: &str, value: &Value| {
+        (value.is_array() || value.is_object())
+            && !runner.contains_key(name)
+            && action.get(name).is_some_and(keeps_data)
+    };
+    let has_plain = request.parameters.iter().any(|(name, value)| is_plain(name, value));
+    if !has_plain || needs_context([action, runner], given_in(request)) {
+        return Object::new();
+    }
+    let plain = request.parameters.iter_mut().filter(|(name, value)| is_plain(name, value));
+    plain.map(|(name, value)| (name.clone(), std::mem::replace(value, Value::Array(Vec::new())))).collect()
 }
 
 impl Rendering<'_> {
