@@ -65,7 +65,7 @@ impl Runner for RemoteShell {
                 (script_line(run, &upload.script()), Some(upload))
             }
         };
-        check_key_file(run).await?;
+        check_key_file(run, parameters, "private_key").await?;
         check_node_credentials(run, parameters)?;
         let hosts = plan::hosts(parameters, &run.host.options.ssh, &run.execution.id.to_string()).await?;
         let mut environment = Environment::new();
@@ -85,17 +85,18 @@ impl Runner for RemoteShell {
     }
 }
 
-/// Fails if a team names a key file: the node would read it with its own rights, whoever owns it.
-async fn check_key_file(run: &Attempt<'_>) -> Result<(), AttemptError> {
-    let is_file = text(&run.parameters.runner, "private_key").is_some_and(|key| !credentials::is_key_text(key));
+/// Fails if a team names a key file: the node would read it with its own rights, whoever owns it. `parameter` is the
+/// action's name for the login's `private_key`.
+async fn check_key_file(run: &Attempt<'_>, login: &Object, parameter: &str) -> Result<(), AttemptError> {
+    let is_file = text(login, "private_key").is_some_and(|key| !credentials::is_key_text(key));
     if is_file
         && run.execution.context.server.acting_team.is_present()
-        && (run.execution.parameters.contains_key("private_key")
+        && (run.execution.parameters.contains_key(parameter)
             || run.services.rbac.teams().await?.of_pack(&run.action.pack).is_some())
     {
-        return Err(AttemptError::new(
-            "A team can't name a key file of the node. Pass the key itself in private_key, from a secret key or setting.",
-        ));
+        return Err(AttemptError(format!(
+            "A team can't name a key file of the node. Pass the key itself in {parameter}, from a secret key or setting."
+        )));
     }
     Ok(())
 }

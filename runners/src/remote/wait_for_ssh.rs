@@ -37,6 +37,7 @@ impl Runner for WaitForSsh {
         let pause = Duration::from_secs(number("sleep_delay", SLEEP_DELAY));
         let options = &run.host.options;
         let login_parameters = login(parameters);
+        super::check_key_file(run, &login_parameters, "keyfile").await?;
         super::check_node_credentials(run, &login_parameters)?;
         let hosts = plan::hosts(&login_parameters, &options.ssh, &run.execution.id.to_string()).await?;
         let host = hosts.into_iter().next().ok_or_else(|| AttemptError::new("No host to wait for."))?;

@@ -176,3 +176,15 @@ async fn only_listed_teams_use_the_ssh_keys_of_the_node() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn waiting_for_ssh_reads_no_key_file_for_a_team() -> Result<()> {
+    let teams = Teams::start().await?;
+    let Teams { admin, ana, .. } = &teams;
+    change_db(admin, "uses", json!(["linux.wait_for_ssh"])).await?;
+    let input = json!({"hostname": "127.0.0.1", "keyfile": MISSING_SSH_KEY});
+    install(ana, "db", json!({"wait": {"action": "linux.wait_for_ssh", "input": input}})).await?;
+    let ended = ana.finished(&ana.run("db.deploy", json!({})).await?, DEADLINE).await;
+    assert!(ended["result"].to_string().contains("can't name a key file"), "{ended}");
+    Ok(())
+}
