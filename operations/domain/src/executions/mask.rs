@@ -38,7 +38,7 @@ impl<'a> ExecutionMask<'a> {
         if !hides_secrets {
             return Self { services, execution, action, runner, masked: None, masker: Masker::default() };
         }
-        let hidden = hide(&execution.action, schemas(&action.body, &runner.body), &execution.parameters);
+        let hidden = hide_stored(execution, schemas(&action.body, &runner.body));
         let masker = match ExecutionSecrets::open(services, execution) {
             Ok(ExecutionSecrets { mut texts, .. }) => {
                 // An earlier release stored the parameters in clear.
@@ -207,13 +207,22 @@ pub(super) fn can_mark(schema: &Value) -> bool {
 const RESPOND_ACTION: &str = "st2.inquiry.respond";
 const DOWNLOAD_ACTIONS: [&str; 2] = ["packs.install", "packs.download"];
 
+fn may_be_hidden(action: &str, schemas: [Option<&Object>; 2], parameter: &str) -> bool {
+    action == RESPOND_ACTION
+        || DOWNLOAD_ACTIONS.contains(&action)
+        || schemas.iter().flatten().any(|all| all.get(parameter).is_some_and(can_mark))
+}
+
+/// Like [`hide`], but large parameters stay unparsed if no parameter can have a secret.
+pub(super) fn hide_stored(execution: &Execution, schemas: [Option<&Object>; 2]) -> Option<Object> {
+    let Execution { action, parameters, .. } = execution;
+    parameters.keys().find(|name| may_be_hidden(action, schemas, name))?;
+    hide(action, schemas, parameters)
+}
+
 /// Like [`hide`], but leaves out the parameters that can't have a secret, which may be large.
 pub(super) fn hide_candidates(action: &str, schemas: [Option<&Object>; 2], given: &Object) -> Option<Object> {
-    if action == RESPOND_ACTION || DOWNLOAD_ACTIONS.contains(&action) {
-        return hide(action, schemas, given);
-    }
-    let is_marked = |name: &str| schemas.iter().flatten().any(|all| all.get(name).is_some_and(can_mark));
-    let marked = given.iter().filter(|(name, _)| is_marked(name));
+    let marked = given.iter().filter(|(name, _)| may_be_hidden(action, schemas, name));
     hide(action, schemas, &marked.map(|(name, value)| (name.clone(), value.clone())).collect())
 }
 

@@ -76,7 +76,7 @@ pub fn protect(
     schemas: [Option<&Object>; 2],
     texts: &SecretTexts,
 ) -> Result<bool> {
-    let hidden = mask::hide(&execution.action, schemas, &execution.parameters);
+    let hidden = mask::hide_stored(execution, schemas);
     let has_secrets = hidden.is_some() || !texts.is_empty() || execution.secrets.is_some();
     if !has_secrets || services.crypto.is_none() || !services.supports(Feature::PROTECTED_SECRETS) {
         return Ok(false);
