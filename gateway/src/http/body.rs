@@ -1,6 +1,7 @@
 //! Request bodies: JSON, text and forms, read up to a limit and checked against schemas.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -155,6 +156,29 @@ pub fn event(body: &[u8]) -> Result<Json> {
         Err(ParseError::Limit(limit)) => Err(over(limit)),
         Err(ParseError::Syntax(error)) if error.is_data() => Err(refused(error)),
         Err(ParseError::Syntax(error)) => Err(refused(describe(&error, body))),
+    }
+}
+
+/// Like [`parse`], for a body whose object `member` only passes through. If the body is too large to be checked and
+/// copied as a whole, that member is returned apart, with the limits of an event.
+pub async fn parse_apart(headers: &HeaderMap, body: &[u8], member: &str) -> Result<(Value, Option<Object>)> {
+    let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let is_json = || matches!(essence(content_type).as_str(), "application/json" | "");
+    let too_large = match parse(headers, body) {
+        Err(error) if error.status == StatusCode::PAYLOAD_TOO_LARGE && is_json() => error,
+        whole => return Ok((whole?, None)),
+    };
+    let Json::Object(fields) = event(&decoded(content_type, body))? else { return Err(too_large) };
+    let mut fields = Arc::unwrap_or_clone(fields);
+    let Some(apart) = fields.shift_remove(member).filter(Json::is_object) else { return Err(too_large) };
+    let rest = Json::from(fields);
+    check_parsed_size(rest.parsed_footprint())?;
+    budget::wait::try_charge(apart.parsed_footprint() + WORKING_COPIES * rest.parsed_footprint())
+        .await
+        .map_err(over)?;
+    match budget::uninterruptible(|| (rest.into_value(), apart.into_value())) {
+        (rest, Value::Object(apart)) => Ok((rest, Some(apart))),
+        _ => Err(too_large),
     }
 }
 

@@ -34,7 +34,14 @@ pub trait Handler: Endpoint {
     where
         Self::Body: DeserializeOwned,
     {
-        let body = ctx.parsed_body()?;
+        Self::checked_body(ctx, ctx.parsed_body()?)
+    }
+
+    /// Like [`Self::body`], for a body that the handler has parsed.
+    fn checked_body(ctx: &RequestContext, body: serde_json::Value) -> Result<Self::Body>
+    where
+        Self::Body: DeserializeOwned,
+    {
         unsupported::check_body(ctx.route, &body)?;
         body::read_as(ctx.route.body_schema(), body)
     }

@@ -145,6 +145,20 @@ async fn rule_reads_a_webhook_of_8_mib() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn request_has_parameters_of_8_mib() -> Result<()> {
+    let (_node, api) = start().await?;
+    let (count, hosts) = (count_for(8), serde_json::from_str::<Value>(&records(count_for(8)))?);
+    let result = run(&api, "inventory.records", json!({ "hosts": hosts })).await?;
+    assert!(result.contains(&format!("\"id\":{}", FIRST_ID + count - 1)), "{result:.1000}");
+    // Other members are checked and copied, so they keep their limit.
+    let refused = api
+        .post("/v1/executions", &json!({"action": "core.noop", "parameters": {}, "context": {"hosts": hosts}}))
+        .await;
+    assert!(refused.is_err_and(|error| error.to_string().contains("once parsed")));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn rule_reads_cloud_events_of_8_mib() -> Result<()> {
     let (_node, api) = start().await?;
     let rule = json!({

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::super::{pools, traces};
 use super::{find, prefer};
 use crate::http::duration::checked_millis;
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec};
+use crate::http::{ApiError, Handler, RequestContext, Response, Result, RouteAccess, Spec, body};
 
 /// Returns an error if the caller may not run this action: 403, or 400 if the action doesn't exist.
 pub(crate) async fn require_action(ctx: &RequestContext, reference: &str) -> Result<()> {
@@ -58,7 +58,10 @@ impl Handler for CreateExecution {
     const SPEC: Spec = Spec::new("Run an action.", RouteAccess::CheckedByHandler(Permission::ActionExecute));
 
     async fn handle(self, ctx: RequestContext) -> Result<Response<Execution>> {
-        start(&ctx, Self::body(&ctx)?, None, Self::query(&ctx)?).await
+        let (rest, large) = body::parse_apart(&ctx.headers, &ctx.body, "parameters").await?;
+        let mut body = Self::checked_body(&ctx, rest)?;
+        body.parameters = large.or(body.parameters);
+        start(&ctx, body, None, Self::query(&ctx)?).await
     }
 }
 
