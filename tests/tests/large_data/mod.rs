@@ -159,6 +159,21 @@ async fn request_has_parameters_of_8_mib() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn errors_quote_neither_secrets_nor_all_records() -> Result<()> {
+    let (_node, api) = start().await?;
+    let hosts: Value = serde_json::from_str(&records(1_000))?;
+    for (parameters, reason) in [
+        (json!({"hosts": {"all": hosts}}), "is not of type"),
+        (json!({"password": ["hunter2-hunter2"]}), "must either be a string"),
+    ] {
+        let request = json!({"action": "inventory.records", "parameters": parameters});
+        let error = api.post("/v1/executions", &request).await.unwrap_err().to_string();
+        assert!(error.contains(reason) && error.len() < 5_000 && !error.contains("hunter2"), "{error:.6000}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn rule_reads_cloud_events_of_8_mib() -> Result<()> {
     let (_node, api) = start().await?;
     let rule = json!({

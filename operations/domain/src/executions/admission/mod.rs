@@ -28,6 +28,7 @@ mod call;
 mod coverage;
 pub mod direct_start;
 mod edits;
+mod error_text;
 mod firing;
 mod history;
 mod input_files;

@@ -82,17 +82,17 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         Origin::Retry => Ok(std::mem::take(&mut request.parameters)),
         _ => live_parameters(services, &plan, &deferred, &mut request).await?,
     };
-    // Errors are also seen by users who may not see the execution, such as those of rule enforcements.
-    let mask = |text: String| Masker::new(&request.secrets).mask_text(&text);
+    let show = |text: String, quoted: &Object| super::error_text::shown(&text, &plan, quoted, &request.secrets);
     let (mut parameters, failure) = match rendered {
         Ok(parameters) => (parameters, None),
         Err(ParamError::Invalid(text)) => (std::mem::take(&mut request.parameters), Some(text)),
         Err(ParamError::Cast { parameter, text }) => {
             let text = inquiry_settings::expected_form(&plan, &parameter).unwrap_or(text);
-            return Err(DomainError::InvalidField { field: parameter, text: mask(text) });
+            return Err(DomainError::InvalidField { field: parameter, text: show(text, &request.parameters) });
         }
     };
     parameters.extend(files);
+    let mask = |text: String| show(text, &parameters);
     // Only their names are needed from here on, and validation makes another copy.
     request.parameters.values_mut().for_each(|given| *given = Value::Null);
     if let Some(cause) = &failure {
@@ -118,7 +118,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
     parameters.extend(uncast);
     // One that has failed needs its pool too, because a policy may retry it.
     let pool = pools::choose(services, &plan, &request, &parameters, pool_vars).await;
-    let pool = pool.map_err(|error| change_text(error, |text| mask(failure.clone().unwrap_or(text))))?;
+    let pool = pool.map_err(|error| change_text(error, |text| show(failure.clone().unwrap_or(text), &parameters)))?;
     let on_miss = match request.origin {
         Origin::Api | Origin::Rerun { .. } => OnMiss::Wait,
         Origin::Rule | Origin::Task { .. } | Origin::ChainNode { .. } | Origin::Retry => OnMiss::Defer,
