@@ -23,7 +23,7 @@ ONLY ?=
 # The checks of jepsen/lab/checks that `make test-hosts` runs.
 CHECKS ?= single cluster failover recover grow operate servers
 
-# What `make bench` measures, such as `latency cluster-failover`; by default all published figures.
+# What `make bench` measures, such as `latency cluster-failover`; by default the main figures.
 PARTS ?=
 
 # Length of `make soak`.
@@ -139,7 +139,7 @@ soak: ## The same for hours (HOURS=8)
 	@scripts/deps.sh jepsen
 	@SEED=$(SEED) FORMER=$(FORMER) scripts/jepsen.sh soak $(HOURS)
 
-bench: build ## Measure the figures of docs/reference/benchmarks.md on this machine
+bench: build ## Measure the main figures of docs/reference/benchmarks.md on this machine
 	$(CARGO) build --release --locked -p benches
 	scripts/bench.py run $(PARTS)
 
