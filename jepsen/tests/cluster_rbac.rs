@@ -104,7 +104,7 @@ async fn member_lists_only_the_executions_of_the_team(
     for base in lab.bases() {
         let page = eventually("bob is a member", Duration::from_secs(30), || async {
             let request = client.get(format!("{base}/api/v1/executions?limit=1")).header("st2-api-key", key);
-            request.send().await.ok()?.error_for_status().ok()
+            request.send().await.ok()?.error_for_status().ok().filter(|page| page.headers()["x-total-count"] != "0")
         })
         .await;
         assert_eq!(page.headers()["x-total-count"], "2");
