@@ -23,7 +23,7 @@ class Zoned(Plain):
 ";
 
 const UPPER: &str = r#"{name: upper, runner_type: local-shell-cmd, parameters: {data: {type: file},
-    cmd: {default: 'tr a-z A-Z <{{ data }} >"$SQUALL_OUTPUT_DIR/upper"'}}}"#;
+    cmd: {immutable: true, default: 'tr a-z A-Z <{{ data }} >"$SQUALL_OUTPUT_DIR/upper"'}}}"#;
 
 async fn request(api: &Api, body: Value) -> Result<String> {
     Ok(api.post("/v1/executions", &body).await?["id"].as_str().context("no id")?.to_owned())
@@ -45,7 +45,8 @@ async fn pass_files(api: &Api, node: &str) -> Result<()> {
     expect_run_on(api, &id, node).await;
     let path = format!("/v1/executions/{id}/files");
     let listed = api.get(&path).await?;
-    let output = listed[1]["$file"].as_str().with_context(|| listed.to_string())?;
+    let output = listed.as_array().into_iter().flatten().find(|file| file["name"] == "upper");
+    let output = output.and_then(|file| file["$file"].as_str()).with_context(|| listed.to_string())?;
     assert_eq!(api.call(reqwest::Method::GET, &format!("{path}/{output}"), None).await?.text, "TRUE");
     Ok(())
 }
