@@ -54,3 +54,25 @@ async fn workflow_names_the_task_that_was_cut_off() -> Result<()> {
     assert!(error["message"].as_str().is_some_and(|message| message.contains("abandoned")), "{error}");
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_commands_end_with_a_killed_node() -> Result<()> {
+    let mut node = Node::start().await?;
+    let api = node.admin().await?;
+    let has_ended = |pid: u32| std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default().is_empty();
+    let mut pids = Vec::new();
+    for (cmd, status) in [("sleep 600 >&- 2>&- & echo $!", "succeeded"), ("sleep 600 & echo $!; wait", "running")] {
+        let path = format!("/v1/executions/{}", api.run("core.local", json!({"cmd": cmd, "timeout": 600})).await?);
+        let pid = || async {
+            (api.get(&path).await.ok()?["status"] == status).then_some(())?;
+            api.text(&format!("{path}/output?existing_only=true")).await.ok()?.trim().parse::<u32>().ok()
+        };
+        pids.push(eventually(cmd, TEST_TIMEOUT, pid).await);
+    }
+    node.kill();
+    eventually("the running command ends", TEST_TIMEOUT, || async { has_ended(pids[1]).then_some(()) }).await;
+    // What a completed action has left in the background isn't touched.
+    assert!(!has_ended(pids[0]));
+    nix::sys::signal::kill(nix::unistd::Pid::from_raw(pids[0].cast_signed()), Signal::SIGKILL)?;
+    Ok(())
+}

@@ -11,6 +11,7 @@ pub mod spawn;
 mod start;
 mod stat;
 pub mod supervise;
+mod watchdog;
 
 pub use capture::{Capture, CaptureBudget};
 pub use cgroup::{AttemptCgroup, CgroupParent, GroupLimits};

@@ -18,6 +18,7 @@ use super::capture::Capture;
 use super::pidfd::has_ended;
 use super::session_signals::{Signal, signal_session};
 use super::spawn::{Exit, Process};
+use super::watchdog::Watched;
 use crate::live_output::LiveOutput;
 use crate::stop::{StopReason, StopReceiver};
 
@@ -121,6 +122,8 @@ pub async fn supervise(
     live: &LiveOutput,
     waits: watch::Receiver<bool>,
 ) -> io::Result<ProcessOutcome> {
+    let _watched = Watched::new(process.pid())
+        .inspect_err(|error| tracing::warn!(%error, "the action's process would survive a crash of the node"));
     let Pipes { stdout: mut out, stderr: mut err } = pipes;
     let (mut stdout, mut stderr) = (Capture::new(limits.output), Capture::new(limits.output));
     let mut is_open = true;
