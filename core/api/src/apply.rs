@@ -93,7 +93,7 @@ impl ManifestPack {
 pub struct ManifestRole {
     pub name: String,
     pub description: Option<String>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::rbac::written_grants")]
     pub permission_grants: Vec<model::PermissionGrant>,
 }
 

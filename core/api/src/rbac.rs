@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::Id;
 pub use model::{PermissionGrant, RoleAssignment};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_with::{As, Map, Same};
 
 use crate::endpoint::endpoints;
@@ -112,8 +112,30 @@ pub struct RoleFile {
     pub description: Option<String>,
     #[serde(default = "yes")]
     pub enabled: bool,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "written_grants")]
     pub permission_grants: Vec<PermissionGrant>,
+}
+
+/// Reads the grants of a role's definition. Further fields are ignored, as in StackStorm, unless one seems to be a
+/// misspelled `resource_uid`: without that, the grant is global.
+pub(crate) fn written_grants<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PermissionGrant>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(expecting = "a mapping with `resource_uid` and `permission_types`")]
+    struct Written {
+        resource_uid: Option<String>,
+        permission_types: Vec<String>,
+        #[serde(flatten)]
+        others: model::Object,
+    }
+    let is_uid = |text: &str| text.contains(':') && !text.contains([' ', '/']);
+    let check = |Written { resource_uid, permission_types, others }| {
+        let misspelled = others.iter().find(|(name, value)| name.contains("uid") || value.as_str().is_some_and(is_uid));
+        match misspelled.filter(|_| resource_uid.is_none()) {
+            Some((name, _)) => Err(de::Error::unknown_field(name, &["resource_uid", "permission_types"])),
+            None => Ok(PermissionGrant { resource_uid, permission_types }),
+        }
+    };
+    Vec::<Written>::deserialize(deserializer)?.into_iter().map(check).collect()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -230,5 +252,17 @@ mod tests {
         let text = r#"{"rule":{"rule_view":"View.","rule_all":"All."},"action":{}}"#;
         let types: PermissionTypesByResource = serde_json::from_str(text).unwrap();
         assert_eq!(serde_json::to_string(&types).unwrap(), text);
+    }
+
+    #[test]
+    fn misspelled_resource_makes_no_global_grant() {
+        for (field, value, is_valid) in
+            [("resource", "pack:db", false), ("resource_uids", "db", false), ("description", "Note: all", true)]
+        {
+            let grant = serde_json::json!({field: value, "permission_types": ["inquiry_respond"]});
+            let role = serde_json::json!({"name": "ops", "permission_grants": [grant]});
+            assert_eq!(serde_json::from_value::<RoleFile>(role.clone()).is_ok(), is_valid, "{field}");
+            assert_eq!(serde_json::from_value::<crate::apply::ManifestRole>(role).is_ok(), is_valid, "{field}");
+        }
     }
 }
