@@ -13,6 +13,7 @@ mod webhooks;
 
 pub(crate) use pack::complete_config;
 pub use pack::{config_values, pack};
+pub(crate) use resources::convert_policy_durations;
 pub use resources::{action, alias, policy, rule, sensor, trigger_type};
 pub use team_limits::TeamLimits;
 pub use webhooks::webhook_settings;

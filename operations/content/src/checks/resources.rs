@@ -159,8 +159,20 @@ pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Pol
         Window::parse(&policy.parameters)
             .map_err(|error| domain::DomainError::InvalidField { text: error.to_string(), field: error.field })?;
     }
+    convert_policy_durations(&mut policy.parameters);
     policy.parameters = validate_parameters(&schema, &policy.parameters, false)?;
     Ok(policy)
+}
+
+/// Replaces durations such as `30m` in a policy's parameters with numbers of their units, minutes or seconds.
+pub(crate) fn convert_policy_durations(parameters: &mut Object) {
+    for (name, unit) in [("ttl", 60.0), ("delay", 1.0)] {
+        if let Some(given) = parameters.get_mut(name)
+            && let Some(Ok(model::ConfigDuration(duration))) = given.as_str().map(str::parse::<model::ConfigDuration>)
+        {
+            *given = (duration.as_secs_f64() / unit).into();
+        }
+    }
 }
 
 /// Removes unknown fields from a sensor's trigger type. Some packs have them, to describe their payloads.
