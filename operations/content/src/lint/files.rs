@@ -1,9 +1,13 @@
 //! Reading of a pack's files. The functions block.
 
 use std::path::PathBuf;
+use std::sync::LazyLock;
 
+use pycompat::yaml::{Conversion, Outline};
+use regex::Regex;
 use serde_json::Value;
 
+use super::code;
 use super::findings::{Findings, Place};
 use super::report::{Code, Severity};
 use crate::pack_dir::{PackDir, ReadError, read_text};
@@ -62,8 +66,12 @@ impl PackFiles {
             findings.error(Code::NotChecked, Place::file("pack.yaml"), message);
             return None;
         }
-        let loaded =
-            self.text(file).map(|text| budget::wait::compute_blocking(|| pycompat::yaml::load_with_duplicate(&text)));
+        let loaded = self.text(file).map(|text| {
+            budget::wait::compute_blocking(|| {
+                check_times(&text, &place, findings);
+                pycompat::yaml::load_with_duplicate(&text)
+            })
+        });
         let (place, message) = match loaded {
             Ok(Ok((value @ Value::Object(_), duplicate))) => {
                 if let Some(error) = duplicate {
@@ -83,5 +91,20 @@ impl PackFiles {
         };
         findings.error(Code::Syntax, place, message);
         None
+    }
+}
+
+/// Reports values such as `22:30`, which YAML reads as numbers in base 60.
+fn check_times(text: &str, file: &Place, findings: &mut Findings) {
+    /// Spares most files a second parse.
+    static TIME: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"[\s\[{,][1-9][0-9]*:[0-5]?[0-9](?:[\s\]},:]|$)"));
+    if !TIME.is_match(text) {
+        return;
+    }
+    for Conversion { path, written, value, .. } in Outline::new(text).conversions() {
+        if written.contains(':') && value.is_number() {
+            let message = format!("YAML reads {written} as the number {value}. Put it in quotes to keep it as text.");
+            findings.warning(Code::IgnoredValue, file.at(path.join(".")), message);
+        }
     }
 }

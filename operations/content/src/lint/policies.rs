@@ -8,14 +8,14 @@ use model::time::window::Window;
 use serde_json::{Value, json};
 
 use super::calls::Signature;
-use super::findings::Findings;
+use super::findings::{Findings, Place};
 use super::known::Known;
 use super::report::Code;
 use super::source::{Metadata, PackSource, report_violation};
 use super::workflows::Workflow;
 use super::{fields, layout};
 use crate::builtin;
-use crate::checks::suggest;
+use crate::checks::{convert_policy_durations, suggest};
 
 /// Checks the action of a policy, and the parameters that its attributes name.
 pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
@@ -23,6 +23,7 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
         let message = format!("With a threshold of {threshold}, no execution can start.");
         findings.warning(Code::InvalidParameter, policy.place.at("parameters.threshold"), message);
     }
+    check_restrictions(&policy.content["parameters"], &policy.place.at("parameters"), findings);
     let Some(reference) = policy.content["resource_ref"].as_str() else { return };
     let Some(action) = known.resolve_action(reference, &policy.place.at("resource_ref"), findings) else { return };
     let signature = Signature { action: reference, parameters: known.parameters(action) };
@@ -30,6 +31,19 @@ pub fn check(policy: &Metadata, known: &Known, findings: &mut Findings) {
     let attributes = policy.content["parameters"]["attributes"].as_array().filter(|_| !signature.parameters.is_empty());
     for name in attributes.into_iter().flatten().filter_map(Value::as_str) {
         signature.check_name(name, &policy.place.at("parameters.attributes"), findings);
+    }
+}
+
+/// Reports lists that are meant to restrict, but don't. Commenting out the last entry leaves such a list.
+fn check_restrictions(parameters: &Value, place: &Place, findings: &mut Findings) {
+    for (name, effect) in [("users", "any user"), ("roles", "any role"), ("allow", "any time")] {
+        let Some(list) = parameters.get(name) else { continue };
+        if !pycompat::is_truthy(list) {
+            let message = format!("\"{name}\" is empty, which means {effect}. Leave it out if that is intended.");
+            findings.warning(Code::IgnoredValue, place.at(name), message);
+        } else if model::has_text(list, &|text| expr::is_template(text)) {
+            findings.warning(Code::IgnoredValue, place.at(name), "Templates in a policy aren't rendered.");
+        }
     }
 }
 
@@ -79,7 +93,9 @@ pub fn explain(policy: &Metadata, findings: &mut Findings) -> bool {
         findings.error(Code::InvalidDefinition, place.at(&error.field), format!("{error}."));
         return true;
     }
-    let error = validate_parameters(&schemas, &given.as_object().cloned().unwrap_or_default(), false).err();
+    let mut parameters = given.as_object().cloned().unwrap_or_default();
+    convert_policy_durations(&mut parameters);
+    let error = validate_parameters(&schemas, &parameters, false).err();
     error.iter().for_each(|error| report_violation(error, &place, findings));
     error.is_some() || given != policy.content["parameters"]
 }

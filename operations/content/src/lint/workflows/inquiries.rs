@@ -14,6 +14,17 @@ const OUTCOME_FUNCTIONS: [&str; 6] = ["succeeded(", "failed(", "completed(", "re
 pub fn check(written: &Value, definition: &Definition, file: &Place, findings: &mut Findings) {
     check_responses(written, definition, file, findings);
     check_rejections(definition, file, findings);
+    check_deciders(definition, file, findings);
+}
+
+/// Commenting out the last name of a list leaves null.
+fn check_deciders(definition: &Definition, file: &Place, findings: &mut Findings) {
+    for (name, task) in definition.tasks.iter().filter(|(_, task)| task.action.as_deref() == Some("core.approve")) {
+        for list in ["users", "roles"].into_iter().filter(|list| task.input.get(list).is_some_and(Value::is_null)) {
+            let message = format!("\"{list}\" is empty, so it restricts nobody. Leave it out if that is intended.");
+            findings.warning(Code::IgnoredValue, file.at(format_args!("tasks.{name}.input.{list}")), message);
+        }
+    }
 }
 
 /// A rejection fails the task, but a transition is taken after a failure too.

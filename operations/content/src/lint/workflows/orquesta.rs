@@ -99,6 +99,12 @@ fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findin
     for (at, transition) in task.next.iter().enumerate() {
         let place = place.at(format_args!("next[{at}]"));
         check_inline(written["next"][at]["publish"].as_str().unwrap_or_default(), &place.at("publish"), findings);
+        let is_only_condition =
+            transition.when.is_some() && written["next"][at].as_object().is_some_and(|keys| keys.len() == 1);
+        if is_only_condition && task.next.get(at + 1).is_some_and(|following| following.when.is_none()) {
+            let message = "The condition has no effect, and the next entry always applies. Remove that entry's dash.";
+            findings.warning(Code::IgnoredValue, place.at("when"), message);
+        }
         if transition.when.as_deref().is_some_and(is_always_text) {
             let message =
                 "The condition is text, so it is always true. Write all of it in one <% %> or {{ }}, on one line.";
@@ -135,6 +141,25 @@ fn check_outcome(text: &str, place: &Place, findings: &mut Findings) {
     if code::tags(text).any(|tag| CALL.is_match(&code::without_strings(tag.as_str()))) {
         let message = "outcome() has no value here. Name this task, or one that leads to it, in on_failure or finally.";
         findings.error(Code::InvalidExpression, place.word("outcome"), message);
+    }
+}
+
+/// Reports misspelled fields of `outcome()`, which would otherwise first show when a cleanup is needed.
+fn check_outcome_fields(code: &str, definition: &Definition, place: &Place, findings: &mut Findings) {
+    /// The last group is set for a method.
+    static FIELD: LazyLock<Regex> =
+        LazyLock::new(|| code::pattern(r"[^.[:word:]]outcome\(\)\.(tasks\.)?([[:word:]]+)(\()?"));
+    const FIELDS: [&str; 3] = ["status", "errors", "tasks"];
+    for found in FIELD.captures_iter(code).filter(|found| found.get(3).is_none()) {
+        let (name, is_task) = (&found[2], found.get(1).is_some());
+        if is_task && !definition.tasks.contains_key(name) {
+            let message =
+                format!("The task \"{name}\" is not defined.{}", suggest::hint(name, definition.tasks.keys()));
+            findings.error(Code::UnknownTask, place.word(name), message);
+        } else if !is_task && !FIELDS.contains(&name) {
+            let message = format!("outcome() has no field \"{name}\", only {}.", FIELDS.join(", "));
+            findings.error(Code::InvalidExpression, place.word(name), message);
+        }
     }
 }
 
@@ -186,6 +211,7 @@ fn check_names(text: &str, definition: &Definition, place: &Place, findings: &mu
             findings.error(Code::UnknownTask, place.word(name), message);
         }
         let bare = code::without_strings(tag);
+        check_outcome_fields(&bare, definition, place, findings);
         for call in CALL.captures_iter(&bare).filter(|call| call.get(1).is_none() && !may_define_functions) {
             let name = &call[2];
             if !FUNCTIONS.contains(name.trim_end_matches('_')) && !KEYWORDS.contains(&name) {
