@@ -203,3 +203,42 @@ async fn alert_keeps_the_cause_if_a_retry_is_rejected() -> Result<()> {
     assert_eq!(alerts[0]["trigger_instance"]["payload"]["cause"], cause);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cancellation_hides_no_failure_from_alerts() -> Result<()> {
+    let bed = Bed::with_settings(&[]).await?;
+    let (trigger, action) = (json!({"type": "core.st2.execution.failed"}), json!({"ref": "core.noop"}));
+    bed.api.post("/v1/rules", &json!({"name": "alert", "enabled": true, "trigger": trigger, "action": action})).await?;
+    let definition = "
+version: 1.0
+input: [code]
+tasks:
+  t: {action: core.local, input: {cmd: exit <% ctx(code) %>}}
+  tidy: {action: core.wait, input: {signal: tidied}}
+finally: [tidy]
+";
+    bed.workflow("tidy", "orquesta", json!({"code": {"type": "integer"}}), definition).await?;
+    for code in [0, 3] {
+        let id = bed.api.run("default.tidy", json!({"code": code})).await?;
+        listed(&bed, "/v1/executions?action=core.wait&status=delayed", 1, |_| true).await;
+        bed.set(&id, "canceled").await?;
+        bed.ends("core.signal", json!({"name": "tidied"})).await?;
+        bed.becomes(&id, "canceled").await;
+    }
+    let alerts = "/v1/executions?rule=alert";
+    listed(&bed, alerts, 1, |alert| alert["trigger_instance"]["payload"]["cause"] == "Exit code 3").await;
+
+    let parameters = json!({"cmd": {"default": "exit 4"}});
+    bed.api
+        .post("/v1/actions", &json!({"name": "flaky", "runner_type": "local-shell-cmd", "parameters": parameters}))
+        .await?;
+    add_policy(&bed, "flaky", "retry", json!({"retry_on": "failure", "delay": "2 min"})).await?;
+    bed.api.run("default.flaky", json!({})).await?;
+    let retry = listed(&bed, "/v1/executions?action=default.flaky&status=delayed", 1, |_| true).await;
+    bed.set(&text(&retry[0]["id"]), "canceled").await?;
+    let cause =
+        |alert: &Value| text(&alert["trigger_instance"]["payload"]["cause"]).starts_with("Exit code 4 (retry: ");
+    listed(&bed, alerts, 1, cause).await;
+    assert_eq!(listed(&bed, "/v1/triggerinstances?trigger=core.st2.execution.failed", 2, |_| true).await.len(), 2);
+    Ok(())
+}

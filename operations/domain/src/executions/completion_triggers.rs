@@ -58,14 +58,16 @@ pub(super) async fn action_trigger(services: &Services, execution: &Execution) -
     Ok(Some(instance(services, execution, id, ACTION_TRIGGER, payload)))
 }
 
-/// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried.
+/// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried. The
+/// cancellation of a retry or a workflow may hide a failure.
 pub(super) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
     // An alert that fails must not cause another one.
     let is_alert = execution
         .cause
         .as_ref()
         .is_some_and(|cause| FAILURE_TRIGGER.strip_prefix("core.") == Some(cause.trigger_type_name.as_str()));
-    let is_failed_run = status.is_failed() && execution.parent.is_none() && !is_alert;
+    let may_hide_failure = status == Status::Canceled && (execution.is_orquesta() || retried(execution).is_some());
+    let is_failed_run = (status.is_failed() || may_hide_failure) && execution.parent.is_none() && !is_alert;
     Ok(is_failed_run && !services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty())
 }
 
@@ -75,9 +77,16 @@ pub(super) async fn failure_trigger(services: &Services, execution: &Execution) 
         return Ok(None);
     }
     let (mut cause, mut result) = cause_and_result(services, execution).await?;
-    if let Some(attempt) = attempt_before_refusal(services, execution).await? {
-        let (failure, its_result) = cause_and_result(services, &attempt).await?;
-        (cause, result) = (format!("{failure} (retry: {cause})"), its_result);
+    let is_only_canceled = execution.status == Status::Canceled && !has_workflow_errors(&result);
+    if is_only_canceled || approval::was_refused(execution) {
+        match previous_attempt(services, execution).await? {
+            Some(attempt) => {
+                let (failure, its_result) = cause_and_result(services, &attempt).await?;
+                (cause, result) = (format!("{failure} (retry: {cause})"), its_result);
+            }
+            None if is_only_canceled => return Ok(None),
+            None => {}
+        }
     }
     let payload = json!({
         "execution_id": execution.id,
@@ -101,11 +110,19 @@ async fn cause_and_result(services: &Services, execution: &Execution) -> Result<
     Ok((cause, result))
 }
 
-/// For a retry that wasn't approved, returns the execution that ran and failed.
-async fn attempt_before_refusal(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
-    let retry = execution.context.server.policies.get().and_then(|policies| policies.retry.get());
-    let retried = retry.and_then(|retry| retry.retried_liveaction_id.get().copied());
-    let Some(retried) = retried.filter(|_| approval::was_refused(execution)) else { return Ok(None) };
+/// Returns `true` if a canceled workflow had failed before, or if its cleanup has. A policy that cancels a task leaves an
+/// error too.
+fn has_workflow_errors(result: &Value) -> bool {
+    result["errors"].as_array().is_some_and(|errors| errors.iter().any(|error| !error["data"]["policy"].is_string()))
+}
+
+/// For a policy's retry, returns the live action that failed.
+fn retried(execution: &Execution) -> Option<Id> {
+    execution.context.server.policies.get()?.retry.get()?.retried_liveaction_id.get().copied()
+}
+
+async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
+    let Some(retried) = retried(execution) else { return Ok(None) };
     Ok(services.store.find_first::<Execution>(&Query::eq("liveaction", retried)).await?.map(|found| found.doc))
 }
 
