@@ -8,6 +8,8 @@ const MAX_DEPTH: usize = 10;
 /// Message of workflows for tasks whose own result says more.
 const SEE_RESULT: &str = "Execution failed. See result for details";
 const TIMED_OUT: &str = "Execution timed out. See result for details";
+/// Part of the message for a task that has run out of attempts.
+const POLLING: &str = "retry.until was still false";
 
 /// Start of an error of the remote runners. Its first line names the hosts, and the rest is JSON.
 const NO_HOST_REACHED: &str = "Unable to connect to any one of the hosts";
@@ -43,7 +45,12 @@ fn last_line(text: &str) -> Option<String> {
 fn of_workflow(result: &Value, depth: usize) -> Option<String> {
     let items = |name: &str| result.get(name).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
     let below = |item: &Value| item.get("result").and_then(|inner| line_below(inner, depth + 1));
-    let error = items("errors").iter().find_map(|error| {
+    // A task that polls logs the attempts that failed on the way, before it runs out of attempts.
+    let errors = items("errors");
+    let ends_polling = |error: &&Value| {
+        error["task_id"] == errors[0]["task_id"] && error["message"].as_str().is_some_and(|text| text.contains(POLLING))
+    };
+    let error = errors.iter().find(ends_polling).into_iter().chain(errors).find_map(|error| {
         let message = error.get("message").and_then(Value::as_str).and_then(last_line);
         match message {
             Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
@@ -111,6 +118,13 @@ mod tests {
         ]});
         for (result, expected) in [
             (nested, Some("no")),
+            (
+                json!({"errors": [
+                    {"task_id": "poll", "message": SEE_RESULT, "result": {"status_code": 503}},
+                    {"task_id": "poll", "message": "retry.until was still false after attempt 3."},
+                ]}),
+                Some("retry.until was still false after attempt 3."),
+            ),
             (chain, Some("web1: full")),
             (
                 json!({"errors": [{"message": "Unable to resolve key 'x'", "result": {"stderr": "y"}}]}),
