@@ -107,6 +107,10 @@ impl UserRights for Access {
         Ok(!is_hidden && grants.can_on(Permission::ExecutionView, &target))
     }
 
+    async fn can_view_pack(&self, user: &str, pack: &str) -> Result<bool, DomainError> {
+        Ok(self.grants(user).await?.can_on(Permission::PackView, &Target::pack(pack)))
+    }
+
     async fn can_use_pool(&self, user: &str, pool: &model::PoolName) -> Result<bool, DomainError> {
         Ok(self.grants(user).await?.can_on(Permission::PoolUse, &Target::plain(pool.uid())))
     }

@@ -188,3 +188,30 @@ async fn waiting_for_ssh_reads_no_key_file_for_a_team() -> Result<()> {
     assert!(ended["result"].to_string().contains("can't name a key file"), "{ended}");
     Ok(())
 }
+
+#[tokio::test]
+async fn callers_learn_nothing_of_the_configuration_and_keys_behind_an_offer() -> Result<()> {
+    let teams = Teams::start().await?;
+    let Teams { admin, ana, zoe, .. } = &teams;
+    change_db(admin, "offers", json!({"db.restore": ["zebra"]})).await?;
+    let parameters = json!({"table": {"type": "string"}, "server": {"default": "{{ config_context.url | length }}"}});
+    let files = json!({
+        "pack/pack.yaml": pack_manifest("db", "1.0.0"),
+        "pack/config.schema.yaml": {"url": {"type": "string", "default": "db.example"}},
+        "pack/actions/restore.yaml": {"name": "restore", "runner_type": "noop", "parameters": parameters},
+    });
+    st2(ana, "pack install ./pack", &files).await?;
+    let request = |table: &str| json!({"action": "db.restore", "parameters": {"table": table}});
+    let reading = request("{{ config_context.url | default('hidden') }}");
+    for (api, table) in [(admin, "db.example"), (&teams.login("db_operator").await?, "db.example"), (zoe, "hidden")] {
+        let shown = api.post("/v1/executions", &reading).await?;
+        assert_eq!(shown["parameters"], json!({"table": table, "server": "10"}));
+    }
+
+    expect(ana, 200, "PUT /keys/db.host", json!({"value": "db1"})).await?;
+    for key in ["db.host", "db.absent"] {
+        let reading = request(&format!("{{{{ st2kv.system['{key}'] }}}}"));
+        refused(zoe, 400, "POST /executions", reading, "key_value_pair_view").await?;
+    }
+    Ok(())
+}

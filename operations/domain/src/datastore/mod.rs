@@ -26,22 +26,23 @@ pub struct DatastoreCaller<'a> {
 }
 
 /// Looks a key up for a template or expression. A missing key is reported as absent to every user, because templates
-/// refer to optional keys.
+/// refer to optional keys. Only the names of a team are refused either way, so that others can't tell which exist.
 pub async fn lookup(services: &Services, reader: DatastoreCaller<'_>, request: &KeyRequest) -> Result<KeyLookup> {
-    let Some(pair) = get(services, request.scope, reader.user, &request.name).await? else {
-        return Ok(KeyLookup::Absent);
-    };
+    let pair = get(services, request.scope, reader.user, &request.name).await?;
     if let Rbac::On(rights) = &services.rbac
         && request.scope == Scope::System
         && !reader.trusted
-        && !rights.can_view_key(reader.user, &pair.uid).await?
+        && (pair.is_some() || rights.teams().await?.of_key(&request.name).is_some())
     {
-        return Ok(KeyLookup::Refused(format!(
-            "User \"{}\" doesn't have required permission \"key_value_pair_view\" on resource \"{}\"",
-            reader.user, pair.uid
-        )));
+        let uid = KeyValue::uid_of(Scope::System, &request.name);
+        if !rights.can_view_key(reader.user, &uid).await? {
+            return Ok(KeyLookup::Refused(format!(
+                "User \"{}\" doesn't have required permission \"key_value_pair_view\" on resource \"{uid}\"",
+                reader.user
+            )));
+        }
     }
-    Ok(KeyLookup::Value { secret: pair.doc.secret, value: pair.doc.value })
+    Ok(pair.map_or(KeyLookup::Absent, |pair| KeyLookup::Value { secret: pair.doc.secret, value: pair.doc.value }))
 }
 
 #[derive(Debug, Clone, Default)]

@@ -30,6 +30,11 @@ pub trait UserRights: std::fmt::Debug + Send + Sync {
         self.is_admin(user).await
     }
 
+    /// Returns `true` if the user may view the pack with this ref, and so its configuration.
+    async fn can_view_pack(&self, user: &str, _pack: &str) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
     /// Returns `true` if the user may run executions in the pool.
     async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
         self.is_admin(user).await

@@ -112,7 +112,8 @@ pub async fn lookup(
     request: &KeyRequest,
 ) -> Result<KeyLookup> {
     let answer = datastore::lookup(services, reader, request).await?;
-    if !matches!(answer, KeyLookup::Value { .. }) {
+    let is_absent_system_key = matches!(answer, KeyLookup::Absent) && request.scope == Scope::System;
+    if !matches!(answer, KeyLookup::Value { .. }) && !is_absent_system_key {
         return Ok(answer);
     }
     for author in authors.iter().filter(|author| *author != reader.user) {
@@ -123,7 +124,7 @@ pub async fn lookup(
             )));
         }
         let for_author = datastore::lookup(services, DatastoreCaller { user: author, trusted: false }, request).await?;
-        if !matches!(for_author, KeyLookup::Value { .. }) {
+        if matches!(for_author, KeyLookup::Refused(_)) {
             return Ok(for_author);
         }
     }

@@ -11,7 +11,7 @@ use crate::secrets::external_secrets::{
     FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
 };
 use crate::secrets::masking::SecretTexts;
-use crate::{DomainError, Result, Services, rendering};
+use crate::{DomainError, Rbac, Result, Services, rendering};
 
 /// Returns a pack's configuration for `user`: values with templates rendered and secrets decrypted, and the schema's
 /// defaults. If a template fails, the result is [`DomainError::Invalid`] with the name of its key.
@@ -55,6 +55,19 @@ fn select_references(values: &Object, schemas: &Object) -> Object {
 pub(crate) async fn reads_secrets(services: &Services, pack: &str, authors: &[String]) -> Result<bool> {
     let team = principal_of_pack(services, pack).await?;
     Ok(authors.iter().all(|author| Some(author) == team.as_ref()))
+}
+
+/// Returns `true` if a pack has a team, and one of the writers of a template may run its actions but not view the pack.
+pub(crate) async fn is_hidden_from(services: &Services, pack: &str, writers: &[&str]) -> Result<bool> {
+    let (Rbac::On(rights), Some(team)) = (&services.rbac, principal_of_pack(services, pack).await?) else {
+        return Ok(false);
+    };
+    for writer in writers.iter().filter(|writer| **writer != team) {
+        if !rights.can_view_pack(writer, pack).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Like [`config_context`] if the authors may read the pack's secrets, and like [`limited_config_context`] otherwise.

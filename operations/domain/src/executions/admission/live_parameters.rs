@@ -11,7 +11,7 @@ use crate::datastore::DatastoreCaller;
 use crate::executions::authorship::limited_authors_of_defaults;
 use crate::executions::mask;
 use crate::executions::rights;
-use crate::rendering::pack_config::{config_for, config_secrets, limited_config_context};
+use crate::rendering::pack_config::{config_for, config_secrets, is_hidden_from, limited_config_context};
 use crate::secrets::external_secrets::DeferredDefaults;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::services::catalog::{Plan, mentions_config};
@@ -177,7 +177,10 @@ impl Rendering<'_> {
         secrets: &mut SecretTexts,
     ) -> Result<Result<Object, ParamError>> {
         let pack = &self.plan.action.pack;
-        let config = match self.wants_config {
+        let caller = matches!(self.request.source, ParameterSource::Caller).then_some(self.user);
+        let writers = authors.iter().map(String::as_str).chain(caller).chain(self.request.requesting_team.as_deref());
+        let writers = Vec::from_iter(writers);
+        let config = match self.wants_config && !is_hidden_from(self.services, pack, &writers).await? {
             true if !authors.is_empty() => config_for(self.services, pack, self.user, authors).await?,
             true => limited_config_context(self.services, pack, self.user, authors).await?,
             false => Object::new(),
