@@ -40,6 +40,7 @@ fn mistakes_name_the_team_and_the_key() {
         (json!({"offers": {"db.drop": ["web"]}}), "in the team's packs"),
         (json!({"offers": {"web.a": ["dba"]}}), "not a team"),
         (json!({"viewers": ["team:db"]}), "neither a user name"),
+        (json!({"viewers": ["bob, eve"]}), "neither a user name"),
         (json!({"os_user": "db"}), "also runs the code"),
     ] {
         let error = check(&definitions(fields)).expect_err(expected).0;

@@ -90,6 +90,8 @@ fn check_patterns(team: &Team) -> Check {
 fn check_members(team: &Team) -> Check {
     let is_invalid = |member: &&String| {
         member.starts_with(TEAM_PREFIX)
+            // Several names in one text. A distinguished name has commas too.
+            || (member.contains(',') && !member.contains('=') && !member.starts_with(GROUP_PREFIX))
             || matches!(member.strip_prefix(GROUP_PREFIX).unwrap_or(member).trim(), "" | "*")
     };
     for (key, members) in
