@@ -58,3 +58,8 @@ rule: rules/regional.yaml
 events: [payload: {region: eu}, payload: {region: EU}, payload: {}]
 expected_executions: [pool: eu]
 expected_errors: [Invalid pool "EU", Failed to render pool]
+---
+rule: drafts/misspelled_timer.yaml
+events: []
+expected_executions: []
+#> 'minutes' was unexpected

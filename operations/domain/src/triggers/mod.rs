@@ -205,16 +205,22 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     if !system && !services.settings.validate_trigger_parameters {
         return Ok(());
     }
-    if !trigger_type.parameters_schema.is_empty() {
-        let schema = Value::Object(trigger_type.parameters_schema.clone());
-        validate(&schema, &Value::Object(parameters.clone()))
-            .map_err(|error| DomainError::Invalid(error.to_string()))?;
-    }
+    check_parameter_values(trigger_type, parameters)?;
     if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
         services.require(Feature::TIMER_CATCH_UP)?;
     }
     if system && parameters.contains_key(model::trigger::timer::CRONTAB) {
         services.require(Feature::CRONTAB)?;
+    }
+    Ok(())
+}
+
+/// The part of [`check_parameters`] that needs no installation.
+pub fn check_parameter_values(trigger_type: &TriggerType, parameters: &Object) -> Result<()> {
+    if !trigger_type.parameters_schema.is_empty() {
+        let schema = Value::Object(trigger_type.parameters_schema.clone());
+        validate(&schema, &Value::Object(parameters.clone()))
+            .map_err(|error| DomainError::Invalid(error.to_string()))?;
     }
     check_timer(&trigger_type.reference, parameters)
 }

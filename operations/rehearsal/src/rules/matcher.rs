@@ -1,9 +1,10 @@
 //! A rule from a pack's file, and the parts of an event that concern it.
 
-use content::checks;
+use content::{builtin, checks};
 use domain::rules::{RuleInput, check_criteria};
+use domain::triggers::check_parameter_values;
 use expr::criteria::{CompiledCriteria, Element, MatchInput, Selection, Selector};
-use model::{Json, Object, Rule, Trigger};
+use model::{Json, Object, Rule, Timestamp, Trigger};
 
 use crate::{Result, TestedPack};
 
@@ -37,6 +38,12 @@ impl Matcher {
         let checked = checked.and_then(|input| check_criteria(&input.rule).map(|()| input));
         let RuleInput { rule, trigger_type, trigger_parameters } =
             checked.map_err(|error| format!("{file}: {error}"))?;
+        let built_in = builtin::trigger_types(Timestamp::default());
+        if let Some(known) =
+            built_in.iter().find(|known| known.reference == trigger_type && !trigger_parameters.is_empty())
+        {
+            check_parameter_values(known, &trigger_parameters).map_err(|error| format!("{file}: {error}"))?;
+        }
         let (selector, criteria) = (Selector::new(&rule.flow), CompiledCriteria::from_stored(&rule.criteria));
         Ok(Self { rule, selector, criteria, trigger: (trigger_type, trigger_parameters), standard_rules: Vec::new() })
     }
