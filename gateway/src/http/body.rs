@@ -126,7 +126,7 @@ pub fn essence(content_type: &str) -> String {
 
 /// Returns the body in UTF-8. Bytes that don't fit their charset stay as they are, and the parser rejects them.
 pub fn decoded<'a>(content_type: &str, body: &'a [u8]) -> Cow<'a, [u8]> {
-    match media_type::decode(media_type::charset(content_type), body) {
+    match media_type::decode(media_type::charset_of(content_type, body), body) {
         Some(Cow::Borrowed(text)) => text.as_bytes().into(),
         Some(Cow::Owned(text)) => text.into_bytes().into(),
         None => body.into(),

@@ -76,7 +76,7 @@ impl Part {
 
     /// Returns the text of a field, or an object for a file or other binary content.
     fn value(&self, form_charset: Option<&'static Encoding>) -> Value {
-        let own_charset = self.content_type.as_deref().and_then(media_type::charset);
+        let own_charset = self.content_type.as_deref().and_then(|label| media_type::charset_of(label, &self.content));
         let charset = own_charset.or(form_charset.filter(|_| self.filename.is_none()));
         let (key, content) = match media_type::text(charset, &self.content) {
             Some(text) if self.filename.is_none() => return text.into(),
@@ -98,22 +98,38 @@ async fn read_parts(boundary: &str, body: &[u8]) -> Result<Vec<Part>> {
                 format!("The form has more than {MAX_PARTS} parts."),
             ));
         }
+        let header = |name: &str| Some(media_type::header_text(field.headers().get(name)?.as_bytes()).into_owned());
+        let disposition = header(CONTENT_DISPOSITION.as_str()).unwrap_or_default();
+        let transfer_encoding = header("content-transfer-encoding").unwrap_or_default();
+        // The parser finds only names that are UTF-8.
+        let name = field.name().or_else(|| media_type::parameter(&disposition, "name"));
+        let filename = field.file_name().or_else(|| media_type::parameter(&disposition, "filename"));
         parts.push(Part {
-            name: field.name().ok_or_else(|| refused("a part of the form has no name"))?.to_owned(),
-            filename: encoded_filename(&field)
-                .or_else(|| field.file_name().map(str::to_owned))
-                .filter(|name| !name.is_empty()),
+            name: name.ok_or_else(|| refused("a part of the form has no name"))?.to_owned(),
+            filename: encoded_filename(&disposition).or(filename.map(str::to_owned)).filter(|name| !name.is_empty()),
             content_type: field.content_type().map(ToString::to_string),
-            content: field.bytes().await.map_err(|_| malformed())?,
+            content: transferred(&transfer_encoding, field.bytes().await.map_err(|_| malformed())?)?,
         });
     }
     Ok(parts)
 }
 
+/// Undoes a part's `Content-Transfer-Encoding`, which senders use that build their forms with libraries for mail.
+fn transferred(encoding: &str, content: Bytes) -> Result<Bytes> {
+    let decoded = match encoding.trim().to_ascii_lowercase().as_str() {
+        "base64" => {
+            let letters = Vec::from_iter(content.iter().copied().filter(|byte| !byte.is_ascii_whitespace()));
+            STANDARD.decode(letters).ok()
+        }
+        "quoted-printable" => quoted_printable::decode(&content, quoted_printable::ParseMode::Robust).ok(),
+        _ => return Ok(content),
+    };
+    decoded.map(Bytes::from).ok_or_else(|| refused("a part of the form doesn't have its Content-Transfer-Encoding"))
+}
+
 /// Reads `filename*=CHARSET'LANGUAGE'NAME`.
-fn encoded_filename(field: &multer::Field<'_>) -> Option<String> {
-    let disposition = media_type::header_text(field.headers().get(CONTENT_DISPOSITION)?.as_bytes());
-    let (charset, rest) = media_type::parameter(&disposition, "filename*")?.split_once('\'')?;
+fn encoded_filename(disposition: &str) -> Option<String> {
+    let (charset, rest) = media_type::parameter(disposition, "filename*")?.split_once('\'')?;
     let name: Vec<u8> = percent_decode(rest.split_once('\'')?.1.as_bytes()).collect();
     Some(media_type::form_text(Encoding::for_label(charset.as_bytes()), &name).into_owned())
 }

@@ -19,6 +19,16 @@ pub fn charset(content_type: &str) -> Option<&'static Encoding> {
     Encoding::for_label(parameter(content_type, "charset")?.as_bytes())
 }
 
+/// Like [`charset`], but tells the byte order of `UTF-16` from the content, because senders use both without a mark.
+pub fn charset_of(content_type: &str, bytes: &[u8]) -> Option<&'static Encoding> {
+    if !parameter(content_type, "charset")?.eq_ignore_ascii_case("utf-16") {
+        return charset(content_type);
+    }
+    // The high byte of an ASCII character is zero.
+    let zeros = |first: usize| bytes.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
+    Some(if zeros(0) > zeros(1) { UTF_16BE } else { UTF_16LE })
+}
+
 /// Returns bytes as text, without a byte order mark; `None` if they aren't valid in their charset. A declared charset is
 /// ignored if they read as UTF-8: some senders declare one that they don't use.
 pub fn decode<'a>(declared: Option<&'static Encoding>, bytes: &'a [u8]) -> Option<Cow<'a, str>> {

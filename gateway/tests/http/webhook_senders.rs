@@ -61,6 +61,20 @@ async fn bodies_are_read_by_media_type_and_charset() {
         ("application/vnd.api+json; charset=latin1", b"[\"\xf6\"]", json!(["ö"])),
         ("application/json; charset=utf-16le", b"[\x001\x00]\x00", json!([1])),
         ("text/plain", b"\xfe\xff\x00h\x00i", json!("hi")),
+        ("text/plain; charset=UTF-16", b"\x00b\x00e", json!("be")),
+        ("text/plain; charset=UTF-16", b"l\x00e\x00", json!("le")),
+        (
+            MULTIPART,
+            b"--e=1\r\nContent-Disposition: form-data; name=\"\xf6\"; filename=\"\xe4\"\r\n\r\n\xf0\r\n--e=1--",
+            json!({"ö": [{"filename": "ä", "content_type": null, "size": 1, "base64": "8A=="}]}),
+        ),
+        (
+            MULTIPART,
+            b"--e=1\r\nContent-Disposition: form-data; name=q\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n\
+              Gr=C3=BC=\r\nn 5%41\r\n\
+              --e=1\r\nContent-Disposition: form-data; name=b\r\nContent-Transfer-Encoding: BASE64\r\n\r\naG\r\nk=\r\n--e=1--",
+            json!({"q": ["Grün 5%41"], "b": ["hi"]}),
+        ),
         ("text/plain", b"[FIRING] disk", json!("[FIRING] disk")),
         ("text/plain", b"007", json!("007")),
         ("application/x-ndjson", b"{}\n{}\n", json!("{}\n{}\n")),
@@ -139,9 +153,12 @@ async fn compressed_bodies_are_read_within_the_size_limit() {
 #[tokio::test(flavor = "multi_thread")]
 async fn query_reaches_the_event_without_credentials() {
     let server = prepare(Server::start().await).await;
-    let secrets = format!("x-auth-token={}&St2-Api-Key=k&API_KEY=k&sig=k&joined=a?token=k", server.token);
+    let secrets =
+        format!("x-auth-token={}&St2-Api-Key=k&API_KEY=k&sig=k&private_key=k&bearer=k&joined=a?token=k", server.token);
     let url = format!("{}/v1/webhooks/deploy?env=pr%C3%B6d&tag=a&tag=b&tag=c&flag&{secrets}", server.api);
-    assert_eq!(server.client.post(url).send().await.unwrap().status(), 202);
+    let request = server.client.post(&url).header("X-Original-Uri", &url);
+    assert_eq!(request.send().await.unwrap().status(), 202);
+    assert!(!payloads(&server).await[0].to_string().contains(server.token.as_str()));
     assert_eq!(payloads(&server).await[0]["query"], json!({"env": "pröd", "tag": ["a", "b", "c"], "flag": ""}));
 }
 

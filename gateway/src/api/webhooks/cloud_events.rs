@@ -119,7 +119,7 @@ fn binary_data(content_type: &str, headers: &HeaderMap, bytes: &[u8]) -> Result<
     match body::parse(headers, bytes) {
         Ok(data) => Ok(("data", data.into())),
         Err(error) if error.status != StatusCode::BAD_REQUEST => Err(error),
-        Err(_) => Ok(match media_type::decode(media_type::charset(content_type), bytes) {
+        Err(_) => Ok(match media_type::decode(media_type::charset_of(content_type, bytes), bytes) {
             Some(text) => ("data", Value::from(text).into()),
             None => (DATA_BASE64, STANDARD.encode(bytes).into()),
         }),

@@ -51,9 +51,9 @@ pub fn parse_named(ctx: &RequestContext) -> Result<Json> {
 
 fn text(content_type: &str, bytes: &[u8]) -> Result<Value> {
     let fault =
-        "The body is binary, or isn't UTF-8 and Content-Type doesn't name its charset. Send JSON, a form or text.";
+        "The body is binary, or isn't UTF-8 and Content-Type names no known charset. Send JSON, a form or text.";
     budget::charge(bytes.len()).map_err(over)?;
-    let charset = media_type::charset(content_type);
+    let charset = media_type::charset_of(content_type, bytes);
     let is_form = body::essence(content_type) == "application/x-www-form-urlencoded" && !bytes.contains(&0);
     let text = if is_form { Some(media_type::form_text(charset, bytes)) } else { media_type::text(charset, bytes) };
     text.map(Value::from).ok_or_else(|| ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, fault))

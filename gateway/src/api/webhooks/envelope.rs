@@ -11,19 +11,35 @@ use crate::http::{Query, RequestContext, media_type};
 /// Headers that are left out of the payload.
 const SECRET_HEADERS: [&str; 4] = ["x-auth-token", "st2-api-key", "cookie", trusted_proxies::SECRET_HEADER];
 /// Names of query parameters that are left out, besides those that suggest a credential in a header too.
-const SECRET_PARAMETERS: [&str; 7] = ["auth", "hmac", "jwt", "key", "pass", "pwd", "sig"];
+const SECRET_PARAMETERS: [&str; 8] = ["auth", "bearer", "hmac", "jwt", "key", "pass", "pwd", "sig"];
 /// Parts of such names, without `-` and `_`.
-const SECRET_PARAMETER_PARTS: [&str; 6] = ["accesskey", "apikey", "authkey", "credential", "passwd", "signature"];
+const SECRET_PARAMETER_PARTS: [&str; 10] = [
+    "accesskey",
+    "apikey",
+    "authkey",
+    "credential",
+    "passwd",
+    "privatekey",
+    "routingkey",
+    "saskey",
+    "signature",
+    "subscriptionkey",
+];
+/// Squall's own credentials in a URL, which a proxy may repeat in a header such as `X-Original-Uri`.
+const LOGIN_PARAMETERS: [&str; 2] = ["st2-api-key=", "x-auth-token="];
 
 /// Returns a payload without a body.
 pub fn of(ctx: &RequestContext) -> Value {
     let (mut headers, mut lower) = (Object::new(), Object::new());
     for (name, value) in &ctx.headers {
         let name = name.as_str();
-        if SECRET_HEADERS.contains(&name) || name == TRACE_TAG {
+        let text = media_type::header_text(value.as_bytes());
+        let has_login =
+            text.contains('=') && LOGIN_PARAMETERS.iter().any(|part| text.to_ascii_lowercase().contains(part));
+        if SECRET_HEADERS.contains(&name) || name == TRACE_TAG || has_login {
             continue;
         }
-        let value = Value::from(media_type::header_text(value.as_bytes()));
+        let value = Value::from(text);
         headers.insert(canonical(name), value.clone());
         lower.insert(name.to_owned(), value);
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use chrono::NaiveDateTime;
 use hmac::digest::KeyInit;
 use hmac::{Hmac, Mac};
 use model::Timestamp;
@@ -77,9 +78,24 @@ impl Claim<'_> {
 }
 
 fn unix_seconds(text: &str) -> Option<i64> {
-    match text.parse::<i64>() {
+    let whole = text.split_once('.').filter(|(_, fraction)| fraction.bytes().all(|digit| digit.is_ascii_digit()));
+    let basic = || NaiveDateTime::parse_from_str(text, "%Y%m%dT%H%M%SZ").ok().map(|time| time.and_utc());
+    match whole.map_or(text, |(whole, _)| whole).parse::<i64>() {
         Ok(milliseconds @ MIN_MILLISECONDS..) => Some(milliseconds / 1000),
         Ok(seconds) => Some(seconds),
-        Err(_) => Timestamp::parse_lenient(text).map(|time| time.to_datetime().timestamp()),
+        Err(_) => {
+            Timestamp::parse_lenient(text).map(Timestamp::to_datetime).or_else(basic).map(|time| time.timestamp())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn signed_times_have_several_forms() {
+        for text in ["1798669688", "1798669688.93", "1798669688939", "2026-12-30T22:28:08.9Z", "20261230T222808Z"] {
+            assert_eq!(super::unix_seconds(text), Some(1_798_669_688), "{text}");
+        }
+        assert_eq!(super::unix_seconds("1798669688.x"), None);
     }
 }
