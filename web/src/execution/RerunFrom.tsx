@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import type { Row } from "../api/executions.ts";
 import { type RawExecution, rowOfExecution } from "../api/raw.ts";
-import { useActionPermissions } from "../permissions.ts";
+import { useActionPermissions, useCanEdit } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { isCompleted } from "../status/status.ts";
 import { Icon } from "../ui/Icon.tsx";
@@ -27,6 +27,7 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
   const task = path.flatMap(row => (row.task ? [row.task.name] : [])).join(".");
   const hasItems = last?.task?.item != null;
   const permissions = useActionPermissions(root.action);
+  const canEdit = useCanEdit(root.action);
   // An action chain can only run again as a whole.
   const isPossible =
     root.isWorkflow && raw.action?.runner_type !== "action-chain" && isCompleted(root.status);
@@ -42,7 +43,7 @@ export function RerunFrom({ raw, path, isMain = false }: Props): ReactNode {
         <Icon name="rerun" /> {hasItems ? "Re-run failed items" : "Re-run from here"}
       </button>
       {/* Older nodes would ignore the changes. */}
-      {!isOlder && (
+      {!isOlder && canEdit && (
         <Link
           className="button"
           to="/executions/$id/rerun"

@@ -11,3 +11,10 @@ it("names the parameters that differ", () => {
   ]);
   expect(changedParameters("********", after)).toEqual([]);
 });
+
+it("shows files by their names", () => {
+  const orders = (name: string) => ({ orders: { $file: name, name, size: 1 } });
+  expect(changedParameters(orders("a.csv"), orders("b.csv"))).toEqual([
+    { name: "orders", from: "a.csv", to: "b.csv" },
+  ]);
+});

@@ -1,4 +1,5 @@
 import type { RawExecution } from "../api/raw.ts";
+import { isFile } from "../ui/values.ts";
 
 export interface Change {
   name: string;
@@ -11,7 +12,8 @@ const MAX_LENGTH = 80;
 
 function short(value: unknown): string {
   if (value === undefined) return "default";
-  const text = typeof value === "string" ? value : JSON.stringify(value);
+  const shown = isFile(value) ? value.name : value;
+  const text = typeof shown === "string" ? shown : JSON.stringify(shown);
   return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH - 1)}…` : text;
 }
 
