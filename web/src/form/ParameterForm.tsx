@@ -10,7 +10,7 @@ import {
 } from "react";
 import { Control } from "./Control.tsx";
 import { UPLOADS } from "./FileInput.tsx";
-import { type Field, fieldOf, parseForm, textOf } from "./fields.ts";
+import { type Field, fieldOf, messageAtField, parseForm, textOf } from "./fields.ts";
 import { useTexts } from "./useTexts.ts";
 import "./form.css";
 
@@ -48,7 +48,7 @@ export function ParameterForm(props: Props): ReactNode {
   const isUploading = useIsMutating(UPLOADS) > 0;
   const form = useRef<HTMLFormElement>(null);
   const named = props.error && fieldOf(fields, props.error);
-  const shown = named ? { ...errors, [named]: props.error?.message ?? "" } : errors;
+  const shown = named && props.error ? { ...errors, [named]: messageAtField(props.error) } : errors;
 
   const focus = useCallback((name: string): void => {
     const control = form.current?.elements.namedItem(name);

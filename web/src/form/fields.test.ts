@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ApiError } from "../api/request.ts";
 import type { Schemas } from "../api/schemas.ts";
-import { fieldOf, fieldsOf, fixedOf, parseForm, textOf, withoutSecrets } from "./fields.ts";
+import { fieldOf, fieldsOf, fixedOf, messageAtField, parseForm, textOf, withoutSecrets } from "./fields.ts";
 
 const SCHEMAS: Schemas = {
   timeout: { type: "integer", default: 60 },
@@ -91,4 +91,12 @@ it("sends typed JSON as text, and keeps a mapping", () => {
   expect(parseForm(fields, texts).parameters).toEqual(texts);
   expect(parseForm(fields, texts, texts).parameters).toEqual(texts);
   expect(parseForm(fields, texts, { body: { a: 0 } }).parameters).toEqual({ body: { a: 1 } });
+});
+
+it("shows no pattern or parameter name below a field", () => {
+  const shown = (message: string) => messageAtField(new Error(message));
+  expect(shown(`'12' does not match '^A[0-9]+$' (field "r")`)).toBe(
+    "This value doesn't have the required format.",
+  );
+  expect(shown(`0 is less than the minimum of 1 (field "n")`)).toBe("0 is less than the minimum of 1");
 });

@@ -229,6 +229,14 @@ export function fieldOf(fields: Field[], error: Error): string | null {
   return fields.find(field => field.name === name)?.name ?? null;
 }
 
+/** Returns the server's error as it is shown below its field, for people who don't read patterns. */
+export function messageAtField(error: Error): string {
+  const message = error.message.replace(/ \(field "[^".]+"\)$/, "");
+  return /^'.*' does not match '.*'$/s.test(message)
+    ? "This value doesn't have the required format."
+    : message;
+}
+
 /** Returns the parameters that may be shown and copied. */
 export function withoutSecrets(
   fields: Field[],
