@@ -114,7 +114,24 @@ keep_sudo() {
     sudo_keeper=$!
 }
 
+# Tests with servers often wait, so the lints run beside them, on cores that would be idle. Linux shares time between
+# sessions first, so the lints get a session of their own with the lowest weight.
+start_lint() {
+    # shellcheck disable=SC2016
+    setsid sh -c 'echo 19 2>/dev/null >/proc/$$/autogroup; exec chrt --idle 0 scripts/test.sh lint' >"$results/lint.log" 2>&1 &
+    lint_session=$!
+}
+
+finish_lint() {
+    local status=0
+    wait "$lint_session" || status=$?
+    lint_session=
+    cat "$results/lint.log"
+    return $status
+}
+
 clean_up() {
+    if [ -n "${lint_session:-}" ]; then kill -- "-$lint_session" 2>/dev/null || true; fi
     if [ -n "${sudo_keeper:-}" ]; then kill "$sudo_keeper" 2>/dev/null || true; fi
     if [ -d "$servers" ]; then "$CARGO_TARGET_DIR/debug/servers" down --dir "$servers"; fi
 }
@@ -133,6 +150,8 @@ tests() {
         step "types of the web UI" scripts/web-types.sh check
         step "Helm chart" scripts/test-helm.sh rendering
     fi
+    # Only now, because Cargo runs one build at a time.
+    if wants lint && needs_servers; then start_lint; fi
     if wants slow; then step manual scripts/manual.sh test; fi
     if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
         # shellcheck disable=SC1091
@@ -144,8 +163,9 @@ tests() {
     if [ -n "$need_root" ] && [ -n "${sudo_keeper:-}" ]; then
         step "Rust tests that need root" rust_tests sudo "none()$need_root" scripts/test-as-root.sh
     fi
+    if [ -n "${lint_session:-}" ]; then step "the rest of the lints" finish_lint; fi
 }
 
-if wants lint; then lint; fi
+if wants lint && ! needs_servers; then lint; fi
 if [ -n "$filter" ]; then tests; fi
 python3 scripts/test_report.py "$results" ${no_skips:+--no-skips}
