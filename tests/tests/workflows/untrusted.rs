@@ -154,6 +154,25 @@ async fn text_of_events_stays_text_in_retries() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn templates_that_a_rule_cannot_render_are_not_retried_as_text() -> Result<()> {
+    let bed = bed(&[]).await?;
+    let policy = json!({
+        "name": "again", "pack": "default", "resource_ref": "default.inner", "policy_type": "action.retry",
+        "parameters": {"retry_on": "failure"},
+    });
+    bed.api.post("/v1/policies", &policy).await?;
+    let (trigger, action) = (json!({"type": "core.st2.execution.failed"}), json!({"ref": "core.noop"}));
+    bed.api.post("/v1/rules", &json!({"name": "alert", "enabled": true, "trigger": trigger, "action": action})).await?;
+    rule(&bed, "default.inner", json!({})).await?;
+    bed.api.post("/v1/webhooks/in", &json!({})).await?;
+    let alerts = || async { bed.api.get("/v1/executions?rule=alert").await.ok()?.get(0).cloned() };
+    let alert = eventually("the failure is reported", TEST_TIMEOUT, alerts).await;
+    assert!(text(&alert["trigger_instance"]["payload"]["cause"]).contains("Failed to render parameter"), "{alert}");
+    assert_eq!(bed.api.get("/v1/executions?action=default.inner").await?.as_array().map(Vec::len), Some(1));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn text_of_chat_messages_stays_text() -> Result<()> {
     let bed = bed(&[]).await?;
     let alias = json!({"pack": "default", "name": "say", "action_ref": "default.inner", "formats": ["say {{m}}"]});

@@ -47,11 +47,18 @@ pub(super) fn next_retry(policy: &Policy, execution: &Execution) -> Option<u64> 
     let applies = policy.policy_type == RETRY_POLICY
         && !has_parent
         && !was_refused
+        && !failed_at_admission(execution)
         && parameters.get("retry_on").and_then(Value::as_str) == Some(wanted);
     let max = parameters.get("max_retry_count").and_then(Value::as_u64).unwrap_or(2);
     let before = execution.context.server.policies.get().and_then(|policies| policies.retry.get());
     let count = before.and_then(|retry| retry.retry_count.get().copied()).unwrap_or(0).saturating_add(1);
     (applies && count <= max).then_some(count)
+}
+
+/// Returns `true` for the record of a request whose parameters couldn't be rendered. It has their templates, which a retry
+/// would pass to the action as text.
+fn failed_at_admission(execution: &Execution) -> bool {
+    matches!(execution.log.as_slice(), [requested, ended] if requested.timestamp == ended.timestamp)
 }
 
 fn retry<'a>(policy: &Policy, execution: &'a Execution, count: u64) -> Retry<'a> {
