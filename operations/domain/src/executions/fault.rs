@@ -55,6 +55,7 @@ fn of_workflow(result: &Value, depth: usize) -> Option<String> {
         match message {
             Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
             Some(message) if !message.starts_with(SEE_RESULT) => Some(message),
+            _ if error["task_id"] == "fail" => Some("A transition ran the command fail.".to_owned()),
             message => below(error).or(message),
         }
     });
@@ -118,6 +119,10 @@ mod tests {
         ]});
         for (result, expected) in [
             (nested, Some("no")),
+            (
+                json!({"errors": [{"task_id": "fail", "message": SEE_RESULT}]}),
+                Some("A transition ran the command fail."),
+            ),
             (
                 json!({"errors": [
                     {"task_id": "poll", "message": SEE_RESULT, "result": {"status_code": 503}},
