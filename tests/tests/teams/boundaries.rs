@@ -208,7 +208,7 @@ async fn callers_learn_nothing_of_the_configuration_and_keys_behind_an_offer() -
         assert_eq!(shown["parameters"], json!({"table": table, "server": "10"}));
     }
 
-    expect(ana, 200, "PUT /keys/db.host", json!({"value": "db1"})).await?;
+    expect(ana, 200, "PUT /keys/db.host", json!({"name": "db.host", "value": "db1"})).await?;
     for key in ["db.host", "db.absent"] {
         let reading = request(&format!("{{{{ st2kv.system['{key}'] }}}}"));
         refused(zoe, 400, "POST /executions", reading, "key_value_pair_view").await?;
