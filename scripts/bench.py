@@ -101,6 +101,9 @@ TABLES: dict[str, tuple[str, list[Row]]] = {
         Row("last page of 200,000 executions", "history", "last page of 200,000 executions: p50 # ms", "{} ms"),
         Row("first page of 1,000,000 executions of 100 teams: member / administrator", "teams",
             "first page of 1000000 executions of 100 teams, rows: member p50 # ms*administrator p50 # ms", "{} / {} ms"),
+        Row("… with the tasks of workflows", "teams",
+            "first page of 1000000 executions of 100 teams, with tasks: member p50 # ms*administrator p50 # ms",
+            "{} / {} ms"),
     ]),
     "workflows": ("load | added cost", [
         context("peak memory for a context of 10 MB: one string", "text"),

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Measures the web UI in a browser, against a release build with 100,000 stored executions, and prints the table of
-# docs/reference/benchmarks.md. Nothing else should run on the machine meanwhile.
+# Measures the web UI in a browser, against a release build with 100,000 stored executions, and prints the figures that
+# tests/benches/README.md describes. Nothing else should run on the machine meanwhile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/node.sh

@@ -1,5 +1,5 @@
 /**
- * The table of docs/reference/benchmarks.md. Each figure is the worst one of its repeats, except the medians of cold starts, which use
+ * The table that scripts/measure-web.sh prints. Each figure is the worst one of its repeats, except the medians of cold starts, which use
  * the whole machine. A figure over its limit fails no test: the table says so.
  */
 import { appendFileSync } from "node:fs";

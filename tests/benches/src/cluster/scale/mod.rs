@@ -1,5 +1,5 @@
 //! The cost of the same work in clusters of several sizes. Everything is counted outside of the nodes, so releases can
-//! be compared. `docs/reference/benchmarks.md` lists the variables that select sizes and workloads.
+//! be compared. `tests/benches/README.md` lists the variables that select sizes and workloads.
 
 pub mod counters;
 mod lab;
