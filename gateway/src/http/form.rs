@@ -114,7 +114,7 @@ async fn read_parts(boundary: &str, body: &[u8]) -> Result<Vec<Part>> {
     Ok(parts)
 }
 
-/// Undoes a part's `Content-Transfer-Encoding`, which senders use that build their forms with libraries for mail.
+/// Decodes a part's `Content-Transfer-Encoding`. Some senders build their forms with mail libraries, which set it.
 fn transferred(encoding: &str, content: Bytes) -> Result<Bytes> {
     let decoded = match encoding.trim().to_ascii_lowercase().as_str() {
         "base64" => {
@@ -124,7 +124,7 @@ fn transferred(encoding: &str, content: Bytes) -> Result<Bytes> {
         "quoted-printable" => quoted_printable::decode(&content, quoted_printable::ParseMode::Robust).ok(),
         _ => return Ok(content),
     };
-    decoded.map(Bytes::from).ok_or_else(|| refused("a part of the form doesn't have its Content-Transfer-Encoding"))
+    decoded.map(Bytes::from).ok_or_else(|| refused("a part of the form doesn't match its Content-Transfer-Encoding"))
 }
 
 /// Reads `filename*=CHARSET'LANGUAGE'NAME`.
