@@ -6,6 +6,8 @@ all:
     ansible_pipelining: true
     # The packages of `make dist`. Remove this if the hosts get them from your own repository.
     squall_packages_dir: target/dist
+    # Back up the cluster as one checked archive instead of dumps of its databases.
+    squall_backup_archive: true
 squall:
   hosts:
     squall1.example.org:

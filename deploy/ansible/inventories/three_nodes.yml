@@ -6,6 +6,8 @@ all:
     ansible_pipelining: true
     # The packages of `make dist`. Remove this if the hosts get them from your own repository.
     squall_packages_dir: target/dist
+    # Back up the cluster as one checked archive instead of dumps of its databases.
+    squall_backup_archive: true
     # A free address in the machines' network, which moves to a machine that works.
     # loadbalancer_virtual_address: 10.0.0.10
   hosts:

@@ -1,5 +1,5 @@
 ---
-# Part of `backup`, for clusters before 0.2.0 or with `squall_backup_archive: false`.
+# Part of `backup`, for clusters before 0.2.0 or without `squall_backup_archive`.
 - name: Back up the workflows of a cluster
   hosts: postgresql:&squall_up
   any_errors_fatal: true

@@ -54,7 +54,7 @@ END
 # Three hosts as in the collection's example.
 cluster_inventory() { # more variables, one line each
     lab_variables
-    printf '    %s\n' "$@"
+    printf '    %s\n' 'squall_backup_archive: true' "$@"
     cat <<'END'
   hosts:
     n1: { ansible_host: 10.231.0.11 }

@@ -8,7 +8,7 @@ squall_secrets_dir: "{{ inventory_dir }}/secrets"
 # Directory on the controller for backups.
 squall_backup_dir: "{{ inventory_dir }}/backups"
 # With false, or before Squall 0.2.0, a cluster is backed up with pg_dump and mongodump instead of `squall backup`.
-squall_backup_archive: true
+squall_backup_archive: false
 
 # --- Packages -------------------------------------------------------------------------------------------------------
 # present (keep what is installed), latest (upgrade in every run), or a version such as 0.2.0.
