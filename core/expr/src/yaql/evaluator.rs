@@ -22,8 +22,10 @@ use crate::error::RawEvalError;
 use crate::variables::Data;
 use crate::workflow::scope::Scope;
 
-/// Maximum number of evaluated nodes and processed items.
+/// Maximum number of evaluated nodes and processed items, before any large data is read.
 const MAX_STEPS: u64 = 500_000;
+/// Size of large data for which reading it allows one more step.
+const BYTES_PER_STEP: usize = 4;
 const EVALUATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// Binary logarithm of the number of steps between checks of the deadline.
 const CLOCK_BITS: u32 = 8;
@@ -37,6 +39,7 @@ const MAX_SCANS: usize = 8;
 pub(super) struct Evaluator<'s> {
     pub scope: &'s Scope<'s>,
     steps: Cell<u64>,
+    max_steps: Cell<u64>,
     bytes: Cell<usize>,
     depth: Cell<usize>,
     deadline: Instant,
@@ -54,6 +57,7 @@ impl<'s> Evaluator<'s> {
         Self {
             scope,
             steps: Cell::new(0),
+            max_steps: Cell::new(MAX_STEPS),
             bytes: Cell::new(0),
             depth: Cell::new(0),
             deadline: Instant::now() + EVALUATION_TIMEOUT,
@@ -102,8 +106,14 @@ impl<'s> Evaluator<'s> {
         if !json.is_large() {
             return YaqlValue::from_parts(json);
         }
-        self.has_read_large_data.set(true);
+        self.begin_large_data(json);
         budget::uninterruptible(|| YaqlValue::from_parts(json))
+    }
+
+    /// Allows the steps that reading large data takes. The limits on time and memory still end runaway work.
+    fn begin_large_data(&self, json: &Json) {
+        self.has_read_large_data.set(true);
+        self.max_steps.set(self.max_steps.get().saturating_add((json.footprint() / BYTES_PER_STEP) as u64));
     }
 
     pub(super) fn visible_variables(&self) -> YaqlResult {
@@ -129,8 +139,9 @@ impl<'s> Evaluator<'s> {
             }
         }
         self.steps.set(steps);
-        if steps > MAX_STEPS {
-            return Err(RawEvalError::limit(format_args!("the expression takes more than {MAX_STEPS} steps")));
+        let most = self.max_steps.get();
+        if steps > most {
+            return Err(RawEvalError::limit(format_args!("the expression takes more than {most} steps")));
         }
         Ok(())
     }
@@ -293,10 +304,10 @@ impl<'s> Evaluator<'s> {
     fn dot(&self, left: &Expr, right: &Expr, is_safe: bool, environment: &Rc<Environment>) -> YaqlResult {
         let may_scan = self.scans.get() < MAX_SCANS && stored::takes_iterator(right);
         let receiver = match may_scan.then(|| self.large(left, environment)).flatten() {
-            Some(Json::List(items)) => {
+            Some(ref list @ Json::List(ref items)) => {
                 self.scans.set(self.scans.get() + 1);
-                self.has_read_large_data.set(true);
-                stored::scan(items)?
+                self.begin_large_data(list);
+                stored::scan(items.clone())?
             }
             _ => self.evaluate(left, environment)?,
         };
