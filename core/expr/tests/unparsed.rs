@@ -131,6 +131,35 @@ fn only_what_an_expression_keeps_needs_memory() {
 }
 
 #[test]
+fn yaql_may_take_more_steps_for_more_data() {
+    let records = Value::from_iter((0..4_000).map(|id| json!({"id": id, "notes": "x".repeat(1_000)})));
+    let data = read(&records.to_string()).unwrap();
+    // `in` counts a step for 16 items of the list, however soon it finds one.
+    let count = |source: &str, steps_each: usize| {
+        let text =
+            format!("<% let(all => range({}).toList()) -> {source}.where(0 in $all).count() %>", 16 * steps_each);
+        evaluate(text, &data)
+            .map(|input| input.value.to_value()["p"].take())
+            .map_err(|error| error.message.contains(" steps"))
+    };
+    assert_eq!(count("range(4000)", 200), Err(true));
+    assert_eq!(count("ctx(d)", 200), Ok(json!(4_000)));
+    assert_eq!(count("ctx(d).orderBy($.id)", 200), Ok(json!(4_000)));
+    assert_eq!(count("ctx(d)", 1_000), Err(true));
+}
+
+#[test]
+fn misspelled_attribute_of_a_selection_is_named() {
+    let [_, data] = both_forms();
+    for filter in ["selectattr('evn')", "selectattr('evn', 'eq', 1)", "rejectattr('evn', 'in', [1])"] {
+        let message = evaluate(format!("{{{{ ctx().d.hosts|{filter}|list }}}}"), &data).unwrap_err().message;
+        assert!(message.contains("has no attribute 'evn'"), "{message}");
+    }
+    let message = evaluate("{{ ctx().d.hosts|selectattr('id', 'eq', nope)|list }}", &data).unwrap_err().message;
+    assert!(!message.contains("has no attribute"), "{message}");
+}
+
+#[test]
 fn criteria_find_the_same_values() {
     let payloads = both_forms();
     for (path, operator, pattern) in [

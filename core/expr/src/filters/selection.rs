@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use minijinja::value::{Rest, ValueKind};
-use minijinja::{Environment, Error, State, UndefinedBehavior, Value, filters, tests};
+use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value, filters, tests};
 
 use crate::error::failed;
 use crate::jinja::arguments::{Args, name_of};
@@ -32,9 +32,7 @@ pub(super) fn selectattr(
     test: Option<Value>,
     args: Args,
 ) -> Result<Vec<Value>, Error> {
-    let attribute = Cow::from(name_of(defined(&attribute)?)?);
-    let (test, args) = test_of_attribute(&attribute, test_name(test)?, args);
-    filters::selectattr(state, value, attribute, Some(test), args)
+    by_attribute(filters::selectattr, state, value, &attribute, test, args)
 }
 
 pub(super) fn rejectattr(
@@ -44,28 +42,49 @@ pub(super) fn rejectattr(
     test: Option<Value>,
     args: Args,
 ) -> Result<Vec<Value>, Error> {
-    let attribute = Cow::from(name_of(defined(&attribute)?)?);
-    let (test, args) = test_of_attribute(&attribute, test_name(test)?, args);
-    filters::rejectattr(state, value, attribute, Some(test), args)
+    by_attribute(filters::rejectattr, state, value, &attribute, test, args)
+}
+
+type AttributeFilter =
+    fn(&mut State<'_, '_>, Value, Cow<'_, str>, Option<Cow<'_, str>>, Args) -> Result<Vec<Value>, Error>;
+
+/// Applies one of MiniJinja's filters, whose error for a missing attribute doesn't name it.
+fn by_attribute(
+    filter: AttributeFilter,
+    state: &mut State<'_, '_>,
+    items: Value,
+    attribute: &Value,
+    test: Option<Value>,
+    args: Args,
+) -> Result<Vec<Value>, Error> {
+    let attribute = name_of(defined(attribute)?)?;
+    let args = args.into_values();
+    let are_defined = !items.is_undefined() && !args.iter().any(Value::is_undefined);
+    // `TRUTH` names the attribute itself.
+    let (test, args) = match test_name(test)? {
+        Some(test) => (test, args),
+        None => (Cow::Borrowed(TRUTH), vec![Value::from(attribute.as_str())]),
+    };
+    let args = Rest(args.into_iter().map(Into::into).collect());
+    filter(state, items, Cow::Borrowed(&attribute), Some(test), args).map_err(|error| match error.kind() {
+        ErrorKind::UndefinedError if are_defined => missing_attribute(&attribute),
+        _ => error,
+    })
+}
+
+fn missing_attribute(name: &str) -> Error {
+    failed(format!("'dict object' has no attribute {}", pycompat::str_repr(name)))
 }
 
 fn test_name(test: Option<Value>) -> Result<Option<Cow<'static, str>>, Error> {
     test.map(|test| name_of(&test).map(Cow::from)).transpose()
 }
 
-/// Returns the given test with its arguments, or [`TRUTH`] with the name of the attribute.
-fn test_of_attribute<'t>(attribute: &str, test: Option<Cow<'t, str>>, args: Args) -> (Cow<'t, str>, Args) {
-    match test {
-        Some(test) => (test, args),
-        None => (Cow::Borrowed(TRUTH), Rest(vec![Value::from(attribute).into()])),
-    }
-}
-
 /// Returns the truth of an item, or of its attribute with this name.
 fn is_true(state: &State<'_, '_>, value: &Value, attribute: Option<Value>) -> Result<bool, Error> {
     if value.is_undefined() && is_strict(state) {
         if let Some(name) = attribute.as_ref().and_then(Value::as_str) {
-            return Err(failed(format!("'dict object' has no attribute {}", pycompat::str_repr(name))));
+            return Err(missing_attribute(name));
         }
         defined(value)?;
     }
