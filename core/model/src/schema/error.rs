@@ -1,5 +1,10 @@
 //! Violations of a schema, and the choice of the one that is reported.
 
+use serde_json::Value;
+
+/// Length in bytes of the longest value that a message quotes.
+const MAX_QUOTED_BYTES: usize = 2_000;
+
 /// The kind of a violation. The texts describe the schema and never quote the value, which may be a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ViolationKind {
@@ -77,6 +82,18 @@ impl Violation {
     pub fn new(message: String) -> Self {
         let kind = ViolationKind::Other;
         Self { kind, message, path: Vec::new(), field: None, depth: 0, weak: false, context: Vec::new() }
+    }
+}
+
+/// Returns a value as a message shows it. A long one is described: cutting it could leave a part of a secret unmasked.
+pub(super) fn quoted(value: &Value) -> String {
+    let whole = pycompat::to_repr(value);
+    match value {
+        _ if whole.len() <= MAX_QUOTED_BYTES => whole,
+        Value::Array(items) => format!("a list of length {}", items.len()),
+        Value::Object(fields) => format!("a mapping of size {}", fields.len()),
+        Value::String(text) => format!("a string of length {}", text.chars().count()),
+        _ => whole,
     }
 }
 

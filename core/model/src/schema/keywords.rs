@@ -7,7 +7,7 @@ use std::hash::{BuildHasher, RandomState};
 use pycompat::{compare_numbers, to_repr};
 use serde_json::{Number, Value};
 
-use super::error::{Violation, ViolationKind};
+use super::error::{Violation, ViolationKind, quoted};
 use crate::resource::Object;
 
 /// Checks a value against one of these keywords. `schema` has the other keywords beside it.
@@ -39,7 +39,7 @@ pub(super) fn violation(keyword: &str, argument: &Value, schema: &Object, value:
         ("maxProperties", Value::Object(fields)) if is_above(fields.len()) => "has too many properties".to_owned(),
         _ => return None,
     };
-    let message = format!("{} {problem}", to_repr(value));
+    let message = format!("{} {problem}", quoted(value));
     let kind = if keyword == "type" { ViolationKind::Type } else { ViolationKind::Constraint };
     Some(Violation { kind: kind(problem.into()), ..Violation::new(message) })
 }

@@ -69,6 +69,7 @@ fn whole_schemas() {
     let error = |value: Value| validate(&schema, &value).unwrap_err().message;
     assert_eq!(error(json!({"name": 5})), "5 is not of type 'string'");
     assert_eq!(error(json!({"name": "a", "n": "x"})), "'x' is not of type 'integer', 'null'");
+    assert_eq!(error(json!({"name": vec![0; 5_000]})), "a list of length 5000 is not of type 'string'");
     assert_eq!(error(json!(null)), "None is not of type 'object'");
     assert_eq!(error(json!({"bogus": 1})), "Additional properties are not allowed ('bogus' was unexpected)");
     assert_eq!(validate(&json!({}), &json!([1])), Ok(()));

@@ -6,7 +6,7 @@ use std::cell::Cell;
 use pycompat::{str_repr, to_repr};
 use serde_json::Value;
 
-use super::error::{Violation, ViolationKind};
+use super::error::{Violation, ViolationKind, quoted};
 use super::keywords;
 use crate::resource::Object;
 
@@ -98,7 +98,7 @@ impl<'s> Validator<'s> {
             ("anyOf", _) => self.any_of(alternatives, value),
             ("oneOf", _) => self.one_of(alternatives, value),
             ("not", _) if self.is_valid(argument, value) => {
-                vec![Violation::new(format!("{} is not allowed for {}", to_repr(argument), to_repr(value)))]
+                vec![Violation::new(format!("{} is not allowed for {}", to_repr(argument), quoted(value)))]
             }
             // `required` is checked with the parent's `properties`; draft 4's list of names has no meaning in this
             // dialect.
@@ -213,7 +213,7 @@ impl<'s> Validator<'s> {
             }
             context.extend(found);
         }
-        let message = format!("{} is not valid under any of the given schemas", to_repr(value));
+        let message = format!("{} is not valid under any of the given schemas", quoted(value));
         vec![Violation { weak: true, context, ..Violation::new(message) }]
     }
 
@@ -225,7 +225,7 @@ impl<'s> Validator<'s> {
             return Vec::new();
         }
         more.push(to_repr(first));
-        let message = format!("{} is valid under each of {}", to_repr(value), more.join(", "));
+        let message = format!("{} is valid under each of {}", quoted(value), more.join(", "));
         vec![Violation { weak: true, ..Violation::new(message) }]
     }
 }
