@@ -7,9 +7,10 @@ use crate::common::Bench;
 use async_trait::async_trait;
 use domain::datastore::{self, KeyValueInput};
 use domain::executions::view::{self, ViewOptions};
-use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request};
+use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request, secrets};
 use domain::secrets::crypto::{KeyFile, KeyStage};
 use domain::secrets::key_rotation::{KeyDistribution, Rotation, advance};
+use domain::secrets::masking::SecretTexts;
 use domain::secrets::protection::{Position, protect_page};
 use domain::{ClusterNodes, DomainError, Feature, Parts, Services};
 use model::{Claim, Execution, Id, Object, RunnerInfo, Scope, Status, Token, Versioned};
@@ -110,6 +111,28 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     let seen = shown(&bench, &done, false).await;
     assert_eq!(seen["result"], MASK);
     assert!(!seen.to_string().contains("hunter2"));
+}
+
+#[tokio::test]
+async fn secret_in_a_large_parameter_adds_little_to_its_size() {
+    let bench = Bench::new().await;
+    let schemas = json!({"hosts": {"type": "array"}, "log": {"type": "string"}, "password": {"secret": true}});
+    bench.add_action("deploy", schemas).await;
+    let mut hosts: Vec<Value> = (0..2_000).map(|n| json!({"name": format!("host-{n}"), "site": "east"})).collect();
+    hosts[7]["login"] = "root:hunter2".into();
+    hosts[1_500]["token"] = "learned-later".into();
+    let given = json!({"hosts": hosts, "log": format!("{0} hunter2 {0}", "x".repeat(30_000)), "password": "hunter2"});
+    let asked = request(&bench.services, Bench::asking("p.deploy", given.clone())).await.unwrap();
+    let mut later = SecretTexts::default();
+    later.add("learned-later");
+    secrets::store_texts(&bench.services, asked.id, &later).await.unwrap();
+
+    let execution = bench.reread(asked.id).await;
+    let stored = serde_json::to_string(&execution.doc).unwrap();
+    assert!(!stored.contains("hunter2") && !stored.contains("learned-later"));
+    assert!(stored.len() < given.to_string().len() + 4_000, "{}", stored.len());
+    assert_eq!(shown(&bench, &execution, true).await["parameters"], given);
+    assert_eq!(shown(&bench, &execution, false).await["parameters"]["hosts"][7]["login"], "root:********");
 }
 
 #[tokio::test]

@@ -13,8 +13,12 @@ use serde_json::Value;
 use super::update::update;
 use crate::executions::mask;
 use crate::secrets::external_secrets::Placeholder;
+use crate::secrets::hidden_parts::HiddenParts;
 use crate::secrets::masking::{Masker, SecretTexts};
 use crate::{DomainError, Feature, Result, Services};
+
+/// Memory of the largest parameter that is encrypted whole. Of larger ones, only what the masks hide is encrypted.
+const MAX_WHOLE_BYTES: usize = 16 << 10;
 
 /// Decrypted secrets.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -22,6 +26,9 @@ pub struct ExecutionSecrets {
     /// Parameters that are secret or contain secrets, in clear.
     #[serde(default)]
     parameters: Object,
+    /// For the large ones among such parameters instead: what their masks hide.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    hidden_parts: BTreeMap<String, HiddenParts>,
     /// Texts that are masked: values of secret parameters, and what templates decrypted for the execution.
     #[serde(default)]
     pub texts: SecretTexts,
@@ -37,9 +44,7 @@ impl ExecutionSecrets {
     /// Decrypts the secrets of an execution. Those of an execution without secrets are empty.
     pub fn open(services: &Services, execution: &Execution) -> Result<Self> {
         let Some(sealed) = &execution.secrets else { return Ok(Self::default()) };
-        let failed = |reason: &str| {
-            DomainError::Invalid(format!("The secret parameters of execution {} can't be read: {reason}", execution.id))
-        };
+        let failed = |reason: &str| unreadable(execution.id, reason);
         let crypto = services.crypto.as_ref().ok_or_else(|| failed("no crypto key is configured"))?;
         let text = crypto.decrypt(sealed).map_err(|error| failed(&error.to_string()))?;
         // An error of serde may quote the text.
@@ -48,14 +53,32 @@ impl ExecutionSecrets {
 
     /// Encrypts the secrets; `None` if there are none.
     pub(super) fn seal(&self, services: &Services) -> Result<Option<String>> {
-        let Some(crypto) = services.crypto.as_ref().filter(|_| !self.parameters.is_empty() || !self.texts.is_empty())
-        else {
-            return Ok(None);
-        };
+        let is_empty = self.parameters.is_empty() && self.hidden_parts.is_empty() && self.texts.is_empty();
+        let Some(crypto) = services.crypto.as_ref().filter(|_| !is_empty) else { return Ok(None) };
         let invalid = |error: &dyn std::fmt::Display| DomainError::Invalid(error.to_string());
         let text = serde_json::to_string(self).map_err(|error| invalid(&error))?;
         crypto.encrypt(&text).map(Some).map_err(|error| invalid(&error))
     }
+
+    /// Removes the secrets of a parameter, and returns it in clear. `stored` is its value in the execution.
+    fn take_parameter(&mut self, execution: Id, name: &str, stored: Value) -> Result<Value> {
+        let Some(parts) = self.hidden_parts.remove(name) else {
+            return Ok(self.parameters.remove(name).unwrap_or(stored));
+        };
+        parts.restore(stored).ok_or_else(|| unreadable(execution, "they don't match the stored parameters"))
+    }
+
+    fn add_parameter(&mut self, services: &Services, name: String, masked: &Value, clear: Value) {
+        if budget::json::footprint(&clear) > MAX_WHOLE_BYTES && services.supports(Feature::HIDDEN_PARTS) {
+            self.hidden_parts.insert(name, HiddenParts::between(masked, &clear));
+        } else {
+            self.parameters.insert(name, clear);
+        }
+    }
+}
+
+fn unreadable(execution: Id, reason: &str) -> DomainError {
+    DomainError::Invalid(format!("The secret parameters of execution {execution} can't be read: {reason}"))
 }
 
 /// Returns the parameters in clear.
@@ -64,7 +87,10 @@ pub fn parameters<'a>(services: &Services, execution: &'a Execution) -> Result<C
         return Ok(Cow::Borrowed(&execution.parameters));
     }
     let mut parameters = Object::clone(&execution.parameters);
-    parameters.extend(ExecutionSecrets::open(services, execution)?.parameters);
+    let mut secrets = ExecutionSecrets::open(services, execution)?;
+    for (name, value) in &mut parameters {
+        *value = secrets.take_parameter(execution.id, name, value.take())?;
+    }
     Ok(Cow::Owned(parameters))
 }
 
@@ -92,9 +118,10 @@ pub fn protect(
         let masked = masker.mask(masked);
         let is_hidden = execution.parameters.get(&name).is_some_and(|stored| !stored.is_null() && *stored != masked);
         if is_hidden && let Some(stored) = execution.parameters.to_mut().get_mut(&name) {
-            let stored = std::mem::replace(stored, masked);
-            // A parameter that has been masked before is there in clear.
-            secrets.parameters.entry(name).or_insert(stored);
+            // It may have been masked before.
+            let clear = secrets.take_parameter(execution.id, &name, stored.clone())?;
+            secrets.add_parameter(services, name, &masked, clear);
+            *stored = masked;
             is_changed = true;
         }
     }

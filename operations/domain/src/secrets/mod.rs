@@ -3,6 +3,7 @@
 pub mod crypto;
 pub mod external_secrets;
 pub mod former_secrets;
+pub(crate) mod hidden_parts;
 pub mod key_rotation;
 pub mod masking;
 pub mod protection;

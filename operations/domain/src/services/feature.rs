@@ -44,6 +44,7 @@ impl Feature {
     pub const PACKED_KEYS: Self = Self { name: "The packed state of keys", since: 8 };
     pub const FILES: Self = Self { name: "File parameters and output files", since: 8 };
     pub const STRICT_APPLY: Self = Self { name: "st2 apply --strict", since: 8 };
+    pub const HIDDEN_PARTS: Self = Self { name: "Encrypted parts of large parameters", since: 8 };
     pub const TEAMS: Self = Self { name: "Teams", since: 8 };
     pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
 }
