@@ -7,7 +7,6 @@ use anyhow::{Context, Result};
 use async_trait::async_trait;
 use futures::future::join_all;
 use model::Timestamp;
-use rand::Rng;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -22,6 +21,8 @@ const CLIENTS: usize = 4;
 const PAUSE: Duration = Duration::from_millis(600);
 /// Number of times that a request is sent until there is an answer.
 const MAX_ATTEMPTS: usize = 5;
+/// One in this many requests runs a command. Only those show progress, so a long gap by chance would be a standstill.
+const COMMAND_EVERY: usize = 4;
 /// One in this many requests is followed by reading a list that is never empty.
 const LIST_EVERY: usize = 8;
 /// Time in which an execution should complete. Only those of timers begin after the run.
@@ -39,13 +40,12 @@ impl Executions {
     }
 
     async fn client(&self, context: &RunContext, client: usize, stop: &CancellationToken) {
-        let mut rng = context.rng(client);
         for number in 0usize.. {
             if stop.is_cancelled() {
                 return;
             }
             let key = format!("{}-{client}-{number}", context.tag);
-            let body = if rng.random_bool(0.25) {
+            let body = if (number + client).is_multiple_of(COMMAND_EVERY) {
                 json!({"action": "core.local", "parameters": {"cmd": self.clients.ledger.command("start", &key)}})
             } else {
                 json!({"action": "core.noop", "parameters": {}})
