@@ -29,7 +29,7 @@ pub struct WorkflowTest {
     pub config: Option<Object>,
     /// Time at which the test starts; by default 2030-01-01T00:00:00Z.
     pub now: Option<String>,
-    /// Treats inputs and results as text from outside, in which expressions aren't evaluated.
+    /// Treats inputs and results as untrusted text, in which expressions aren't evaluated.
     pub untrusted: Option<bool>,
     /// Outcomes of the tasks' actions. Without a mock, an action succeeds with a null result, and an approval waits.
     pub mock_action_executions: Option<Vec<MockExecution>>,

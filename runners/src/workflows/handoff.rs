@@ -233,7 +233,7 @@ async fn definition_text(run: &Attempt<'_>) -> Result<String, AttemptError> {
     Ok(text)
 }
 
-/// Returns the variables that may contain text from outside when a workflow begins: parameters, and those that show the
+/// Returns the variables that may contain untrusted text when a workflow begins: parameters, and those that show the
 /// execution's context.
 pub(super) fn untrusted_variables(run: &Attempt<'_>, of_context: [&str; 2]) -> BTreeSet<String> {
     let mut untrusted = executions::untrusted::text_of(run.services, run.execution);

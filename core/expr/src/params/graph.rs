@@ -25,7 +25,7 @@ struct Node<'v> {
     value: Option<Data<'v>>,
     /// Takes precedence over the value.
     template: Option<Template<'v>>,
-    /// Set if it may contain text from outside.
+    /// Set if it may contain untrusted text.
     is_untrusted: bool,
 }
 

@@ -42,15 +42,15 @@ pub struct GivenParameters<'a> {
     pub values: &'a Object,
     /// Set if they are rendered already: then only defaults are templates.
     pub is_rendered: bool,
-    /// Parameters that may contain text from outside. Only their `fragments` are templates.
+    /// Parameters that may contain untrusted text. Only their `fragments` are templates.
     pub untrusted: &'a BTreeSet<String>,
     pub fragments: &'a [TemplateFragment],
-    /// Variables of the context that may contain text from outside.
+    /// Variables of the context that may contain untrusted text.
     pub untrusted_variables: &'a [&'a str],
 }
 
 impl<'a> GivenParameters<'a> {
-    /// Creates parameters without text from outside.
+    /// Creates parameters without untrusted text.
     pub fn new(values: &'a Object, is_rendered: bool) -> Self {
         static NONE: BTreeSet<String> = BTreeSet::new();
         Self { values, is_rendered, untrusted: &NONE, fragments: &[], untrusted_variables: &[] }
@@ -124,7 +124,7 @@ pub fn render_templates(
     Ok(rendered)
 }
 
-/// Like [`render_request`], for parameters without text from outside.
+/// Like [`render_request`], for parameters without untrusted text.
 pub fn render_live(
     schemas: Schemas<'_>,
     given: &Object,

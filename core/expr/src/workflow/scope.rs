@@ -61,7 +61,7 @@ pub trait Tasks: fmt::Debug {
         Dialect::Orquesta
     }
 
-    /// Returns the data that may contain text from outside; `None` if the workflow has none.
+    /// Returns the data that may contain untrusted text; `None` if the workflow has none.
     fn untrusted(&self) -> Option<&UntrustedData> {
         None
     }

@@ -1,4 +1,4 @@
-//! Finds the expressions that read data with text from outside.
+//! Finds the expressions that read data with untrusted text.
 //!
 //! Whatever an expression computes from such data is untrusted, and is never evaluated. That is decided from
 //! the text of the expression, which an author wrote, so no value can influence it, however it is split or encoded.

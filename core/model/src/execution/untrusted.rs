@@ -1,4 +1,4 @@
-//! Marks of text from outside, in executions and in the data of their workflows.
+//! Marks of untrusted text, in executions and in the data of their workflows.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::is_default;
 
-/// Parts of an execution that may contain text from outside, such as that of an event. Such text is never evaluated.
+/// Parts of an execution that may contain untrusted text, such as that of an event. Such text is never evaluated.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UntrustedText {
@@ -19,7 +19,7 @@ pub struct UntrustedText {
     pub in_result: bool,
 }
 
-/// Names of a workflow's data that may contain text from outside. A name stays listed until the workflow ends.
+/// Names of a workflow's data that may contain untrusted text. A name stays listed until the workflow ends.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UntrustedData {

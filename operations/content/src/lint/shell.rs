@@ -1,4 +1,4 @@
-//! Search for text from outside that reaches a shell command without quoting.
+//! Search for untrusted text that reaches a shell command without quoting.
 //!
 //! Such text starts in the events of rules and the commands of aliases. It is followed by name through the parameters of
 //! the pack's actions and the variables of its workflows, regardless of the order of tasks. Results aren't followed.
@@ -22,7 +22,7 @@ use super::{actions, aliases, layout, rules};
 
 const CORE_SHELL_ACTIONS: [&str; 4] = ["core.local", "core.local_sudo", "core.remote", "core.remote_sudo"];
 
-/// Variables that may hold text from outside.
+/// Variables that may hold untrusted text.
 #[derive(Clone)]
 struct Taint<'a> {
     variables: BTreeSet<String>,
@@ -31,7 +31,7 @@ struct Taint<'a> {
     origin: &'a str,
 }
 
-/// A parameter of an action that gets text from outside.
+/// A parameter of an action that gets untrusted text.
 struct Flow {
     action: String,
     parameter: String,

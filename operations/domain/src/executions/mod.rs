@@ -9,7 +9,7 @@
 //! | follow up | [`post_run`] | the post-run role |
 //!
 //! [`draft`] lets a workflow run with a definition that isn't saved. [`secrets`] encrypts what is secret of an execution.
-//! [`untrusted`] tells which of its parts have text from outside. [`authorship`] and [`rights`] limit what users wrote.
+//! [`untrusted`] tells which of its parts have untrusted text. [`authorship`] and [`rights`] limit what users wrote.
 //! [`update`](mod@update) stores the changes of all steps. A runner may leave an execution to an outside system
 //! ([`external`]).
 //! Besides, an execution may be canceled ([`cancel`](mod@cancel)) or paused ([`pause`](mod@pause)), wait for a person

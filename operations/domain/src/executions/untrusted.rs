@@ -1,4 +1,4 @@
-//! Text from outside in executions: that of events, chat messages and responses to inquiries. It is never evaluated,
+//! Untrusted text in executions: that of events, chat messages and responses to inquiries. It is never evaluated,
 //! unless `workflow.evaluate_untrusted_text` is set.
 //!
 //! Marks follow the flow of data, not the content: whatever is computed from a marked value is marked.
@@ -50,7 +50,7 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
     Ok(false)
 }
 
-/// Escapes text from outside for a place that is rendered once, such as the data of a notification.
+/// Escapes untrusted text for a place that is rendered once, such as the data of a notification.
 pub fn escape(services: &Services, value: Value) -> Value {
     let text = |text: String| if expr::is_template(&text) { text.replace('{', "{{ '{' }}") } else { text };
     match value {

@@ -38,7 +38,7 @@ pub struct Begin {
     pub skip_notify: Vec<String>,
     /// Notification settings for nodes without their own.
     pub notify: Option<Value>,
-    /// Variables of templates that may contain text from outside at the start.
+    /// Variables of templates that may contain untrusted text at the start.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
 }
@@ -94,7 +94,7 @@ pub struct Variables {
     pub vars: Object,
     pub published: Object,
     pub error: Option<Error>,
-    /// Variables of templates that may contain text from outside. A name stays listed for the life of the chain.
+    /// Variables of templates that may contain untrusted text. A name stays listed for the life of the chain.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
 }

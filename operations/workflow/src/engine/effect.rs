@@ -148,7 +148,7 @@ pub struct ChildExecutionRequest {
     pub action: String,
     /// Mapping or null.
     pub input: Json,
-    /// Parameters in `input` that may contain text from outside.
+    /// Parameters in `input` that may contain untrusted text.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub untrusted: BTreeSet<String>,
     /// The authors' templates in the untrusted parameters.
@@ -200,7 +200,7 @@ pub struct StatusReport {
     pub status: Status,
     /// Result of a completed workflow. A Mistral workflow also has one when it pauses, and when it continues.
     pub result: Option<Json>,
-    /// Set if the result may contain text from outside.
+    /// Set if the result may contain untrusted text.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,
     pub at: Timestamp,

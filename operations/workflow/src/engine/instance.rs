@@ -40,7 +40,7 @@ pub trait WorkflowInstance: Debug + Send + Sync {
     /// Returns the context that names the user for whom datastore keys are fetched.
     fn context(&self) -> Object;
 
-    /// Returns `true` if the result of the completed workflow may contain text from outside.
+    /// Returns `true` if the result of the completed workflow may contain untrusted text.
     fn has_untrusted_result(&self) -> bool;
 
     fn effects(&mut self) -> &mut Effects;

@@ -60,7 +60,7 @@ pub enum MessageBody {
         task: u32,
         number: u64,
     },
-    /// The result of an execution may contain text from outside. Engines of earlier releases drop this message.
+    /// The result of an execution may contain untrusted text. Engines of earlier releases drop this message.
     UntrustedResult,
     /// An execution won't start until the workflow is resumed. Engines of earlier releases drop this message.
     Held,
@@ -131,7 +131,7 @@ pub fn refused(execution: Id, reason: &str, known: bool, at: Timestamp) -> Messa
     message(execution, 1, "refused", &MessageBody::Refused { reason, known }, at)
 }
 
-/// Reports that the result of an execution may contain text from outside. It must be delivered before the result.
+/// Reports that the result of an execution may contain untrusted text. It must be delivered before the result.
 pub fn untrusted_result(execution: Id, attempt: u32, at: Timestamp) -> Message {
     message(execution, attempt, "untrusted-result", &MessageBody::UntrustedResult, at)
 }

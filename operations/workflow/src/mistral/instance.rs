@@ -53,7 +53,7 @@ pub struct Instance {
     pub timers: u64,
     /// Number of UUIDs that expressions have created.
     pub uuids: AtomicU64,
-    /// Once some data may contain text from outside, all count as untrusted: `$` is the whole context.
+    /// Once some data may contain untrusted text, all count as untrusted: `$` is the whole context.
     pub untrusted: UntrustedData,
     pub effects: Effects,
     pub unstored: Unstored,

@@ -34,7 +34,7 @@ pub(super) enum Request {
 pub(super) struct ActionCall {
     pub action: String,
     pub input: Object,
-    /// Parameters in `input` that may contain text from outside.
+    /// Parameters in `input` that may contain untrusted text.
     pub untrusted: BTreeSet<String>,
     pub fragments: Vec<TemplateFragment>,
     pub empty_literals: BTreeSet<String>,

@@ -25,7 +25,7 @@ pub struct Begin {
     pub inputs: Object,
     /// Data of the execution: `st2` and `parent`. Expressions read them with `env()`.
     pub context: Object,
-    /// Set if the inputs or the context may contain text from outside.
+    /// Set if the inputs or the context may contain untrusted text.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untrusted: bool,
 }

@@ -26,7 +26,7 @@ const SPARE_MEMBERS: usize = 50_000;
 /// Maximum number of levels that are split. Each of them scans its text again.
 const MAX_LEVELS: usize = 32;
 
-/// Limits on a text from outside.
+/// Limits on untrusted text.
 #[derive(Debug, Clone, Copy)]
 pub struct InputLimits {
     pub depth: usize,
@@ -62,7 +62,7 @@ impl InputLimits {
 }
 
 impl Json {
-    /// Reads a text from outside.
+    /// Reads untrusted text.
     pub fn from_input(text: &[u8], limits: InputLimits) -> Result<Self, ParseError> {
         let shape = measure_up_to(text, limits.total_bytes);
         if shape.depth > limits.depth {

@@ -73,7 +73,7 @@ pub(crate) struct ExecutionRequest {
     pub id: Option<Id>,
     /// Variables for templates in addition to the usual ones (`trigger` in rules). They are untrusted.
     pub vars: JsonMap,
-    /// Parts of the request that may contain text from outside. Such parameters aren't rendered.
+    /// Parts of the request that may contain untrusted text. Such parameters aren't rendered.
     pub untrusted: UntrustedText,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,

@@ -92,7 +92,7 @@ impl DeferredDefaults {
         }
     }
 
-    /// Marks the templates among these defaults if the request has text from outside, which they may read.
+    /// Marks the templates among these defaults if the request has untrusted text, which they may read.
     pub fn mark_untrusted(&self, plan: &Plan, untrusted: &mut UntrustedText) {
         if untrusted.in_context || !untrusted.parameters.is_empty() {
             let templates = self.names.iter().filter(|name| has_template(&plan.action.parameters[*name]["default"]));

@@ -59,7 +59,7 @@ pub struct Begin {
     /// Context for expressions in addition to the inputs: `st2` and `parent`.
     pub context: Object,
     pub inputs: Object,
-    /// Inputs and variables of `context` that may contain text from outside.
+    /// Inputs and variables of `context` that may contain untrusted text.
     pub untrusted: BTreeSet<String>,
 }
 

@@ -55,7 +55,7 @@ pub struct Conductor {
 impl Conductor {
     /// Creates a workflow: evaluates `input` and `vars` on top of the parent context, and stages the first tasks. If an
     /// expression fails, the workflow is created as failed, with all such errors in its log. `untrusted` names the inputs
-    /// and the variables of the parent context that may contain text from outside.
+    /// and the variables of the parent context that may contain untrusted text.
     pub fn create(
         program: Arc<Program>,
         identity: Identity,
@@ -154,7 +154,7 @@ impl Conductor {
         Context::compact(value.value)
     }
 
-    /// Records that the items or results of a task may contain text from outside.
+    /// Records that the items or results of a task may contain untrusted text.
     pub fn distrust_task(&mut self, task: &str) {
         self.state.untrusted.tasks.insert(task.to_owned());
     }

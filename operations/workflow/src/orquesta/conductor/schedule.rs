@@ -41,7 +41,7 @@ pub struct ActionRequest {
     /// Null if the task has no action and succeeds at once.
     pub action: Value,
     pub input: Json,
-    /// Parameters in `input` that may contain text from outside.
+    /// Parameters in `input` that may contain untrusted text.
     pub untrusted: BTreeSet<String>,
     /// The authors' templates in the untrusted parameters.
     pub fragments: Vec<TemplateFragment>,
