@@ -94,7 +94,9 @@ fn takes_executions(node: &ClusterNode) -> bool {
 fn judge_node(node: &ClusterNode, now: Timestamp) -> Vec<Finding> {
     let name = &node.name;
     if !node.is_up {
-        let advice = format!("Start it. If it won't come back, run `squall cluster remove {name}`.");
+        let advice = format!(
+            "Start it. If it won't come back, run `squall cluster remove {name}`, or Ansible's playbook `remove_node`."
+        );
         return vec![Finding::failure("nodes", format!("{name} is down or cut off"), advice)];
     }
     let mut findings = Vec::new();

@@ -11,7 +11,7 @@ const TOPIC: &str = "commits";
 pub(super) async fn check(config: &Config) -> Finding {
     let asked = async { anyhow::Ok(Durability::of(&postgres_options(config)?).await?) };
     match Box::pin(asked).await {
-        Ok(Durability::Synchronous) => Finding::ok(TOPIC, "PostgreSQL waits for a standby"),
+        Ok(Durability::Synchronous) => Finding::ok(TOPIC, "a standby of PostgreSQL has every commit"),
         Ok(Durability::SingleServer) => Finding::note(
             TOPIC,
             "PostgreSQL has no standby, so the workflows in progress are lost with its disk",
