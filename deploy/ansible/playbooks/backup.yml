@@ -123,3 +123,13 @@
       delegate_to: localhost
       become: false
       run_once: true
+
+    - name: Say where the backup is
+      ansible.builtin.debug:
+        msg: >-
+          The backup is in {{ squall_new_backup }}.{{ squall_backup_note if squall_absent_nodes else '' }}
+      vars:
+        squall_absent_nodes: "{{ groups['squall'] | difference(ansible_play_hosts) }}"
+        squall_backup_note: >-
+          {{ ' ' }}It lacks the SSH key and the overrides of {{ squall_absent_nodes | join(', ') }}; a restore uses those of another node.
+      run_once: true

@@ -18,7 +18,10 @@
     - name: Check that it has data for this installation
       ansible.builtin.assert:
         that: squall_missing_files | length == 0
-        fail_msg: "Nothing was changed. The backup lacks {{ squall_missing_files | join(', ') }}"
+        fail_msg: >-
+          Nothing was changed.
+          {{ 'The backup lacks ' ~ squall_missing_files | join(', ') if squall_restored_backup is directory
+             else 'There is no directory ' ~ squall_restored_backup }}
         quiet: true
       vars:
         squall_needed_files: "{{ ['workflows.dump', 'datastore-key.json'] if squall_restores_dumps else ['squall-backup.tar.gz'] }}"
@@ -33,11 +36,20 @@
       when: workflows_only | default(false) | bool
       run_once: true
 
-    - name: Check that its compressed files are whole
+    - name: Test its compressed files
       ansible.builtin.command:
         argv: [find, "{{ squall_restored_backup }}", (, -name, "*.gz", -o, -name, resources.dump, ), -exec, gzip, --test, "{}", +]
       delegate_to: localhost
       become: false
+      register: squall_backup_test
       changed_when: false
+      failed_when: false
       check_mode: false
+      run_once: true
+
+    - name: Check that they are whole
+      ansible.builtin.assert:
+        that: squall_backup_test.rc == 0
+        fail_msg: "Nothing was changed. The backup is damaged: {{ squall_backup_test.stderr | trim }}"
+        quiet: true
       run_once: true

@@ -5,17 +5,24 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Check what is asked
+    - name: Check that the host exists
+      ansible.builtin.assert:
+        that: node | default('') in groups['all']
+        fail_msg: >-
+          Nothing was changed. {{ 'The inventory has no host ' ~ node if node is defined else 'No host was named' }}.
+          Use -e node=NAME with one of {{ groups['all'] | join(', ') }}.
+        quiet: true
+
+    - name: Check that its servers have other hosts
       ansible.builtin.assert:
         that:
-          - node is defined
-          - node in groups['all']
           - groups['postgresql'] | default([]) != [node]
           - groups['mongodb'] | default([]) != [node]
           - groups['rabbitmq'] | default([]) != [node]
         fail_msg: >-
-          Name a host of the inventory with -e node=NAME. The only host of a server can't be removed: add two more to its
-          group and run install first. If it is lost, see "With Ansible" in the manual's page on backups.
+          Nothing was changed. {{ node }} is the only host of a server: add two more to its group and run install first.
+          If it is lost, see "With Ansible" in the manual's page on backups.
+        quiet: true
 
 - name: Check the hosts
   ansible.builtin.import_playbook: preflight.yml

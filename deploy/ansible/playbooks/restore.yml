@@ -18,10 +18,10 @@
     squall_restore_dir: /var/lib/squall-restore
     # The earliest backups have the key in the archive.
     squall_has_key: "{{ (squall_restored_backup ~ '/datastore-key.json') is exists }}"
-    # Before 0.2.0, `squall restore` has neither --key nor --dry-run.
+    # Before 0.2.0, `squall restore` lacks --key, --dry-run and --no-hints.
     squall_has_options: "{{ (host_survey.found.version or '0.2.0') is version('0.2.0', '>=') }}"
     squall_restore_command: >-
-      squall restore {{ squall_restore_dir }}/squall-backup.tar.gz
+      squall restore {{ squall_restore_dir }}/squall-backup.tar.gz {{ '--no-hints' if squall_has_options else '' }}
       {{ '--key ' ~ squall_restore_dir ~ '/datastore-key.json' if squall_has_key and squall_has_options else '' }}
       {{ '--workflows-only' if workflows_only | default(false) | bool else '' }}
   tasks:
@@ -40,9 +40,18 @@
               loop: "{{ ['squall-backup.tar.gz'] + (['datastore-key.json'] if squall_has_key else []) }}"
               changed_when: false
 
-            - name: Check the archive
+            - name: Try the archive
               ansible.builtin.command: "{{ squall_restore_command }} --dry-run"
+              register: squall_archive_test
               changed_when: false
+              failed_when: false
+              when: squall_has_options
+
+            - name: Check that the archive can be restored
+              ansible.builtin.assert:
+                that: squall_archive_test.rc == 0
+                fail_msg: "Nothing was changed. The archive can't be restored: {{ squall_archive_test.stderr }}"
+                quiet: true
               when: squall_has_options
 
         - name: Stop the node

@@ -60,13 +60,25 @@
 
             - name: Read the dump of the workflows
               ansible.builtin.command: pg_restore --file /dev/null {{ squall_restore_dir }}/workflows.dump
+              register: squall_workflows_test
               changed_when: false
+              failed_when: false
               when: squall_restores_workflows
 
             - name: Try the dump of the resources
               ansible.builtin.command: "{{ squall_mongorestore }} --dryRun"
+              register: squall_resources_test
               changed_when: false
+              failed_when: false
               when: squall_restores_resources
+
+            - name: Check that the dumps can be restored
+              ansible.builtin.assert:
+                that: squall_failed_tests | length == 0
+                fail_msg: "Nothing was changed. The dumps can't be restored: {{ squall_failed_tests | map(attribute='stderr') | join(' ') }}"
+                quiet: true
+              vars:
+                squall_failed_tests: "{{ [squall_workflows_test, squall_resources_test] | reject('skipped') | selectattr('rc', 'ne', 0) | list }}"
 
         - name: Stop the node
           ansible.builtin.systemd_service:

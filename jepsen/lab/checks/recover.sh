@@ -16,7 +16,7 @@ write_dumps() { # directory
 refuses_half_of() { # file of a backup
     rm -rf "$work/cut" && cp -a "$(dirname "$1")" "$work/cut" &&
         truncate -s $(($(stat -c %s "$1") / 2)) "$work/cut/$(basename "$1")" &&
-        refuses 'end of file' restore -e "backup=$work/cut"
+        refuses 'Nothing was changed.*end of file' restore -e "backup=$work/cut"
 }
 
 renews_the_others() {
@@ -37,6 +37,9 @@ write_secret archived
 "$lab/lab.sh" off 1
 step "the others carry on" eventually on 2 'curl -fsS http://10.231.0.12:8080/healthz/ready'
 step "back up without the first host" play backup
+step "it says what the backup lacks" grep 'of n1' "$work/backup.log"
+step "remove_node names a misspelled host" refuses 'no host n33' remove_node -e node=n33
+step "restore names a missing directory" refuses 'no directory /missing' restore -e backup=/missing
 for playbook in install upgrade restore rebuild; do
     step "$playbook refuses" refuses "reach n1" $playbook
 done
