@@ -57,6 +57,9 @@
 - name: Install the nodes
   ansible.builtin.import_playbook: nodes.yml
 
+- name: Complete a change of passwords
+  ansible.builtin.import_playbook: end_interim_users.yml
+
 - name: Complete a switch to TLS
   ansible.builtin.import_playbook: require_tls.yml
 

@@ -1,7 +1,7 @@
 ---
 # Installs the nodes, or brings them up to date: the part of `install` and `upgrade` that concerns the nodes.
 - name: Install and configure all nodes
-  hosts: squall
+  hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -11,7 +11,7 @@
 # The cluster stays available: a stopping node finishes its requests, and the next one follows when this one is ready. A
 # node that doesn't become ready ends the playbook.
 - name: Restart one node after the other
-  hosts: squall
+  hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
   serial: 1
@@ -23,7 +23,7 @@
         tasks_from: restart
 
 - name: Create users, roles and packs
-  hosts: squall
+  hosts: "{{ squall_updated_nodes | default('squall') }}"
   become: true
   gather_facts: false
   tasks:

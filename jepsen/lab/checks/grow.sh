@@ -22,4 +22,5 @@ step "the servers require TLS" servers_require_tls
 cluster_inventory {mongodb,rabbitmq,postgresql}'_password: another-password' >"$work/inventory.yml"
 step "change the passwords" installs_under_load
 cat "$work/load.log"
+step "no interim user is left" on 1 '! rabbitmqctl list_users | grep interim && ! grep interim /etc/squall/squall.toml'
 step "the doctor is content" eventually doctor_is_content

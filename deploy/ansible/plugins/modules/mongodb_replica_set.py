@@ -51,6 +51,16 @@ options:
     description: The user's password.
     type: str
     required: true
+  interim_user:
+    description: A second user with the same rights, for a change of the password.
+    type: str
+  interim:
+    description:
+      - With V(use), a user that has another password keeps it, and O(interim_user) gets O(password).
+      - With V(absent), O(interim_user) is deleted.
+    type: str
+    choices: [ignore, use, absent]
+    default: ignore
   database:
     description: The user's database.
     type: str
@@ -77,6 +87,14 @@ EXAMPLES = """
 """
 
 RETURN = """
+uses_interim_user:
+  description: Whether O(interim_user) has the password instead of O(user).
+  type: bool
+  returned: if the replica set exists
+has_interim_user:
+  description: Whether O(interim_user) exists.
+  type: bool
+  returned: if the replica set exists
 members:
   description: The members of the replica set.
   type: list
@@ -163,13 +181,29 @@ class ReplicaSet:
         """Creates the user admin. A server without users allows this on its own host without a login."""
         self.client(self.own).admin.command("createUser", "admin", pwd=self.parameters["admin_password"], roles=["root"])
 
-    def create_user(self):
-        """Creates the user of the database, or changes the password."""
-        name, database = self.parameters["user"], self.parameters["database"]
+    def has_user(self, name):
+        return bool(name and self.admin().command("usersInfo", name)["users"])
+
+    def create_user(self, name):
+        """Creates a user of the database, or changes the password."""
+        database = self.parameters["database"]
         roles = [{"role": role, "db": database} for role in ("readWrite", "dbAdmin")]
-        exists = self.admin().command("usersInfo", name)["users"]
-        verb = "updateUser" if exists else "createUser"
+        verb = "updateUser" if self.has_user(name) else "createUser"
         self.admin().command(verb, name, pwd=self.parameters["password"], roles=roles)
+
+    def update_users(self, check_mode):
+        """Gives the password to the user or the interim user. Returns the module's results for that."""
+        user, interim, password = (self.parameters[name] for name in ("user", "interim_user", "password"))
+        changed = not self.can_log_in(user, password)
+        uses_interim = changed and self.parameters["interim"] == "use" and self.has_user(user)
+        if changed and not check_mode:
+            self.create_user(interim if uses_interim else user)
+        has_interim = self.has_user(interim)
+        if has_interim and self.parameters["interim"] == "absent":
+            changed, has_interim = True, False
+            if not check_mode:
+                self.admin().command("dropUser", interim)
+        return {"changed": changed, "uses_interim_user": uses_interim, "has_interim_user": has_interim}
 
     def can_log_in(self, user, password):
         """Returns true if the user exists and has this password."""
@@ -239,6 +273,8 @@ def main():
             "admin_password": {"type": "str", "required": True, "no_log": True},
             "user": {"type": "str", "required": True},
             "password": {"type": "str", "required": True, "no_log": True},
+            "interim_user": {"type": "str"},
+            "interim": {"type": "str", "choices": ["ignore", "use", "absent"], "default": "ignore"},
             "database": {"type": "str", "required": True},
             "election_timeout": {"type": "float"},
             "timeout": {"type": "int", "default": 120},
@@ -259,12 +295,11 @@ def main():
         replica_set.wait("no primary", lambda: replica_set.hello().get("primary"))
         if not replica_set.can_log_in("admin", module.params["admin_password"]):
             changed = True
-            if not module.check_mode:
-                replica_set.create_admin()
-        if not replica_set.can_log_in(module.params["user"], module.params["password"]):
-            changed = True
-            if not module.check_mode:
-                replica_set.create_user()
+            if module.check_mode:
+                module.exit_json(changed=True, members=module.params["members"])
+            replica_set.create_admin()
+        users = replica_set.update_users(module.check_mode)
+        changed |= users.pop("changed")
         known = replica_set.hello()["hosts"]
         for address in module.params["members"]:
             if address not in known:
@@ -279,7 +314,7 @@ def main():
         if module.params["election_timeout"]:
             changed |= replica_set.time_elections(module.params["election_timeout"], module.check_mode)
         members = (set(known) | set(module.params["members"])) - set(module.params["removed"])
-        module.exit_json(changed=changed, members=sorted(members))
+        module.exit_json(changed=changed, members=sorted(members), **users)
     except (TimeoutError, OperationFailure, AutoReconnect) as error:
         module.fail_json(msg=str(error))
 

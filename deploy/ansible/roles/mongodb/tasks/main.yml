@@ -57,13 +57,4 @@
     daemon_reload: true
 
 - name: Create the replica set
-  squall.squall.mongodb_replica_set:
-    name: "{{ mongodb_replica_set }}"
-    members: "{{ groups['mongodb'] | map('extract', squall_addresses) | product([mongodb_port]) | map('join', ':') }}"
-    port: "{{ mongodb_port }}"
-    admin_password: "{{ mongodb_admin_password }}"
-    user: "{{ mongodb_user }}"
-    password: "{{ mongodb_password }}"
-    database: "{{ mongodb_database }}"
-    election_timeout: "{{ mongodb_election_timeout }}"
-  run_once: true
+  ansible.builtin.import_tasks: replica_set.yml

@@ -3,6 +3,10 @@
   ansible.builtin.include_role:
     name: squall.squall.host
 
+- name: Choose the user
+  ansible.builtin.import_tasks: user.yml
+  when: rabbitmq_running | length > 0
+
 - name: Write the secret that the members share, and the user's password
   squall.squall.files:
     files:

@@ -10,11 +10,11 @@ rabbitmq_definitions:
   vhosts:
     - name: /
   users:
-    - name: "{{ rabbitmq_user }}"
+    - name: "{{ squall_rabbitmq_login }}"
       password: "{{ rabbitmq_password }}"
       tags: ""
   permissions:
-    - user: "{{ rabbitmq_user }}"
+    - user: "{{ squall_rabbitmq_login }}"
       vhost: /
       configure: .*
       write: .*

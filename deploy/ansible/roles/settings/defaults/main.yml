@@ -156,3 +156,11 @@ squall_tls_stage: "{{ squall_state.tls }}"
 squall_local_address: "{{ squall_listen_address if squall_listen_address != '0.0.0.0' and groups['loadbalancer'] | default([]) else '127.0.0.1' }}"
 # Keeps a node from starting while dumps are half restored.
 squall_restore_guard: /etc/systemd/system/squall.service.d/restore-incomplete.conf
+
+# While a cluster's passwords for MongoDB or RabbitMQ change, its nodes log in as interim users.
+squall_interim_suffix: -interim
+squall_uses_interim_users: "{{ groups['squall'] | default([]) | length > 1 and squall_state.ready | default([]) | length > 0 }}"
+squall_mongodb_login: >-
+  {{ mongodb_user ~ (squall_interim_suffix if hostvars[groups['mongodb'][0]].mongodb_uses_interim_user | default(false) else '') }}
+squall_rabbitmq_login: >-
+  {{ rabbitmq_user ~ (squall_interim_suffix if hostvars[groups['rabbitmq'][0]].rabbitmq_uses_interim_user | default(false) else '') }}

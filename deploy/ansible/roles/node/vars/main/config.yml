@@ -73,11 +73,11 @@ node_config_cluster:
   store:
     url: mongodb://{{ node_mongodb | join(',') }}/?replicaSet={{ mongodb_replica_set }}
     database: "{{ mongodb_database }}"
-    username: "{{ mongodb_user }}"
+    username: "{{ squall_mongodb_login }}"
     password_file: "{{ node_config_dir }}/mongodb-password"
   bus:
     urls: "{{ ['amqps://' if node_uses_tls else 'amqp://'] | product(node_rabbitmq) | map('join') | list }}"
-    username: "{{ rabbitmq_user }}"
+    username: "{{ squall_rabbitmq_login }}"
     password_file: "{{ node_config_dir }}/rabbitmq-password"
   workflow:
     url: postgres://{{ node_postgresql | join(',') }}/{{ postgresql_database }}
