@@ -1,4 +1,4 @@
-//! What masking has hidden of a value. With these parts, the masked value gives back the clear one, so a large value
+//! Parts of a value that masking has hidden. With these, the masked value gives back the clear one, so a large value
 //! with a few secrets needn't be stored twice.
 
 use model::schema::MASK;
