@@ -9,6 +9,8 @@
     stdin: "{{ rabbitmq_password }}"
   register: rabbitmq_users
   changed_when: false
+  # A broker that doesn't answer must not stop the run that repairs it.
+  failed_when: false
   check_mode: false
   no_log: true
   delegate_to: "{{ (rabbitmq_running + [inventory_hostname]) | first }}"
