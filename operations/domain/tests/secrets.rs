@@ -68,6 +68,16 @@ async fn shown(bench: &Bench, execution: &Execution, show_secrets: bool) -> Valu
     json!(view::execution(&bench.services, execution, options).await.unwrap())
 }
 
+async fn run_again(bench: &Bench, original: &Versioned<Execution>) -> Id {
+    let rerun = Rerun {
+        original,
+        requester: Requester::User("bea".to_owned()),
+        context: model::ExecutionContext::of_user("bea"),
+        options: RerunOptions::default(),
+    };
+    request(&bench.services, rerun).await.unwrap().id
+}
+
 async fn protect_all(services: &Services) -> u64 {
     let (mut next, mut changed) = (Some(Position::default()), 0);
     while let Some(position) = next {
@@ -95,14 +105,7 @@ async fn secret_parameter_is_encrypted_and_masked_by_value() {
     assert_eq!(seen["parameters"]["password"], "hunter2");
     assert_eq!(seen["result"]["stdout"], "welcome hunter2");
 
-    let context = model::ExecutionContext::of_user("bea");
-    let rerun = Rerun {
-        original: &done,
-        requester: Requester::User("bea".to_owned()),
-        context,
-        options: RerunOptions::default(),
-    };
-    let again = request(&bench.services, rerun).await.unwrap();
+    let again = bench.reread(run_again(&bench, &done).await).await;
     assert_eq!(shown(&bench, &again, true).await["parameters"]["password"], "hunter2");
 
     // Without the key, nothing is shown rather than everything.
@@ -133,6 +136,12 @@ async fn secret_in_a_large_parameter_adds_little_to_its_size() {
     assert!(stored.len() < given.to_string().len() + 4_000, "{}", stored.len());
     assert_eq!(shown(&bench, &execution, true).await["parameters"], given);
     assert_eq!(shown(&bench, &execution, false).await["parameters"]["hosts"][7]["login"], "root:********");
+
+    let done = finished(&bench, &execution, json!({})).await;
+    let again = bench.reread(run_again(&bench, &done).await).await;
+    let stored = serde_json::to_string(&again.doc).unwrap();
+    assert!(!stored.contains("hunter2") && !stored.contains("learned-later"));
+    assert_eq!(shown(&bench, &again, true).await["parameters"], given);
 }
 
 #[tokio::test]
@@ -203,8 +212,9 @@ async fn key_is_changed_and_the_change_goes_on_after_an_interruption() {
     let services = &bench.services;
     let secret = KeyValueInput { value: "hunter2".to_owned(), secret: true, ..KeyValueInput::default() };
     datastore::set(services, Scope::System, "", "word", secret).await.unwrap();
-    let asking = Bench::asking("p.greet", json!({"name": "a", "password": "hunter2"}));
-    let execution = request(services, asking).await.unwrap();
+    // Of a parameter of this size, only the secret is encrypted.
+    let given = json!({"name": format!("{} hunter2", "a".repeat(30_000)), "password": "hunter2"});
+    let execution = request(services, Bench::asking("p.greet", given.clone())).await.unwrap();
     let crypto = services.crypto.as_ref().unwrap();
     let former = crypto.key_file();
 
@@ -226,5 +236,5 @@ async fn key_is_changed_and_the_change_goes_on_after_an_interruption() {
     assert_eq!(rotation.changed, 2);
     assert!(crypto.key_file().stage() == KeyStage::Settled && crypto.key_file() != former);
     let stored = bench.reread(execution.id).await;
-    assert_eq!(shown(&bench, &stored, true).await["parameters"]["password"], "hunter2");
+    assert_eq!(shown(&bench, &stored, true).await["parameters"], given);
 }
