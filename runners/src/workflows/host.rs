@@ -15,7 +15,8 @@ use expr::{DecryptError, KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
 use model::execution::{CancelMode, PauseOrigin};
 use model::{
-    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, Status, Timestamp, Versioned, WorkflowRevisions,
+    Execution, ExecutionContext, GuardOutcome, Id, Json, Object, Resource as _, Status, Timestamp, Versioned,
+    WorkflowRevisions,
 };
 use serde_json::{Value, json};
 use store::{Batch, Condition, Query, StoreError, StoreExt};
@@ -369,6 +370,12 @@ impl WorkflowHost for NodeHost {
     async fn has_diverged(&self, orders: &[&ChildExecutionRequest]) -> Result<bool, HostError> {
         if !self.services.settings.databases_can_diverge {
             return Ok(false);
+        }
+        // Unlike a query, a read by id can share a request with those of other workflows.
+        if let [order] = orders {
+            let existing = self.services.store.get(Execution::COLLECTION, order.id).await.map_err(failed)?;
+            let existing = existing.and_then(|document| document.into_resource::<Execution>().ok());
+            return Ok(existing.is_some_and(|existing| !reconcile::is_for(order, &existing.doc)));
         }
         for orders in orders.chunks(reconcile::PAGE_SIZE) {
             let query = Query::filter(Condition::IdIn(orders.iter().map(|order| order.id).collect()));

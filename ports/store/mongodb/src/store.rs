@@ -8,16 +8,16 @@ use async_trait::async_trait;
 use futures::TryStreamExt;
 use model::{Backoff, Collection, Id, Key};
 use mongodb::bson::{Document as Fields, doc};
-use mongodb::options::ReadConcern;
 use mongodb::{Client, Database};
 use store::{Batch, Document, Fence, Histogram, Query, Result, StepCount, Store, StoreError, WriteOutcome};
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::commit::{Committer, FENCES, LastCheck, idle_transactions};
-use crate::documents::{document, object_id, revision_of, stored_id};
+use crate::documents::{document, revision_of, stored_id};
 use crate::error::{OpenError, OperationError, classify, unavailable};
 use crate::options::{MongoOptions, invalid_uri, majority};
+use crate::reads::Reader;
 use crate::round_trip::RoundTrip;
 use crate::sharding::{self, Topology};
 use crate::{blobs, queries, schema};
@@ -48,6 +48,7 @@ pub(crate) struct Inner {
 pub struct MongoStore {
     pub(crate) inner: std::sync::Arc<Inner>,
     committer: Committer,
+    reader: std::sync::Arc<Reader>,
     /// Deletes chunks of interrupted uploads.
     cleanup: AbortOnDropHandle<()>,
 }
@@ -186,7 +187,8 @@ impl MongoStore {
                 tracing::warn!(%error, "chunks of interrupted uploads remain until a later start");
             }
         });
-        Ok(Self { committer: Committer::new(inner.clone()), inner, cleanup: AbortOnDropHandle::new(cleanup) })
+        let (committer, reader) = (Committer::new(inner.clone()), Reader::new(inner.clone()));
+        Ok(Self { committer, reader, inner, cleanup: AbortOnDropHandle::new(cleanup) })
     }
 
     /// Closes the connections; later calls fail as `Unavailable`.
@@ -204,15 +206,7 @@ impl Store for MongoStore {
     }
 
     async fn get(&self, collection: &'static Collection, id: Id) -> Result<Option<Document>> {
-        let stored = self.inner.collection(collection)?;
-        let concern = match self.inner.topology {
-            Topology::ReplicaSet => ReadConcern::majority(),
-            // A majority read doesn't wait for a transaction that another shard has committed already.
-            Topology::Sharded => ReadConcern::linearizable(),
-        };
-        let find = || stored.find_one(doc! {"_id": object_id(id)}).read_concern(concern.clone());
-        let found = retry_read!(self.inner, find().await?)?;
-        found.as_ref().map(document).transpose()
+        self.reader.get(collection, id).await
     }
 
     async fn find(&self, collection: &'static Collection, query: &Query) -> Result<Vec<Document>> {

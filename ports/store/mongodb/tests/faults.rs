@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::common::open_when_available;
-use futures::{StreamExt as _, TryStreamExt as _};
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use model::Id;
 use mongodb::bson::doc;
 use mongodb::bson::oid::ObjectId;
@@ -322,6 +322,40 @@ async fn waiting_batches_share_one_commit() {
         commits.push(stored.distinct("w", doc! {}).await.unwrap().len());
         stored.delete_many(doc! {}).await.unwrap();
     }
+    store.close().await;
+    database.drop().await.unwrap();
+}
+
+/// The test's runtime has one thread, so all reads wait before the first one is sent.
+#[tokio::test]
+async fn waiting_reads_share_requests() {
+    let Some(uri) = shared::address(shared::MONGODB) else { return };
+    let mut options = MongoOptions::new(&uri);
+    options.database = format!("squall_test_{:016x}", rand::random::<u64>());
+    options.collections = COLLECTIONS.to_vec();
+    let store = open_when_available(options.clone()).await;
+    let database = mongodb::Client::with_uri_str(&uri).await.unwrap().database(&options.database);
+    store.commit(batch([0, 1, 2, 3, 4].map(|n| insert(id(n), &n.to_string(), vec![])))).await.unwrap();
+    let name = format!("squall.{}", DOCS.name);
+    let stored = database.collection::<mongodb::bson::Document>(&name);
+    stored.update_one(doc! {"body": "4"}, doc! {"$unset": {"body": 1}}).await.unwrap();
+    // A majority has this commit, and so the change before it.
+    store.commit(batch([insert(id(5), "5", vec![])])).await.unwrap();
+
+    database.run_command(doc! {"profile": 2}).await.unwrap();
+    assert!(store.get(DOCS, id(0)).now_or_never().is_none(), "this caller leaves");
+    let found = futures::future::join_all((0..150).map(|n| store.get(DOCS, id(n % 7)))).await;
+    database.run_command(doc! {"profile": 0}).await.unwrap();
+    for (n, found) in (0..7).cycle().zip(found) {
+        match n {
+            4 => assert!(found.is_err(), "{found:?}"),
+            6 => assert_eq!(found.unwrap(), None),
+            _ => assert_eq!(found.unwrap().unwrap().body, n.to_string()),
+        }
+    }
+    let profile = database.collection::<mongodb::bson::Document>("system.profile");
+    let requests = doc! {"ns": format!("{}.{name}", options.database), "command.readConcern.level": "majority"};
+    assert_eq!(profile.count_documents(requests).await.unwrap(), 2);
     store.close().await;
     database.drop().await.unwrap();
 }

@@ -35,6 +35,26 @@ pub async fn compare_and_set_counts_exactly(factory: &impl Factory) {
     assert_eq!((read.rev, read.body.as_str()), (51, "50"));
 }
 
+/// Others read the same document all the time, so a read that took the answer of an earlier one would be outdated.
+pub async fn reads_see_earlier_commits(factory: &impl Factory) {
+    let store = factory.open("fresh").await;
+    store.commit(batch([insert(id(1), "0", vec![])])).await.unwrap();
+    let mut readers = JoinSet::new();
+    for _ in 0..4 {
+        let store = Arc::clone(&store);
+        readers.spawn(async move {
+            while store.get(DOCS, id(1)).await.unwrap().unwrap().rev <= 50 {
+                tokio::task::yield_now().await;
+            }
+        });
+    }
+    for rev in 1..=50 {
+        store.commit(batch([update(id(1), rev, "0", vec![])])).await.unwrap();
+        assert_eq!(store.get(DOCS, id(1)).await.unwrap().unwrap().rev, rev + 1);
+    }
+    readers.join_all().await;
+}
+
 pub async fn one_of_many_inserts(factory: &impl Factory) {
     let store = factory.open("one").await;
     let tries = (0..50).map(|n| store.commit(batch([insert_or_ignore(id(1), &n.to_string(), vec![])])));

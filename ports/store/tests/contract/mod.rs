@@ -139,7 +139,7 @@ macro_rules! store_contract {
             blobs_come_back, large_blobs, repeating_is_harmless, deleting, concurrent_uploads, blobs_are_listed,
         ]);
         $crate::store_contract!(@module $factory, concurrency: [
-            compare_and_set_counts_exactly, one_of_many_inserts, replaced_documents_are_found, slots_are_given_once, transfers_are_never_half_seen,
+            compare_and_set_counts_exactly, reads_see_earlier_commits, one_of_many_inserts, replaced_documents_are_found, slots_are_given_once, transfers_are_never_half_seen,
             abandoned_commits_are_whole, refusals_do_not_touch_others, grouped_writes_have_their_own_outcomes,
             grouped_batches_keep_their_order, many_readers, check_answers,
         ]);
