@@ -338,7 +338,7 @@ async fn waiting_reads_share_requests() {
     store.commit(batch([0, 1, 2, 3, 4].map(|n| insert(id(n), &n.to_string(), vec![])))).await.unwrap();
     let name = format!("squall.{}", DOCS.name);
     let stored = database.collection::<mongodb::bson::Document>(&name);
-    stored.update_one(doc! {"body": "4"}, doc! {"$unset": {"body": 1}}).await.unwrap();
+    stored.update_one(doc! {"body": "4"}, doc! {"$unset": {"rev": 1}}).await.unwrap();
     // A majority has this commit, and so the change before it.
     store.commit(batch([insert(id(5), "5", vec![])])).await.unwrap();
 
