@@ -204,6 +204,22 @@ async fn secrets_are_protected_once_all_nodes_can_read_them() {
 }
 
 #[tokio::test]
+async fn large_executions_are_protected_one_at_a_time() {
+    let bench = Bench::new().await;
+    for _ in 0..3 {
+        let given = json!({"name": "a".repeat(store::query::PARSED_PAGE_BYTES), "password": "hunter2"});
+        request(&bench.services, Bench::asking("p.greet", given)).await.unwrap();
+    }
+    let (mut next, mut sizes) = (Some(Position::default()), Vec::new());
+    while let Some(position) = next {
+        let page = protect_page(&bench.services, position, None).await.unwrap();
+        sizes.extend((page.read > 0).then_some(page.read));
+        next = page.next;
+    }
+    assert_eq!(sizes, [1, 1, 1]);
+}
+
+#[tokio::test]
 async fn key_is_changed_and_the_change_goes_on_after_an_interruption() {
     let refused = advance(&Bench::new().await.services, Rotation::default()).await.unwrap_err();
     assert!(refused.to_string().contains("keyvalue.encryption_key_path"), "{refused}");

@@ -5,13 +5,13 @@ pub use api::keys::SecretsCursor as Position;
 use api::keys::SecretsKind as Kind;
 use futures::future::try_join_all;
 use model::{Execution, Id, KeyValue, ProviderAccess, Resource, Token, User, Versioned};
-use store::{Batch, Condition, Fence, Query, StoreError, StoreExt};
+use store::{Batch, Fence, Query, StoreError, StoreExt};
 
 use crate::executions::secrets;
 use crate::secrets::masking::SecretTexts;
 use crate::{Feature, Services};
 
-/// Number of documents in a page. An execution may have 64 KiB and more.
+/// Maximum number of documents in a page. Large ones are read a few at a time.
 const PAGE_SIZE: u64 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,10 +53,9 @@ pub async fn protect_page(services: &Services, from: Position, fence: Option<&Fe
     }
 }
 
-async fn page<T: Resource>(services: &Services, after: Option<Id>) -> Result<Vec<Versioned<T>>, StoreError> {
-    let mut query = Query::all().limit(PAGE_SIZE);
-    query.conds.extend(after.map(Condition::IdAfter));
-    services.store.find_all::<T>(&query).await
+/// Returns nothing only after the last document.
+async fn page<T: Resource>(services: &Services, mut after: Option<Id>) -> Result<Vec<Versioned<T>>, StoreError> {
+    Ok(services.store.next_page(Query::all().limit(PAGE_SIZE), &mut after).await?.unwrap_or_default())
 }
 
 /// Writes the changed documents of a page. `following` is the next kind of documents.
@@ -70,8 +69,8 @@ async fn replace<T: Resource>(
 ) -> Result<Page, StoreError> {
     try_join_all(changed.iter().map(|document| write(services, document, fence))).await?;
     let next = match found.last() {
-        Some(last) if found.len() as u64 == PAGE_SIZE => Some(Position { after: Some(last.doc.id()), ..from }),
-        _ => following.map(|kind| Position { kind, after: None }),
+        Some(last) => Some(Position { after: Some(last.doc.id()), ..from }),
+        None => following.map(|kind| Position { kind, after: None }),
     };
     Ok(Page { next, read: found.len() as u64, changed: changed.len() as u64 })
 }
