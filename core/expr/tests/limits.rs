@@ -231,3 +231,11 @@ fn deep_blocks_and_json_name_their_limit() {
         assert!(matches!(&error, expr::RenderError::Limit(text) if text.contains("nested")), "{error}");
     }
 }
+
+#[test]
+fn rendering_names_the_limit_that_it_exceeds() {
+    let template = "{% for a in range(1000) %}{% for b in range(1000) %}{% endfor %}{% endfor %}";
+    let context = Context { vars: &vars(), keys: &EmptyKeySource };
+    let error = render_text(template, &context).unwrap_err().to_string();
+    assert!(error.contains("rendering takes more than 500000 steps: "), "{error}");
+}

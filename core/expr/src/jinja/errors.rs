@@ -4,7 +4,7 @@ use std::error::Error as _;
 
 use minijinja::{Environment, Error, ErrorKind, Value as Jinja};
 
-use super::limits::too_much_work;
+use super::limits::too_many_steps;
 use super::values;
 use crate::error::{RawEvalError, SYNTAX_ERROR};
 
@@ -30,7 +30,7 @@ pub(crate) fn explain(error: &Error, env: &Environment<'static>, root: &Jinja) -
         return RawEvalError::limit(limit);
     }
     let class = match error.kind() {
-        ErrorKind::OutOfFuel => return too_much_work(),
+        ErrorKind::OutOfFuel => return too_many_steps(),
         ErrorKind::UndefinedError | ErrorKind::UnknownFunction | ErrorKind::UnknownMethod => "UndefinedError",
         ErrorKind::UnknownFilter | ErrorKind::UnknownTest => "TemplateAssertionError",
         ErrorKind::TemplateNotFound => {

@@ -70,10 +70,18 @@ pub(crate) fn is_exhausted() -> bool {
     ITERATIONS.get() > MAX_ITERATIONS || HAS_REJECTED_TEXT.get()
 }
 
-/// Creates the error for a rendering that exceeds its limits.
+/// Creates the error for a rendering that [is exhausted](is_exhausted), or past its deadline.
 pub(crate) fn too_much_work() -> RawEvalError {
     if HAS_REJECTED_TEXT.get() && !is_past_deadline() {
         return super::guards::too_long();
     }
-    RawEvalError::limit(format_args!("rendering takes more than {MAX_FUEL} steps or {} s", TIMEOUT.as_secs()))
+    if ITERATIONS.get() > MAX_ITERATIONS {
+        return RawEvalError::limit(format_args!("rendering takes more than {MAX_ITERATIONS} iterations"));
+    }
+    RawEvalError::limit(format_args!("rendering takes more than {} s", TIMEOUT.as_secs()))
+}
+
+/// Creates the error for a rendering that has used up its fuel.
+pub(super) fn too_many_steps() -> RawEvalError {
+    RawEvalError::limit(format_args!("rendering takes more than {MAX_FUEL} steps"))
 }
