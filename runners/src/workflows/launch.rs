@@ -63,7 +63,8 @@ fn parameters(input: &Json) -> Result<Object, String> {
         let (size, limit) = (input.to_text().len(), store::limits::MAX_DOCUMENT_BYTES);
         if size > limit {
             return Err(format!(
-                "The execution can't be stored: its parameters have {size} bytes, over the limit of {limit}."
+                "The execution can't be stored: its parameters have {size} bytes, over the fixed limit of {limit}. \
+                 Pass less data at once, or pass it as a file."
             ));
         }
         let limit = budget::limits().node_memory;
