@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use api::traces::{Trace, TraceCause, TraceCauseKind, TraceComponent};
+use auth::Permission;
 use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use model::execution::trace::uid_of;
 use model::{Execution, Id, Key, Resource, RuleEnforcement, TriggerInstance, Versioned};
@@ -14,18 +15,35 @@ use crate::auth::team_events::TeamEvents;
 use crate::http::pages::summaries;
 use crate::http::{RequestContext, Result};
 
-/// Returns the traces that start with these roots, with everything that belongs to them. `events` is set for a caller who
-/// sees only the parts of its teams.
-pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>, events: Option<&TeamEvents>) -> Result<Vec<Trace>> {
-    let if_visible = |row: Execution| {
-        let is_own = ctx.isolated_user().is_none_or(|user| row.user() == Some(user));
-        (is_own && (events.is_none() || ctx.can_view(&row))).then(|| (row.trace_id(), of_execution(&row)))
-    };
-    let executions = parts_of(ctx, &roots, if_visible).await?;
-    let if_visible = |row: TriggerInstance| {
-        events.is_none_or(|events| events.has(&row)).then(|| (row.trace_id(), of_instance(&row)))
-    };
-    let instances = parts_of(ctx, &roots, if_visible).await?;
+/// Decides which components a caller sees.
+pub struct Viewer<'a> {
+    pub ctx: &'a RequestContext,
+    /// Set for a caller who sees only the parts of its teams.
+    pub events: Option<TeamEvents>,
+}
+
+impl<'a> Viewer<'a> {
+    pub async fn new(ctx: &'a RequestContext) -> Result<Self> {
+        Ok(Self { ctx, events: TeamEvents::of_caller(ctx, Permission::TraceList).await? })
+    }
+
+    pub fn execution(&self, row: &Execution) -> Option<TraceComponent> {
+        let is_own = self.ctx.isolated_user().is_none_or(|user| row.user() == Some(user));
+        (is_own && (self.events.is_none() || self.ctx.can_view(row))).then(|| of_execution(row))
+    }
+
+    pub fn instance(&self, row: &TriggerInstance) -> Option<TraceComponent> {
+        self.events.as_ref().is_none_or(|events| events.has(row)).then(|| of_instance(row))
+    }
+}
+
+/// Returns the traces that start with these roots, with everything that belongs to them.
+pub async fn assemble(viewer: &Viewer<'_>, mut roots: Vec<Root>) -> Result<Vec<Trace>> {
+    let Viewer { ctx, events } = viewer;
+    let if_visible = |row: Execution| Some((row.trace_id(), viewer.execution(&row)?));
+    let executions = parts_of(ctx, &mut roots, |root| root.execution.take(), if_visible).await?;
+    let if_visible = |row: TriggerInstance| Some((row.trace_id(), viewer.instance(&row)?));
+    let instances = parts_of(ctx, &mut roots, |root| root.instance.take(), if_visible).await?;
     let trace_of: HashMap<Id, Id> = instances.iter().map(|(trace, instance)| (instance.object_id, *trace)).collect();
     let mut enforcements = matches(ctx, trace_of.keys()).await?;
     enforcements.retain(|row| events.is_none() || ctx.shows_ref(&row.rule.reference));
@@ -33,7 +51,7 @@ pub async fn assemble(ctx: &RequestContext, roots: Vec<Root>, events: Option<&Te
     let mut instances = by_trace(instances.into_iter());
     let mut rules =
         by_trace(enforcements.iter().filter_map(|row| Some((*trace_of.get(&row.trigger_instance_id)?, of_rule(row)))));
-    let trace = |Root { id, start, tag }| Trace {
+    let trace = |Root { id, start, tag, .. }| Trace {
         id,
         uid: uid_of(id),
         trace_tag: tag,
@@ -91,14 +109,14 @@ fn of_rule(row: &RuleEnforcement) -> TraceComponent {
 /// in the order of their time.
 async fn parts_of<T: Resource>(
     ctx: &RequestContext,
-    roots: &[Root],
+    roots: &mut [Root],
+    of_root: fn(&mut Root) -> Option<TraceComponent>,
     component: impl Fn(T) -> Option<(Id, TraceComponent)>,
 ) -> Result<Vec<(Id, TraceComponent)>> {
     let traces = Condition::In("trace", roots.iter().map(|root| root.id.into()).collect());
     let members = Find::filter(traces).limit(ctx.gateway.options.limits.max_rows);
     let mut found = summaries(ctx.services(), members, &component).await?;
-    let starts = Condition::IdIn(roots.iter().map(|root| root.id).collect());
-    found.extend(summaries(ctx.services(), Find::filter(starts), &component).await?);
+    found.extend(roots.iter_mut().filter_map(|root| Some((root.id, of_root(root)?))));
     found.sort_by_key(|(_, component)| (component.updated_at, component.object_id));
     Ok(found)
 }

@@ -7,7 +7,7 @@ use api::traces::{GetTrace, ListTraces, Trace};
 use auth::Permission;
 use model::{ExecutionContext, Id};
 
-use crate::auth::team_events::TeamEvents;
+use self::components::Viewer;
 use crate::http::{ApiError, Handler, List, ListSpec, RequestContext, Response, Result, Route, Spec};
 use crate::routes::routes_of;
 
@@ -33,9 +33,9 @@ impl Handler for ListTraces {
             );
             return Err(ApiError::bad_request(text));
         }
-        let events = TeamEvents::of_caller(&ctx, Permission::TraceList).await?;
-        let (roots, total) = roots::find(&ctx, &query, page, events.as_ref()).await?;
-        list.reply(&components::assemble(&ctx, roots, events.as_ref()).await?, total)
+        let viewer = Viewer::new(&ctx).await?;
+        let (roots, total) = roots::find(&viewer, &query, page).await?;
+        list.reply(&components::assemble(&viewer, roots).await?, total)
     }
 }
 
@@ -45,9 +45,9 @@ impl Handler for GetTrace {
     async fn handle(self, ctx: RequestContext) -> Result<Response<Trace>> {
         let unknown = || ApiError::unknown_id(&self.id);
         let id: Id = self.id.parse().map_err(|_| unknown())?;
-        let root = roots::read(&ctx, id).await?.ok_or_else(unknown)?;
-        let events = TeamEvents::of_caller(&ctx, Permission::TraceList).await?;
-        Response::json(&components::assemble(&ctx, vec![root], events.as_ref()).await?.pop().ok_or_else(unknown)?)
+        let viewer = Viewer::new(&ctx).await?;
+        let root = roots::read(&viewer, id).await?.ok_or_else(unknown)?;
+        Response::json(&components::assemble(&viewer, vec![root]).await?.pop().ok_or_else(unknown)?)
     }
 }
 
@@ -57,7 +57,7 @@ pub(crate) async fn require(ctx: &RequestContext, context: &ExecutionContext) ->
     let Some(named) = named else { return Ok(()) };
     let text = named.as_str().map_or_else(|| named.to_string(), str::to_owned);
     let found = match text.parse::<Id>() {
-        Ok(id) => roots::read(ctx, id).await?.is_some(),
+        Ok(id) => roots::read(&Viewer::new(ctx).await?, id).await?.is_some(),
         Err(_) => false,
     };
     if found { Ok(()) } else { Err(ApiError::bad_request(format!("Unable to find Trace with id=\"{text}\""))) }

@@ -1,12 +1,12 @@
 //! Search for the executions and trigger instances with which traces start.
 
-use api::traces::TraceListQuery;
+use api::traces::{TraceComponent, TraceListQuery};
 use model::execution::trace::{EXECUTION_TAG_PREFIX, TRIGGER_INSTANCE_TAG_PREFIX};
 use model::{Execution, Id, Resource, RuleEnforcement, Timestamp, TriggerInstance};
 use store::{Condition, Order, Query as Find, StoreExt};
 
+use super::components::Viewer;
 use crate::api::executions::visibility;
-use crate::auth::team_events::TeamEvents;
 use crate::http::pages::{MAX_COUNTED, summaries};
 use crate::http::query::ids;
 use crate::http::{Page, RequestContext, Result, too_long};
@@ -18,33 +18,37 @@ pub struct Root {
     pub id: Id,
     pub start: Timestamp,
     pub tag: String,
+    /// The root itself is one of these two, if the caller may see it.
+    pub execution: Option<TraceComponent>,
+    pub instance: Option<TraceComponent>,
 }
 
-impl From<&Execution> for Root {
-    fn from(row: &Execution) -> Self {
-        Self { id: row.id, start: row.start_timestamp, tag: row.trace_tag() }
+impl Root {
+    fn of_execution(viewer: &Viewer<'_>, row: &Execution) -> Self {
+        let execution = viewer.execution(row);
+        Self { id: row.id, start: row.start_timestamp, tag: row.trace_tag(), execution, instance: None }
     }
-}
 
-impl From<&TriggerInstance> for Root {
-    fn from(row: &TriggerInstance) -> Self {
-        Self { id: row.id, start: row.occurrence_time, tag: row.trace_tag() }
+    fn of_instance(viewer: &Viewer<'_>, row: &TriggerInstance) -> Self {
+        let instance = viewer.instance(row);
+        Self { id: row.id, start: row.occurrence_time, tag: row.trace_tag(), execution: None, instance }
     }
 }
 
 /// Returns the document that starts the trace with this id, if the caller may see it. Under isolation nobody sees
 /// trigger instances.
-pub async fn read(ctx: &RequestContext, id: Id) -> Result<Option<Root>> {
+pub async fn read(viewer: &Viewer<'_>, id: Id) -> Result<Option<Root>> {
+    let ctx = viewer.ctx;
     let store = &ctx.services().store;
     if let Some(execution) = store.read::<Execution>(id).await? {
         let seen = execution.is_trace_root() && ctx.isolated_user().is_none_or(|user| execution.user() == Some(user));
-        return Ok(seen.then(|| Root::from(&execution.doc)));
+        return Ok(seen.then(|| Root::of_execution(viewer, &execution)));
     }
     if ctx.isolated_user().is_some() {
         return Ok(None);
     }
     let instance = store.read::<TriggerInstance>(id).await?;
-    Ok(instance.filter(|instance| instance.is_trace_root()).map(|row| Root::from(&row.doc)))
+    Ok(instance.filter(|instance| instance.is_trace_root()).map(|row| Root::of_instance(viewer, &row)))
 }
 
 /// Returns the conditions of a request, which apply to both collections.
@@ -84,12 +88,8 @@ async fn wanted(ctx: &RequestContext, query: &TraceListQuery) -> Result<Vec<Cond
 }
 
 /// Returns a page of traces, and their total number.
-pub async fn find(
-    ctx: &RequestContext,
-    query: &TraceListQuery,
-    page: Page,
-    of_teams: Option<&TeamEvents>,
-) -> Result<(Vec<Root>, u64)> {
+pub async fn find(viewer: &Viewer<'_>, query: &TraceListQuery, page: Page) -> Result<(Vec<Root>, u64)> {
+    let ctx = viewer.ctx;
     let conds = wanted(ctx, query).await?;
     let ascending = query.sort_asc.is_some();
     let store = &ctx.services().store;
@@ -99,7 +99,7 @@ pub async fn find(
     let limit = page.limit.unwrap_or(u64::MAX).min(max.saturating_add(1));
     let mut events = Find { conds, order: order("trace_start"), limit: Some(limit), ..Find::all() };
     let mut executions = events.clone();
-    if let Some(of_teams) = of_teams {
+    if let Some(of_teams) = &viewer.events {
         executions.conds.push(Condition::Absent("parent"));
         executions.conds.extend(visibility::conditions(ctx, &executions.conds).await?);
         events.conds.extend(of_teams.conditions());
@@ -114,12 +114,12 @@ pub async fn find(
         executions.offset = before(ctx, &executions, &events, page.offset, ascending).await?;
         events.offset = page.offset - executions.offset;
         (
-            summaries(ctx.services(), events.clone(), |row: TriggerInstance| Some(Root::from(&row))).await?,
+            summaries(ctx.services(), events.clone(), |row| Some(Root::of_instance(viewer, &row))).await?,
             store.count_up_to(TriggerInstance::COLLECTION, &events, counted).await?,
         )
     };
     let of_executions = store.count_up_to(Execution::COLLECTION, &executions, counted).await?;
-    let mut roots = summaries(ctx.services(), executions, |row: Execution| Some(Root::from(&row))).await?;
+    let mut roots = summaries(ctx.services(), executions, |row| Some(Root::of_execution(viewer, &row))).await?;
     roots.extend(instances);
     // Traces with the same time stay in this order, on which `before` relies.
     match ascending {
