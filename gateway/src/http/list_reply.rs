@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
 use budget::Budget;
+use budget::json::{WORKING_COPIES, measure_up_to};
+use domain::cluster::jobs;
 use futures::future::{BoxFuture, try_join_all};
 use http::header::{CONTENT_ENCODING, VARY};
 use model::{Resource, Versioned};
@@ -144,10 +146,11 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
         if let [large] = documents
             && large.body.len() > MAX_GROUP_BYTES
         {
-            budget::wait::charge(
-                budget::json::measure(large.body.as_bytes()).bytes.saturating_mul(budget::json::WORKING_COPIES),
-            )
-            .await;
+            if let Some(cached) = self.cached(large) {
+                return Ok(vec![Some(cached)]);
+            }
+            let shape = measure_up_to(large.body.as_bytes(), budget::limits().work_memory / WORKING_COPIES);
+            budget::wait::charge(shape.bytes.saturating_mul(WORKING_COPIES)).await;
         }
         loop {
             match self.render_together(documents).await {
@@ -158,16 +161,20 @@ impl<T: Resource, A: Serialize + Send + 'static> Rendering<T, A> {
         }
     }
 
+    fn cached(&self, document: &Document) -> Option<Bytes> {
+        self.ctx.gateway.rows.get(&(self.rows.clone()?, document.id, document.rev))
+    }
+
     /// Returns each entry as JSON. Only revisions that aren't cached are rendered.
     async fn render_together(&self, documents: &[Document]) -> Result<Vec<Bytes>> {
         let Some(name) = &self.rows else {
-            let documents = documents.iter().map(Document::to_resource).collect::<Result<_, _>>()?;
+            let documents = documents.iter().map(jobs::parse).collect::<Result<_, _>>()?;
             return self.show(documents).await;
         };
         let cache = &self.ctx.gateway.rows;
-        let cached: Vec<_> = documents.iter().map(|row| cache.get(&(name.clone(), row.id, row.rev))).collect();
+        let cached: Vec<_> = documents.iter().map(|document| self.cached(document)).collect();
         let missing = documents.iter().zip(&cached).filter(|(_, text)| text.is_none());
-        let missing = missing.map(|(document, _)| document.to_resource()).collect::<Result<Vec<Versioned<T>>, _>>()?;
+        let missing = missing.map(|(document, _)| jobs::parse(document)).collect::<Result<Vec<Versioned<T>>, _>>()?;
         let is_lasting = self.view.is_lasting;
         let keys: Vec<_> =
             missing.iter().map(|row| is_lasting(&row.doc).then(|| (name.clone(), row.doc.id(), row.rev))).collect();

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use budget::Budget;
-use budget::json::{WORKING_COPIES, footprint, measure, object_footprint};
+use budget::json::{WORKING_COPIES, footprint, measure_up_to, object_footprint};
 use budget::wait::Headroom;
 use bus::{Job, Route, Source};
 use model::{Execution, Id, Resource, ResultValue, TriggerInstance, Versioned};
@@ -118,7 +118,8 @@ pub fn memory_for(document: &Document) -> usize {
     if document.body.len() <= SMALL_DOCUMENT_BYTES {
         return 0;
     }
-    measure(document.body.as_bytes()).bytes.saturating_mul(WORKING_COPIES).min(budget::limits().work_memory / 2)
+    let most = budget::limits().work_memory / 2;
+    measure_up_to(document.body.as_bytes(), most / WORKING_COPIES).bytes.saturating_mul(WORKING_COPIES).min(most)
 }
 
 /// Parses a document, a large one without holding up other tasks. The caller bounds how many are parsed at once.
