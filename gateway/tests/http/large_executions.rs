@@ -87,3 +87,38 @@ async fn enforcements_with_large_events_are_complete() {
     let shown = views.map(|view| json!([view["id"], view["trigger_instance"]["id"], view["execution"]["id"]]));
     assert_eq!(shown.collect::<Vec<_>>(), expected);
 }
+
+#[tokio::test]
+async fn large_parameters_are_masked_and_listed_without_being_parsed() {
+    let server = Server::start().await;
+    server.action("acme", "noop", "noop", json!({"token": {"type": "string", "secret": true}})).await;
+    let made = server.post("/v1/executions", json!({"action": "acme.noop"})).await.json();
+    let made: Id = made["id"].as_str().unwrap().parse().unwrap();
+    let mut large = server.store.read::<Execution>(made).await.unwrap().unwrap().doc;
+    // 2 MB of text, and about 100 MB once parsed. The secret is in clear, as early releases stored it.
+    let record = r#"{"url":"?key=hunter22","a":[{"a":0},{"a":0},{"a":0},{"a":0},{"a":0},{"a":0},{"a":0},{"a":0}]}"#;
+    let parameters = format!(r#"{{"rows":[{}],"token":"hunter22"}}"#, vec![record; 20_000].join(","));
+    large.parameters = serde_json::from_str(&parameters).unwrap();
+    let id = Id::fresh(server.now());
+    (large.id, large.liveaction_id) = (id, Id::fresh(server.now()));
+    server.insert(&large).await;
+    let masked = parameters.replace("hunter22", "********");
+
+    let before = peak_bytes();
+    for (path, copies) in [
+        (format!("/{id}"), 2),
+        (String::new(), 2),
+        ("?exclude_attributes=result".to_owned(), 2),
+        ("?include_attributes=parameters".to_owned(), 1),
+        ("?include_attributes=context".to_owned(), 0),
+    ] {
+        let answer = server.get(&format!("/v1/executions{path}")).await;
+        assert!(answer.status == 200 && !answer.text.contains("hunter22"), "{path}");
+        assert_eq!(answer.text.matches(&masked).count(), copies, "{path}");
+    }
+    let rows = server.get("/v1/executions?view=row&contains=key").await.json();
+    assert_eq!(rows[0]["about"], format!("rows={}…  token=********", &masked[8..88]));
+    assert_eq!(server.get("/v1/executions?view=row&contains=hunter22").await.json(), json!([]));
+    let growth = peak_bytes().saturating_sub(before);
+    assert!(growth < 80 << 20, "the process grew by {growth} bytes");
+}

@@ -1,12 +1,12 @@
 //! An execution in StackStorm's form.
 
 pub use model::StatusChange;
-use std::sync::Arc;
 
+use model::execution::Parameters;
 use model::resource::to_object;
 use model::{Id, Json, JsonMap, Object, Status, Timestamp};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_with::skip_serializing_none;
 
@@ -62,12 +62,18 @@ pub struct Execution {
 }
 
 impl Execution {
-    /// Converts the execution to a JSON object, without copying the result and the trigger instance.
+    /// Converts the execution to a JSON object, without parsing or copying its large data.
     pub fn into_fields(mut self) -> JsonMap {
         // Nulls keep their places among the attributes.
         let result = self.result.as_mut().map(std::mem::take);
         let instance = self.trigger_instance.as_mut().map(|instance| std::mem::replace(instance, Value::Null.into()));
+        let parameters = self.parameters.as_mut().map(std::mem::take);
+        let live_parameters = std::mem::take(&mut self.liveaction.parameters);
         let mut object = Json::fields_of(to_object(&self));
+        object.extend(parameters.map(|parameters| ("parameters".to_owned(), parameters.to_json())));
+        if let Some(liveaction) = object.get_mut("liveaction") {
+            liveaction.insert("parameters", live_parameters.to_json());
+        }
         object.extend(result.map(|result| ("result".to_owned(), result)));
         object.extend(instance.map(|instance| ("trigger_instance".to_owned(), instance.into_json())));
         object
@@ -78,12 +84,28 @@ impl Execution {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum ExecutionParameters {
-    ByName(Arc<Object>),
+    ByName(
+        #[serde(deserialize_with = "parsed_parameters")]
+        #[schemars(with = "Object")]
+        Parameters,
+    ),
     /// One mask for all parameters, if the action has one that is named `secret`.
     Masked(String),
 }
 
+/// Parses all parameters, because serde doesn't keep the text inside an untagged enum.
+fn parsed_parameters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Parameters, D::Error> {
+    Object::deserialize(deserializer).map(Parameters::from)
+}
+
 impl ExecutionParameters {
+    pub fn to_json(&self) -> Json {
+        match self {
+            Self::ByName(parameters) => parameters.to_json(),
+            Self::Masked(mask) => mask.as_str().into(),
+        }
+    }
+
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::ByName(parameters) if parameters.is_empty())
     }
@@ -91,14 +113,14 @@ impl ExecutionParameters {
 
 impl Default for ExecutionParameters {
     fn default() -> Self {
-        Self::ByName(Arc::default())
+        Self::ByName(Parameters::default())
     }
 }
 
 impl From<ExecutionParameters> for Value {
     fn from(parameters: ExecutionParameters) -> Self {
         match parameters {
-            ExecutionParameters::ByName(parameters) => Self::Object(Arc::unwrap_or_clone(parameters)),
+            ExecutionParameters::ByName(parameters) => Self::Object(parameters.into_object()),
             ExecutionParameters::Masked(mask) => Self::String(mask),
         }
     }

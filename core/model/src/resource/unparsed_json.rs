@@ -41,6 +41,28 @@ impl UnparsedJson {
         self.parse().unwrap_or_else(|_| self.0.get().into())
     }
 
+    /// Parses the members that begin within about `bytes`, at any depth. No string or number is cut.
+    pub fn beginning(&self, bytes: usize) -> Value {
+        let text = self.as_str().as_bytes();
+        let (mut rest, mut closers, mut is_in_string) = (text.iter().enumerate(), Vec::new(), false);
+        while let Some((position, byte)) = rest.next() {
+            match byte {
+                b'"' => is_in_string = !is_in_string,
+                b'\\' => drop(rest.next()),
+                _ if is_in_string => {}
+                b'[' => closers.push(b']'),
+                b'{' => closers.push(b'}'),
+                b']' | b'}' => drop(closers.pop()),
+                b',' if position >= bytes => {
+                    closers.reverse();
+                    return stored_json::parse(&[&text[..position], &closers].concat()).unwrap_or_default();
+                }
+                _ => {}
+            }
+        }
+        self.to_value()
+    }
+
     /// Returns the memory that the parsed value takes.
     pub fn parsed_footprint(&self) -> usize {
         budget::json::measure(self.0.get().as_bytes()).bytes
@@ -79,7 +101,37 @@ impl<'de> Deserialize<'de> for UnparsedJson {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
+
+    fn value() -> impl Strategy<Value = Value> {
+        let text = r#"[\[\]{},:"\\aé]{0,6}"#;
+        let leaf = prop_oneof![any::<i32>().prop_map(Value::from), text.prop_map(Value::from)];
+        leaf.prop_recursive(5, 40, 4, move |inner| {
+            prop_oneof![
+                prop::collection::vec(inner.clone(), 0..4).prop_map(Value::from),
+                prop::collection::vec((text, inner), 0..4).prop_map(Value::from_iter),
+            ]
+        })
+    }
+
+    fn begins_with(whole: &Value, part: &Value) -> bool {
+        match (whole, part) {
+            (Value::Array(whole), Value::Array(part)) => whole.iter().zip(part).all(|(a, b)| begins_with(a, b)),
+            (Value::Object(whole), Value::Object(part)) => part.iter().all(|(name, b)| begins_with(&whole[name], b)),
+            _ => whole == part,
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn beginning_has_whole_values(value in value(), bytes in 0_usize..60) {
+            let beginning = UnparsedJson::from(value.clone()).beginning(bytes);
+            prop_assert!(begins_with(&value, &beginning), "{beginning}");
+            prop_assert!(beginning.to_string().bytes().take(bytes).eq(value.to_string().bytes().take(bytes)));
+        }
+    }
 
     #[test]
     fn reads_writes_and_repairs_like_a_parsed_value() {

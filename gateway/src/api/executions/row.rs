@@ -32,15 +32,16 @@ pub async fn read(services: &Services, execution: &Execution) -> Result<Executio
 }
 
 /// Returns those attributes of an execution that its row is made from, with secrets masked.
-pub(super) async fn attributes(services: &Services, execution: &Execution) -> Result<ShownExecution, DomainError> {
+async fn attributes(services: &Services, execution: &Execution) -> Result<ShownExecution, DomainError> {
     let is_failed = execution.status.is_failed();
     let with_blobs = is_failed && execution.result_size <= MAX_RESULT_BYTES;
     let options = ViewOptions { show_secrets: false, with_blobs, without_children: true, fresh: false };
-    let wants = |name: &str| name == "parameters" || name == "rule" || name == "result" && is_failed;
-    view::execution_parts(services, execution, options, &wants).await
+    let wants = |name: &str| name == "rule" || name == "result" && is_failed;
+    let parameters = Some(view::abridged_parameters(services, execution).await?);
+    Ok(ShownExecution { parameters, ..view::execution_parts(services, execution, options, &wants).await? })
 }
 
-pub(super) fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
+fn of(execution: &Execution, shown: &ShownExecution) -> ExecutionRow {
     ExecutionRow {
         id: execution.id,
         status: execution.status,

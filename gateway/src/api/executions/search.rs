@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use api::executions::{ExecutionEntry, ExecutionListQuery};
+use domain::executions::view::{self, ViewOptions};
 use model::{Execution, Status, Versioned};
-use serde_json::Value;
 use store::{Condition, Order};
 
 use super::row;
@@ -47,11 +47,12 @@ impl RowSearch<Execution> for Search {
         if end.saturating_duration_since(execution.start_timestamp) < self.min_elapsed {
             return Ok(None);
         }
-        let shown = row::attributes(ctx.services(), execution).await?;
-        let row = row::of(execution, &shown);
+        let row = row::read(ctx.services(), execution).await?;
         let Some(wanted) = &self.contains else { return Ok(Some(row.into())) };
         // Secrets are masked here, so nobody can guess them by searching.
-        let parameters = shown.parameters.map(|parameters| Value::from(parameters).to_string()).unwrap_or_default();
+        let wants = |name: &str| name == "parameters";
+        let shown = view::execution_parts(ctx.services(), execution, ViewOptions::default(), &wants).await?;
+        let parameters = shown.parameters.map(|parameters| parameters.to_json().to_text()).unwrap_or_default();
         let error = row.error.as_deref().unwrap_or_default();
         let fits = [&*parameters, error].iter().any(|text| text.to_lowercase().contains(wanted));
         Ok(fits.then(|| row.into()))

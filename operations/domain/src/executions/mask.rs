@@ -1,6 +1,5 @@
 //! Hides the secrets of an execution: where a schema marks them, and by value wherever they occur.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use api::executions::ExecutionParameters;
@@ -52,30 +51,49 @@ impl<'a> ExecutionMask<'a> {
                 Masker::hiding_all()
             }
         };
-        let masked = Some(hidden.map_or_else(|| execution.parameters.clone(), Parameters::from));
+        let stored = &execution.parameters;
+        let masked = Some(hidden.map_or_else(|| stored.clone(), |hidden| stored.replacing(hidden)));
         Self { services, execution, action, runner, masked, masker }
     }
 
     pub fn parameters(&self) -> ExecutionParameters {
-        if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
-            return ExecutionParameters::Masked(MASK.to_owned());
-        }
-        ExecutionParameters::ByName(match &self.masked {
-            Some(masked) if self.masker.is_empty() => masked.all().clone(),
-            None if self.execution.secrets.is_none() => self.execution.parameters.all().clone(),
-            _ => Arc::new(self.parameters_by_name()),
-        })
+        self.unless_all_hidden(|| self.mask_values(self.masked_by_schemas()))
+    }
+
+    /// Like [`Self::parameters`], but large lists and objects may have only their first members.
+    pub fn abridged_parameters(&self) -> ExecutionParameters {
+        self.unless_all_hidden(|| self.mask_values(self.masked_by_schemas().abridged()))
     }
 
     pub fn parameters_by_name(&self) -> Object {
-        let Some(masked) = &self.masked else {
-            let clear = secrets::parameters(self.services, self.execution).unwrap_or_else(|error| {
-                tracing::warn!(%error, "can't decrypt the secret parameters; showing them masked");
-                Cow::Borrowed(&*self.execution.parameters)
-            });
-            return clear.into_owned();
-        };
-        masked.iter().map(|(name, value)| (name.clone(), self.masker.mask(value.clone()))).collect()
+        self.mask_values(self.masked_by_schemas()).into_object()
+    }
+
+    fn unless_all_hidden(&self, by_name: impl FnOnce() -> Parameters) -> ExecutionParameters {
+        if self.masked.is_some() && hides_all_parameters(schemas(&self.action.body, &self.runner.body)) {
+            return ExecutionParameters::Masked(MASK.to_owned());
+        }
+        ExecutionParameters::ByName(by_name())
+    }
+
+    /// Returns the parameters before secrets are masked by value; in clear if everything is shown.
+    fn masked_by_schemas(&self) -> Parameters {
+        let stored = &self.execution.parameters;
+        match &self.masked {
+            Some(masked) => masked.clone(),
+            None if self.execution.secrets.is_none() => stored.clone(),
+            None => match secrets::parameters(self.services, self.execution) {
+                Ok(clear) => clear.into_owned().into(),
+                Err(error) => {
+                    tracing::warn!(%error, "can't decrypt the secret parameters; showing them masked");
+                    stored.clone()
+                }
+            },
+        }
+    }
+
+    fn mask_values(&self, parameters: Parameters) -> Parameters {
+        if self.masker.is_empty() { parameters } else { parameters.map_values(|value| self.masker.mask_json(value)) }
     }
 
     /// Masks the parts of a result that the action's `output_schema` marks as secret, below the runner's output key,
@@ -213,11 +231,11 @@ fn may_be_hidden(action: &str, schemas: [Option<&Object>; 2], parameter: &str) -
         || schemas.iter().flatten().any(|all| all.get(parameter).is_some_and(can_mark))
 }
 
-/// Like [`hide`], but large parameters stay unparsed if no parameter can have a secret.
+/// Like [`hide_candidates`], but large parameters stay unparsed unless one of them can have a secret.
 pub(super) fn hide_stored(execution: &Execution, schemas: [Option<&Object>; 2]) -> Option<Object> {
     let Execution { action, parameters, .. } = execution;
-    parameters.keys().find(|name| may_be_hidden(action, schemas, name))?;
-    hide(action, schemas, parameters)
+    let names = parameters.keys().filter(|name| may_be_hidden(action, schemas, name));
+    hide(action, schemas, &names.filter_map(|name| Some((name.clone(), parameters.get(name)?.clone()))).collect())
 }
 
 /// Like [`hide`], but leaves out the parameters that can't have a secret, which may be large.

@@ -109,12 +109,14 @@ pub fn protect(
     }
     let mut secrets = ExecutionSecrets::open(services, execution)?;
     let mut is_changed = secrets.texts.extend(texts);
-    let hidden = hidden.unwrap_or_else(|| Object::clone(&execution.parameters));
+    let hidden = hidden.unwrap_or_default();
     for (name, masked) in &hidden {
         secrets.texts.add_hidden(masked, execution.parameters.get(name).unwrap_or(&Value::Null));
     }
     let masker = Masker::new(&secrets.texts);
-    for (name, masked) in hidden {
+    let mut by_schemas = Object::clone(&execution.parameters);
+    by_schemas.extend(hidden);
+    for (name, masked) in by_schemas {
         let masked = masker.mask(masked);
         let is_hidden = execution.parameters.get(&name).is_some_and(|stored| !stored.is_null() && *stored != masked);
         if is_hidden && let Some(stored) = execution.parameters.to_mut().get_mut(&name) {

@@ -155,6 +155,11 @@ pub async fn masked_parameters(services: &Services, execution: &Execution) -> Re
     Ok((mask.parameters().into(), mask.masker))
 }
 
+/// Returns the masked parameters for a summary: large lists and objects may have only their first members.
+pub async fn abridged_parameters(services: &Services, execution: &Execution) -> Result<ExecutionParameters> {
+    Ok(mask_of(services, execution, false).await?.abridged_parameters())
+}
+
 /// Returns the masked parameters, also where the API shows one mask for all of them.
 pub async fn parameters_by_name(services: &Services, execution: &Execution) -> Result<Object> {
     Ok(mask_of(services, execution, false).await?.parameters_by_name())

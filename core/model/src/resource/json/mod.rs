@@ -18,6 +18,7 @@ use super::unparsed_json::UnparsedJson;
 use super::{Object, stored_json};
 
 pub use read::InputLimits;
+pub(crate) use read::{MAX_MEMBER_BYTES, MAX_PARSED_BYTES};
 
 pub type JsonMap = IndexMap<String, Json>;
 
@@ -76,7 +77,7 @@ impl Json {
     pub fn is_large(&self) -> bool {
         match self {
             Self::Parsed(_) => false,
-            Self::Text(text) => text.as_str().len() > read::MAX_MEMBER_BYTES,
+            Self::Text(text) => text.as_str().len() > MAX_MEMBER_BYTES,
             Self::List(_) | Self::Object(_) => true,
         }
     }

@@ -16,9 +16,9 @@ use crate::resource::stored_json::{self, Excess, MAX_READABLE_DEPTH};
 use crate::resource::unparsed_json::UnparsedJson;
 
 /// Length up to which a whole text is parsed at once.
-const MAX_PARSED_BYTES: usize = 64 << 10;
+pub(crate) const MAX_PARSED_BYTES: usize = 64 << 10;
 /// Length up to which a member of a longer text isn't split further.
-pub(super) const MAX_MEMBER_BYTES: usize = 4 << 10;
+pub(crate) const MAX_MEMBER_BYTES: usize = 4 << 10;
 /// Minimum average length of members that are kept apart. It bounds the memory of a value to a few times its length.
 const MIN_MEMBER_BYTES: usize = 32;
 /// Number of shorter members that a value may have apart all the same.
