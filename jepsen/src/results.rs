@@ -120,7 +120,8 @@ fn page_section(runs: &[Run]) -> String {
     let all = totals(runs.iter());
     let latest = totals(runs.iter().filter(|run| run.commit == last.commit));
     format!(
-        "Release build, on {}.\n\n{TOTALS_HEADER}{}\nOpen violations in all recorded runs: {}.\n\n{}",
+        "Release build, on {}.\n\n{TOTALS_HEADER}{}\nOpen violations in all recorded runs: {}.\n\n\
+         ### Recovery times of all recorded runs\n\n{}",
         last.hardware,
         row("of the latest tested build", &latest),
         all.violations(),
