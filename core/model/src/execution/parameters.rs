@@ -85,13 +85,16 @@ impl Parameters {
         Self::new(parsed, unparsed)
     }
 
-    /// Returns a copy with each value changed. `change` gets a large one in parts.
+    /// Returns a copy with each value changed. `change` gets a large one in parts, and only if `may_change` holds for its
+    /// text.
     #[must_use]
-    pub fn map_values(&self, change: impl Fn(Json) -> Json) -> Self {
+    pub fn map_values(&self, may_change: impl Fn(&str) -> bool, change: impl Fn(Json) -> Json) -> Self {
         let (mut parsed, mut unparsed) = (Object::clone(&self.parsed), BTreeMap::new());
         for (name, value) in &mut parsed {
             if let Some(large) = self.unparsed(name) {
-                unparsed.insert(name.clone(), budget::uninterruptible(|| change(large.to_json()).into()));
+                let changed =
+                    || if may_change(large.as_str()) { change(large.to_json()).into() } else { large.clone() };
+                unparsed.insert(name.clone(), budget::uninterruptible(changed));
             } else {
                 *value = change(value.take().into()).into_value();
             }
@@ -201,7 +204,7 @@ mod tests {
         assert!(text(stored.replacing(to_object(&json!({"z": 2})))) == given.replacen('1', "2", 1));
         assert_eq!(text(stored.replacing(to_object(&json!({"rows": 0})))), r#"{"z":1,"rows":0,"a":"web1"}"#);
         let rename = |part: Value| serde_json::from_str(&part.to_string().replace("web", "db")).unwrap();
-        assert!(text(stored.map_values(|value| value.map_parts(&rename))) == given.replace("web", "db"));
+        assert!(text(stored.map_values(|_| true, |value| value.map_parts(&rename))) == given.replace("web", "db"));
         let abridged = text(stored.abridged());
         assert!(abridged.len() < 5_000 && abridged.ends_with(r#"{"host":"web1"}],"a":"web1"}"#), "{abridged}");
         assert!(stored.large.as_ref().unwrap().all.get().is_none());

@@ -57,16 +57,16 @@ impl<'a> ExecutionMask<'a> {
     }
 
     pub fn parameters(&self) -> ExecutionParameters {
-        self.unless_all_hidden(|| self.mask_values(self.masked_by_schemas()))
+        self.unless_all_hidden(|| self.masker.mask_parameters(self.masked_by_schemas()))
     }
 
     /// Like [`Self::parameters`], but large lists and objects may have only their first members.
     pub fn abridged_parameters(&self) -> ExecutionParameters {
-        self.unless_all_hidden(|| self.mask_values(self.masked_by_schemas().abridged()))
+        self.unless_all_hidden(|| self.masker.mask_parameters(self.masked_by_schemas().abridged()))
     }
 
     pub fn parameters_by_name(&self) -> Object {
-        self.mask_values(self.masked_by_schemas()).into_object()
+        self.masker.mask_parameters(self.masked_by_schemas()).into_object()
     }
 
     fn unless_all_hidden(&self, by_name: impl FnOnce() -> Parameters) -> ExecutionParameters {
@@ -90,10 +90,6 @@ impl<'a> ExecutionMask<'a> {
                 }
             },
         }
-    }
-
-    fn mask_values(&self, parameters: Parameters) -> Parameters {
-        if self.masker.is_empty() { parameters } else { parameters.map_values(|value| self.masker.mask_json(value)) }
     }
 
     /// Masks the parts of a result that the action's `output_schema` marks as secret, below the runner's output key,

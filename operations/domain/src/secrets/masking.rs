@@ -6,6 +6,7 @@ use std::ops::Range;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use model::Json;
+use model::execution::Parameters;
 use model::schema::MASK;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -182,8 +183,24 @@ impl Masker {
             json if self.is_empty() => json,
             json if !json.is_large() => self.mask(json.into_value()).into(),
             _ if self.hides_all => MASK.into(),
-            json => budget::uninterruptible(|| json.map_parts(&|part| self.mask(part))),
+            json => {
+                budget::uninterruptible(|| json.map_parts_if(&|text| self.may_change(text), &|part| self.mask(part)))
+            }
         }
+    }
+
+    /// Masks the values of parameters, but not their names.
+    #[must_use]
+    pub fn mask_parameters(&self, parameters: Parameters) -> Parameters {
+        if self.is_empty() {
+            return parameters;
+        }
+        parameters.map_values(|text| self.may_change(text), |value| self.mask_json(value))
+    }
+
+    /// Returns `false` if a JSON text has no secret. One with escapes may spell it differently, and has to be parsed.
+    fn may_change(&self, json: &str) -> bool {
+        self.hides_all || json.contains('\\') || self.patterns.iter().any(|pattern| json.contains(pattern.as_str()))
     }
 
     pub fn mask_text(&self, text: &str) -> String {
@@ -319,6 +336,22 @@ mod tests {
         });
         assert_eq!(masker.mask(value), expected);
         assert_eq!(Masker::hiding_all().mask(json!({"a": 1})), MASK);
+    }
+
+    #[test]
+    fn unparsed_values_are_masked_like_parsed_ones() {
+        let records = r#"{"host":"web1.example.org","rack":12},"#.repeat(2_000);
+        for last in ["0", "123456", r#""a hunter2""#, r#"{"hunter2":1}"#, r#""hunt\u0065r2""#, r#""a\\\"quote""#] {
+            let text = format!(r#"{{"rows":[{records}{last}]}}"#);
+            let parameters: Parameters = serde_json::from_str(&text).unwrap();
+            let rows = Json::from_stored(text.as_bytes()).unwrap().get("rows").unwrap();
+            for masker in [masker(&["hunter2", "123456", "a\"quote"]), Masker::hiding_all()] {
+                let expected = masker.mask(rows.to_value());
+                assert!(rows.is_large() && (last == "0" || rows != expected), "{last}");
+                assert!(masker.mask_json(rows.clone()) == expected, "{last}");
+                assert!(masker.mask_parameters(parameters.clone())["rows"] == expected, "{last}");
+            }
+        }
     }
 
     #[test]

@@ -227,13 +227,21 @@ impl Json {
     /// Replaces the parts that [`Self::for_each_part`] visits.
     #[must_use]
     pub fn map_parts(self, change: &dyn Fn(Value) -> Value) -> Self {
+        self.map_parts_if(&|_| true, change)
+    }
+
+    /// Like [`Self::map_parts`], but keeps an unparsed part as it is unless `may_change` holds for its text.
+    #[must_use]
+    pub fn map_parts_if(self, may_change: &dyn Fn(&str) -> bool, change: &dyn Fn(Value) -> Value) -> Self {
+        let map = |member: &Self| member.clone().map_parts_if(may_change, change);
         match self {
+            Self::Text(ref text) if !may_change(text.as_str()) => self,
             Self::Parsed(value) => change(Arc::unwrap_or_clone(value)).into(),
             Self::Text(text) => Self::Text(change(text.to_value()).into()),
-            Self::List(items) => items.iter().map(|item| item.clone().map_parts(change)).collect(),
+            Self::List(items) => items.iter().map(map).collect(),
             Self::Object(fields) => {
                 let rename = |name: &str| pycompat::to_str(&change(name.into()));
-                let fields = fields.iter().map(|(name, field)| (rename(name), field.clone().map_parts(change)));
+                let fields = fields.iter().map(|(name, field)| (rename(name), map(field)));
                 fields.collect::<JsonMap>().into()
             }
         }
