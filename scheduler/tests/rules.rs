@@ -292,7 +292,7 @@ async fn an_execution_that_is_too_large_is_recorded() {
     bench.add_rule(Bench::rule("a_twice", "t.event", json!({}), "p.greet", twice)).await;
     bench.add_rule(Bench::rule("b_good", "t.event", json!({}), "p.noop", json!({}))).await;
     let role = engine(&bench);
-    let instance = bench.event(json!({"body": "x".repeat(6 << 20)})).await;
+    let instance = bench.event(json!({"body": "x".repeat(8 << 20)})).await;
     assert_eq!(bench.processed(instance.id).await.status, InstanceStatus::Processed);
     let records = bench.records_of(instance.id).await;
     let outcomes: Vec<(&str, bool)> = records.iter().map(|r| (r.status.as_str(), r.execution_id.is_some())).collect();
@@ -300,6 +300,23 @@ async fn an_execution_that_is_too_large_is_recorded() {
     let reason = records[0].failure_reason.as_deref().unwrap();
     assert!(reason.starts_with("The execution can't be stored: document of "), "{reason}");
     assert_eq!(bench.executions_of(instance.id).await.len(), 1);
+    role.stop().await;
+}
+
+#[tokio::test]
+async fn an_execution_omits_the_payload_only_if_it_does_not_fit() {
+    let bench = Bench::new().await;
+    bench.add_rule(Bench::rule("all", "t.event", json!({}), "p.greet", json!({"name": "{{ trigger.body }}"}))).await;
+    let role = engine(&bench);
+    for (bytes, is_kept) in [(2 << 20, true), (8 << 20, false)] {
+        let payload = json!({"body": "x".repeat(bytes)});
+        let instance = bench.event(payload.clone()).await;
+        assert!(bench.processed(instance.id).await.payload == payload);
+        let execution = bench.executions_of(instance.id).await.pop().expect("an execution");
+        assert!(execution.parameters["name"] == payload["body"]);
+        let copy = execution.cause.as_ref().unwrap().trigger_instance.to_value();
+        assert!(copy["id"] == json!(instance.id) && copy["payload"] == if is_kept { payload } else { json!({}) });
+    }
     role.stop().await;
 }
 

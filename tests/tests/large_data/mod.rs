@@ -133,14 +133,16 @@ async fn rule_reads_a_webhook_of_8_mib() -> Result<()> {
         "action": {"ref": "inventory.records", "parameters": {"hosts": "{{ trigger.body.new }}"}},
     });
     api.post("/v1/rules", &rule).await?;
-    let body = format!(r#"{{"old":{},"new":{}}}"#, records(count_for(6)), records(count_for(2)));
+    // The event and the parameter together exceed the size of an execution.
+    let count = count_for(8) - 3;
+    let body = format!(r#"{{"old":{},"new":{}}}"#, records(3), records(count));
     let reply = api.raw(Method::POST, "/v1/webhooks/hosts", &Value::from(body)).await?;
     assert_eq!(reply.status, 202, "{:.500}", reply.text);
     let enforced = || async { api.get("/v1/ruleenforcements").await.ok()?.get(0).cloned() };
     let enforcement = eventually("the rule fires", TEST_TIMEOUT, enforced).await;
     let id = enforcement["execution_id"].as_str().with_context(|| enforcement.to_string())?;
     let result: Value = serde_json::from_str(&result_of(&api, id).await?)?;
-    assert_eq!(result["result"]["id"], FIRST_ID + count_for(2) - 1);
+    assert_eq!(result["result"]["id"], FIRST_ID + count - 1);
     Ok(())
 }
 

@@ -4,8 +4,11 @@ use std::sync::Arc;
 
 use model::execution::UntrustedText;
 use model::execution::context::{Field, ResourceLink};
-use model::{ExecutionContext, Id, JsonMap, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy};
+use model::{
+    Execution, ExecutionContext, Id, JsonMap, Resource as _, ResourceSnapshot, Rule, TriggerInstance, TriggeredBy,
+};
 use serde_json::json;
+use store::limits::MAX_DOCUMENT_BYTES;
 
 use super::{ExecutionRequest, Origin, ParameterSource, Work};
 use crate::access::acting::principal_of_pack;
@@ -14,6 +17,9 @@ use crate::cluster::pools::PoolRequest;
 use crate::executions::rights::require_execute;
 use crate::rules::matching::owner;
 use crate::{Result, Services};
+
+/// Size up to which an event stays in its execution without a check, because leaving it out would hardly help.
+const SMALL_EVENT_BYTES: usize = 1 << 20;
 
 /// A rule's request for its action. The rule's owner wrote the parameters, and the event is untrusted.
 #[derive(Debug, Clone)]
@@ -77,6 +83,23 @@ impl RuleFiring {
         }
         Ok(self.request)
     }
+}
+
+/// Empties an execution's copy of its event's payload if it doesn't fit beside the parameters, which may repeat all of
+/// it. The copy is only shown, and the trigger instance keeps the payload.
+pub(super) fn omit_payload_if_too_large(execution: &mut Execution) {
+    if execution.cause.as_ref().is_none_or(|cause| cause.trigger_instance.as_str().len() <= SMALL_EVENT_BYTES) {
+        return;
+    }
+    budget::uninterruptible(|| {
+        if execution.to_stored().is_ok_and(|stored| stored.len() > MAX_DOCUMENT_BYTES)
+            && let Some(cause) = &mut execution.cause
+        {
+            let mut instance = cause.trigger_instance.to_json();
+            instance.insert("payload", JsonMap::new());
+            Arc::make_mut(cause).trigger_instance = instance.into();
+        }
+    });
 }
 
 impl From<RuleFiring> for Work<'_> {

@@ -273,6 +273,7 @@ fn build(
     let schemas = [Some(&plan.action.parameters), Some(&plan.runner.runner_parameters)];
     secrets::protect(services, &mut execution, schemas, &request.secrets)?;
     secrets::add_placeholders(services, &mut execution, &request.placeholders)?;
+    super::firing::omit_payload_if_too_large(&mut execution);
     let mut snapshots = vec![action_snapshot, plan.runner_snapshot.clone()];
     snapshots.extend(request.snapshots);
     let failure = failure.map(|text| Masker::new(&request.secrets).mask_text(&text));
