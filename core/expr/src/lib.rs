@@ -23,7 +23,7 @@ pub mod workflow;
 mod yaql;
 
 pub use error::RenderError;
-pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_text, template_names};
+pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_nested, render_text, template_names};
 pub use keys::{
     ConfigLookup, DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets,
 };

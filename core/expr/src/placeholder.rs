@@ -13,7 +13,7 @@ const ERROR: &str = "ExternalSecretError";
 
 /// Filters that pass a text on. Those that encode it may be undone later; otherwise the action's runner rejects it.
 const PASSING_FILTERS: &str = "d default string safe use_none shell_quote json_escape to_json_string json_dump tojson \
-                               to_complex from_json_string json_parse json";
+                               to_complex from_json_string json_parse json _raw _decoded";
 
 pub(crate) fn occurs_in(text: &str) -> bool {
     let has_number = |rest: &str| rest.as_bytes().get(..DIGITS).is_some_and(|part| part.iter().all(u8::is_ascii_digit));

@@ -64,7 +64,7 @@ pub(super) fn from_json_string(value: &Value) -> Result<Value, Error> {
     Ok(to_jinja(&parse_json(&input(value)?, failed)?))
 }
 
-pub(super) fn to_complex(value: &Value) -> Result<String, Error> {
+pub(crate) fn to_complex(value: &Value) -> Result<String, Error> {
     write_json(&Style::default(), value)
 }
 

@@ -16,6 +16,7 @@ mod versions;
 
 use minijinja::Environment;
 
+pub(crate) use data::to_complex;
 pub(crate) use methods::call_method;
 pub(crate) use text::MAGIC_NONE;
 

@@ -17,6 +17,7 @@ pub(crate) mod limits;
 pub(crate) mod lookups;
 pub(crate) mod mutable;
 mod names;
+pub(crate) mod nested;
 mod operands;
 mod paths;
 pub(crate) mod placeholders;
@@ -35,6 +36,7 @@ use syntax_errors::Source;
 
 pub use engine::is_template;
 pub use inspection::{TemplateNames, template_names};
+pub use nested::render_nested;
 
 /// Variables and datastore that templates can read.
 #[derive(Debug, Clone)]

@@ -1,5 +1,6 @@
 //! Dependency graph of variables and parameters, and its evaluation in order.
 
+use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, LazyLock};
 
@@ -15,9 +16,9 @@ use serde_json::Value;
 use super::fragments::Fragments;
 use super::{GivenParameters, LiveParameters};
 use crate::error::{ParamError, RawEvalError, RenderError};
-use crate::jinja::Context;
 use crate::jinja::engine::{Compiled, compile, is_global};
 use crate::jinja::unparsed::as_unparsed;
+use crate::jinja::{Context, nested};
 use crate::variables::{Data, Variables};
 
 struct Node<'v> {
@@ -117,9 +118,10 @@ impl<'v> Graph<'v> {
             return Ok(());
         }
         let compiled = match value {
+            Value::String(text) if self.is_parsed(name) => nested::compile(text),
             Value::String(text) => compile(text, false),
             // An expression that inserts the value as JSON keeps its type.
-            container => compile(&INSERTION.replace_all(&dumps(container), "{{$1 | to_complex}}"), false),
+            container => nested::compile(&with_typed_insertions(&dumps(container))),
         };
         if matches!(compiled, Err(RenderError::Syntax(_))) {
             self.add_value(name, value);
@@ -132,6 +134,12 @@ impl<'v> Graph<'v> {
             None => Template::Container(compiled),
         });
         Ok(())
+    }
+
+    /// Returns `true` if the text of a parameter is cast to a list or mapping.
+    fn is_parsed(&self, name: &str) -> bool {
+        let schema = self.schemas.iter().rev().find_map(|schemas| schemas.get(name));
+        matches!(schema.and_then(|schema| schema["type"].as_str()), Some("array" | "object"))
     }
 
     /// Adds a node that depends on these names.
@@ -233,11 +241,10 @@ impl<'v> Graph<'v> {
         let Node { name, template: Some(Template::Text(compiled, source)), .. } = &self.nodes[node] else {
             return None;
         };
-        let kind = &self.schemas.iter().rev().find_map(|schemas| schemas.get(name))?["type"];
         let is_large = |used: &String| matches!(context.vars.get(used), Some(Data::Unparsed(_)));
         // Other templates see its text.
         let is_used = self.nodes.neighbors(node).next().is_some();
-        if !matches!(kind.as_str(), Some("array" | "object")) || is_used || !compiled.names.iter().any(is_large) {
+        if !self.is_parsed(name) || is_used || !compiled.names.iter().any(is_large) {
             return None;
         }
         let typed = compile(source, true).ok()?;
@@ -264,18 +271,19 @@ impl Variables for Rendered<'_> {
     }
 }
 
-/// `"{{name}}"` in JSON, with its quotes. StackStorm's pattern has the range `A-z`, too, which includes the characters
-/// between `Z` and `a`.
+/// The string `"{{name}}"` in JSON, with the character before it. StackStorm's pattern has the range `A-z`, too, which
+/// includes the characters between `Z` and `a`.
 #[expect(clippy::expect_used, reason = "a constant pattern, compiled by every test")]
-static INSERTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#""\{\{([A-z0-9-]+)\}\}""#).expect("valid"));
+static INSERTION: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"([\[{ ])"\{\{([A-z0-9-]+)\}\}""#).expect("valid"));
+
+fn with_typed_insertions(json: &str) -> Cow<'_, str> {
+    INSERTION.replace_all(json, "${1}{{$2 | to_complex}}")
+}
 
 fn render(template: &Template<'_>, context: &Context<'_>) -> Result<Value, RenderError> {
-    let text = |compiled: &Compiled| context.with(|variables| compiled.text(variables));
     match template {
-        Template::Text(compiled, _) => text(compiled).map(Value::String),
-        Template::Container(compiled) => {
-            serde_json::from_str(&text(compiled)?).map_err(|error| RenderError::Template(error.to_string()))
-        }
+        Template::Text(compiled, _) => context.with(|variables| compiled.text(variables)).map(Value::String),
+        Template::Container(compiled) => nested::render(compiled, context),
         Template::Fragments(fragments) => fragments.render(context),
     }
 }

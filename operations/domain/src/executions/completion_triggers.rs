@@ -213,21 +213,12 @@ async fn notification(
 ) -> Result<Value> {
     let vars = variables(services, execution, result).await?;
     let message = match section.get("message").and_then(Value::as_str).filter(|message| !message.is_empty()) {
-        Some(template) => rendered(services, execution, &vars, template).await?,
-        None => format!("Action {} {word}.", execution.action),
+        Some(template) => rendered(services, execution, &vars, &template.into()).await?,
+        None => format!("Action {} {word}.", execution.action).into(),
     };
     let mut data = Object::new();
     for (name, value) in section.get("data").and_then(Value::as_object).into_iter().flatten() {
-        let value = match value {
-            Value::String(template) => rendered(services, execution, &vars, template).await?.into(),
-            // Rendered as one JSON text, so expressions in it give text.
-            Value::Array(_) | Value::Object(_) => {
-                let text = rendered(services, execution, &vars, &value.to_string()).await?;
-                serde_json::from_str(&text).unwrap_or_else(|_| value.clone())
-            }
-            other => other.clone(),
-        };
-        data.insert(name.clone(), value);
+        data.insert(name.clone(), rendered(services, execution, &vars, value).await?);
     }
     let shown = match preview(services, execution).await? {
         Some(preview) => preview.to_string(),
@@ -261,20 +252,23 @@ async fn variables(services: &Services, execution: &Execution, result: &Json) ->
 }
 
 /// Renders a template. One that fails is used unrendered: a flawed notification is better than none.
-async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, template: &str) -> Result<String> {
+async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, template: &Value) -> Result<Value> {
     let team = execution.context.team_principal();
     let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
     let (reader, authors) =
         (DatastoreCaller { user, trusted: false }, limited(services, &execution.notify_authors).await?);
-    let error = match render_for(services, reader, &authors, vars, |context| expr::render_text(template, context)).await
-    {
-        Ok((Ok(text), _)) => return Ok(text),
+    let render = |context: &expr::Context<'_>| match template {
+        Value::String(text) => expr::render_text(text, context).map(Value::from),
+        other => expr::render_nested(other, context),
+    };
+    let error = match render_for(services, reader, &authors, vars, render).await {
+        Ok((Ok(value), _)) => return Ok(value),
         Ok((Err(error), _)) => error.to_string(),
         Err(error @ DomainError::Store(_)) => return Err(error),
         Err(error) => error.to_string(),
     };
     tracing::warn!(execution = %execution.id, error, "a notification's template can't be rendered");
-    Ok(template.to_owned())
+    Ok(template.clone())
 }
 
 fn iso(at: Timestamp) -> String {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use expr::params::reads_variable;
-use expr::{Context, KeySource, RenderError, Variables, render_text};
+use expr::{Context, KeySource, RenderError, Variables, render_nested, render_text};
 use model::Object;
 use serde_json::Value;
 
@@ -18,24 +18,13 @@ pub fn readers(values: &Object, variables: &BTreeSet<String>) -> BTreeSet<String
     values.iter().filter(|(_, value)| reads(value)).map(|(name, _)| name.clone()).collect()
 }
 
-/// Renders a value. A string always gives a string. Mappings and lists are rendered as one JSON text, which is then
-/// parsed again. Other values stay unchanged.
+/// Renders a value. A string always gives a string, also inside a mapping or list. Other values stay unchanged.
 pub fn render(value: &Value, vars: &dyn Variables, keys: &dyn KeySource) -> Result<Value, RenderError> {
-    let text = match value {
-        Value::String(text) => text.clone(),
-        Value::Array(_) | Value::Object(_) => value.to_string(),
-        Value::Null | Value::Bool(_) | Value::Number(_) => return Ok(value.clone()),
-    };
-    let rendered = render_text(&text, &Context { vars, keys })?;
+    let context = Context { vars, keys };
+    let Value::String(text) = value else { return render_nested(value, &context) };
+    let rendered = render_text(text, &context)?;
     // Jinja removes one final newline, even from texts without expressions.
-    let rendered = if rendered == text { text.strip_suffix('\n').unwrap_or(&text).to_owned() } else { rendered };
-    if rendered == text {
-        return Ok(value.clone());
-    }
-    match value {
-        Value::String(_) => Ok(Value::String(rendered)),
-        _ => serde_json::from_str(&rendered).map_err(|error| RenderError::Template(error.to_string())),
-    }
+    Ok(if rendered == *text { text.strip_suffix('\n').unwrap_or(text).into() } else { rendered.into() })
 }
 
 #[cfg(test)]
@@ -55,7 +44,7 @@ mod tests {
         assert_eq!(render(json!("echo 1\n")), Ok(json!("echo 1")), "as a block of YAML ends");
         assert_eq!(render(json!("It's {{ q[:3] }}")), Ok(json!("It's say")));
         assert_eq!(render(json!("{{ l | to_json_string }}")), Ok(json!("[1,\"b\"]")));
-        assert!(matches!(render(json!(["{{ q }}"])), Err(RenderError::Template(_))), "quotes break the text of JSON");
+        assert_eq!(render(json!(["{{ q }}"])), Ok(json!(["say \"x\""])));
         assert!(matches!(render(json!("{{ missing }}")), Err(error) if error.to_string().contains("undefined")));
     }
 }

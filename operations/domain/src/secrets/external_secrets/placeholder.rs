@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::executions::rights::is_limited;
 use crate::{Denial, DomainError, Result, Services};
 
-/// It has no `"` or `\`, because templates in mappings are rendered as JSON text.
+/// It has no `"` or `\`, because nodes up to release 0.3.0 insert it into JSON without escaping it.
 const SEPARATOR: &str = "'': ,Ä";
 
 #[expect(clippy::expect_used, reason = "a constant pattern")]

@@ -1,0 +1,110 @@
+//! Finds the tags whose output isn't simply escaped: those outside of strings, those whose output a block captures, and
+//! those that make escapes or separators themselves.
+
+use std::collections::HashSet;
+use std::ops::Range;
+
+use super::escapes::{DECODED, RAW, open_quote};
+use super::expression::InString;
+use crate::jinja::tokens::{Kind, Token, is_assignment, replace_parts, tokens};
+
+/// An open block that has branches, or captures its output.
+struct Block {
+    /// The tokens inside its first tag.
+    tag: Range<usize>,
+    /// Quote of the string in which it begins.
+    quote: Option<char>,
+    /// Set if it captures its output inside a string. That output is escaped where it is printed.
+    is_captured: bool,
+}
+
+struct Rewriter<'a> {
+    text: &'a str,
+    tokens: &'a [Token<'a>],
+    /// Quote of the string that is open.
+    quote: Option<char>,
+    blocks: Vec<Block>,
+    /// Variables and macros whose values have escapes.
+    escaped_names: HashSet<&'a str>,
+    changes: Vec<(Range<usize>, String)>,
+}
+
+/// Rewrites a valid template for the escaping environment. Returns `None` if it has no tag inside a string.
+pub(super) fn rewrite(text: &str) -> Option<String> {
+    let tokens: &[Token<'_>] = &Vec::from_iter(tokens(text, false));
+    let mut rewriter =
+        Rewriter { text, tokens, quote: None, blocks: Vec::new(), escaped_names: HashSet::new(), changes: Vec::new() };
+    let (mut start, mut has_tag_in_string) = (0, false);
+    for (at, token) in tokens.iter().enumerate() {
+        match token.kind {
+            Kind::Text => rewriter.quote = open_quote(rewriter.quote, token.text),
+            Kind::Start => {
+                start = at;
+                has_tag_in_string |= rewriter.quote.is_some();
+            }
+            Kind::End if tokens[start].text.starts_with("{{") => rewriter.on_output(&tokens[start + 1..at]),
+            Kind::End => rewriter.on_statement(start + 1..at),
+            _ => {}
+        }
+    }
+    has_tag_in_string.then(|| replace_parts(text, rewriter.changes).unwrap_or_else(|| text.to_owned()))
+}
+
+impl<'a> Rewriter<'a> {
+    fn in_string(&self) -> InString<'_> {
+        InString { text: self.text, quote: self.quote.unwrap_or('"'), escaped_names: &self.escaped_names }
+    }
+
+    fn is_raw(&self) -> bool {
+        self.quote.is_none() || self.blocks.iter().any(|block| block.is_captured)
+    }
+
+    fn on_output(&mut self, expression: &[Token<'_>]) {
+        let (Some(first), Some(last)) = (expression.first(), expression.last()) else { return };
+        let place = first.start..last.end();
+        if self.is_raw() {
+            self.changes.push((place.clone(), format!("({})|{RAW}", &self.text[place])));
+        } else if self.in_string().has_escapes(expression) {
+            // The empty tags keep the signs that control whitespace.
+            self.changes.push((place, format!("'' }}}}{}{{{{ ''", self.in_string().print(expression))));
+        }
+    }
+
+    fn on_statement(&mut self, tag: Range<usize>) {
+        let (tokens, quote) = (&self.tokens[tag.clone()], self.quote);
+        match tokens.first().map_or("", |keyword| keyword.text) {
+            "set" | "with" if is_assignment(tokens) => self.bind(tokens, tokens),
+            "for" => {
+                self.bind(tokens, tokens);
+                self.blocks.push(Block { tag, quote, is_captured: false });
+            }
+            "if" => self.blocks.push(Block { tag, quote, is_captured: false }),
+            "set" | "macro" | "filter" | "call" => self.blocks.push(Block { tag, quote, is_captured: quote.is_some() }),
+            "else" | "elif" => self.quote = self.blocks.last().map_or(quote, |block| block.quote),
+            "endif" | "endfor" | "endcall" => drop(self.blocks.pop()),
+            "endset" | "endmacro" => {
+                let Some(block) = self.blocks.pop() else { return };
+                self.quote = block.quote;
+                self.bind(&self.tokens[block.tag.clone()], &self.tokens[block.tag.start..tag.start]);
+            }
+            "endfilter" => {
+                let Some(block) = self.blocks.pop() else { return };
+                let end = self.tokens[block.tag.end - 1].end();
+                if self.is_raw() {
+                    self.changes.push((end..end, format!("|{RAW}")));
+                } else if self.in_string().has_escapes(&self.tokens[block.tag.start..tag.start]) {
+                    self.changes.push((end..end, format!("|{DECODED}")));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes the names that a statement defines, if their value has escapes.
+    fn bind(&mut self, tag: &[Token<'a>], value: &[Token<'_>]) {
+        if self.in_string().has_escapes(value) {
+            let targets = tag.iter().skip(1).take_while(|token| !matches!(token.text, "=" | "in" | "(" | "|"));
+            self.escaped_names.extend(targets.filter(|token| token.kind == Kind::Word).map(|token| token.text));
+        }
+    }
+}

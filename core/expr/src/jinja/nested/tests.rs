@@ -1,0 +1,126 @@
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::{Value, json};
+
+use super::render_nested;
+use crate::params::render_live;
+use crate::{Context, EmptyKeySource, render_text};
+
+fn context(vars: &Value) -> Context<'_> {
+    Context { vars: vars.as_object().unwrap(), keys: &EmptyKeySource }
+}
+
+/// Renders a parameter of the type `object`.
+fn parameter(template: &Value, vars: &Value) -> Value {
+    let [action, runner, given] = [json!({"p": {"type": "object"}}), json!({}), json!({"p": template})]
+        .map(|value| value.as_object().unwrap().clone());
+    let live = render_live([&action, &runner], &given, false, &context(vars));
+    live.unwrap_or_else(|error| panic!("{template} with {vars}: {error}"))["p"].clone()
+}
+
+fn awkward_text() -> impl Strategy<Value = String> {
+    const PIECES: &[&str] = &[
+        "\"",
+        "'",
+        "\\",
+        "\n",
+        "\t",
+        "\0",
+        "n",
+        "u0022",
+        "é",
+        "😀",
+        "{{ 1 }}",
+        "\", \"B\": \"",
+        "', 'B': '",
+        "}",
+        " ",
+    ];
+    prop::collection::vec(prop::sample::select(PIECES), 0..6).prop_map(|pieces| pieces.concat())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::with_cases(100) })]
+
+    #[test]
+    fn inserted_text_arrives_unchanged(x in awkward_text()) {
+        let vars = json!({"x": x});
+        for (template, expected) in [
+            ("{{ x }}", "X"),
+            ("{{x}}", "X"),
+            ("\"{{x}}", "\"X"),
+            ("a\\{{ x }}\"{{ x | safe }}", "a\\X\"X"),
+            ("{{ x | json_escape }}", "X"),
+            ("{{ x | json_escape ~ x }}", "XX"),
+            ("{{ (x | tojson)[1:-1] }}", "X"),
+            ("{% set y = x | json_escape %}{{ y }}{{ x }}", "XX"),
+            ("{% set y %}{{ x }}{% endset %}{{ y }}", "X"),
+            ("{% macro m(a) %}<{{ a }}>{% endmacro %}{{ m(x) }}", "<X>"),
+            ("{% macro m() %}{{ caller() }}{% endmacro %}{% call m() %}{{ x }}{% endcall %}", "X"),
+            ("{% filter string %}{{ x }}{% endfilter %}", "X"),
+            ("{% filter json_escape %}{{ x }}{% endfilter %}", "X"),
+            ("{% autoescape false %}{{ x }}{% endautoescape %}", "X"),
+            (r"{{ [x, x] | join('\n') }}", "X\nX"),
+            (r#"{{ '"' ~ x ~ '"' }}"#, "\"X\""),
+            (r#"{{ x | replace('"', '\"') }}"#, "X"),
+            (r"{{ x if true else '\n' }}", "X"),
+        ] {
+            let (template, expected) = (json!({"A": [template]}), json!({"A": [expected.replace('X', &x)]}));
+            prop_assert_eq!(&parameter(&template, &vars), &expected, "{}", template);
+            prop_assert_eq!(render_nested(&template, &context(&vars)), Ok(expected), "{}", template);
+        }
+        for template in [
+            json!({"{{ x }}": [r#"{{ [x, x] | join('", "') }}"#]}),
+            json!(r#"{"{{ x }}": ["{{ x | json_escape }}", {{ x | to_json_string }}]}"#),
+            json!(r#"{'{{ x }}': ['{{ [x, x] | join("', '") }}']}"#),
+            json!(r#"{ {% if x %}"{% else %}"{% endif %}{{ x }}": ["{{ x }}", "{{ x }}"]}"#),
+        ] {
+            prop_assert_eq!(parameter(&template, &vars), json!({&x: [x, x]}), "{}", template);
+        }
+    }
+
+    #[test]
+    fn no_filter_lets_data_leave_its_string(x in awkward_text()) {
+        for expression in [
+            "[x, ', ', ': ', x] | json_escape", "(x | json_escape)[:3]", "x | json_escape | reverse", "x | to_json_string",
+            "([x, x] | tojson)[1:-1]", r#"x | replace('n', '"')"#, r#"x | default('", "')"#, r"x ~ '\'", "[x]",
+        ] {
+            let rendered = parameter(&json!([format!("{{{{ {expression} }}}}"), "{{ x }}"]), &json!({"x": x}));
+            prop_assert_eq!(&rendered, &json!([rendered[0].as_str(), x]), "{}", expression);
+        }
+    }
+}
+
+#[test]
+fn templates_for_stackstorm_keep_their_values() {
+    let vars = json!({"l": ["a", "b"], "csv": "a,b", "q": "a \"é\"\nb", "n": 5, "z": null});
+    for template in [
+        json!([r#"{{ l | join('", "') }}"#]),
+        json!([r#"{{ '","'.join(l) }}"#]),
+        json!([r#"{{ csv | replace(',', '", "') }}"#]),
+        json!([r#"{{ [q, q] | map('json_escape') | join('", "') }}"#]),
+        json!([{"name": r#"{{ l | join('"}, {"name": "') }}"#}]),
+        json!([r#"{% for a in l %}{{ a }}{{ '", "' if not loop.last }}{% endfor %}"#]),
+        json!(["{% for a in l %}{{ a }}", "{% endfor %}end"]),
+        json!({"a": "1{% if n > 9 %}", "b": "2{% endif %}"}),
+        json!([r" {{- csv + '\t' + csv -}} ", r"{{ '%s\n' % n }}", r"{{ n ~ '\n' ~ z ~ true }}"]),
+        json!(["{{ q | json_escape | trim }}", "{{ z | json_escape }}", "{{ l | to_json_string | json_escape }}"]),
+        json!(["{{ q | replace('\n', '\\n') | replace('\"', '\\\"') }}"]),
+        json!(["{% set a %}\"{{ n }}\"\n{% endset %}{{ a }}", "{% raw %}{{ \"a\" }}{% endraw %}"]),
+        json!(["{{ l }}", "{{ z }}", "{{ n if z }}", "{# no #}"]),
+        json!("[{{ n }}, {{ l }}, '{{ csv }}'{{ ', 1' if z }}]"),
+        json!(r#"[{% for a in l %}"{{ a }}"{{ ',' if not loop.last }}{% endfor %}]"#),
+    ] {
+        let source = template.as_str().map_or_else(|| pycompat::json::dumps(&template), str::to_owned);
+        let unescaped = pycompat::literal::parse_any(&render_text(&source, &context(&vars)).unwrap()).unwrap();
+        assert_eq!(parameter(&template, &vars), unescaped, "{template}");
+    }
+}
+
+#[test]
+fn undefined_values_are_errors() {
+    for template in ["{{ o.a }}", r"{{ o.a | join('\n') }}", "{% set y %}{{ o.a }}{% endset %}"] {
+        let error = render_nested(&json!([template]), &context(&json!({"o": {}}))).unwrap_err();
+        assert_eq!(error.to_string(), "'dict object' has no attribute 'a'", "{template}");
+    }
+}
