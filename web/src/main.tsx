@@ -15,6 +15,7 @@ import { parseRunSearch } from "./execution/search.ts";
 import { oldAddress } from "./frame/oldAddress.ts";
 import { createAppRouter } from "./router.tsx";
 import { endSession, sessionQuery } from "./session.ts";
+import { toCanonicalJson } from "./ui/json.ts";
 
 const moved = oldAddress(location.hash);
 if (moved) history.replaceState(null, "", moved);
@@ -25,6 +26,8 @@ const client = new QueryClient({
     queries: {
       // Browsers call a closed network offline.
       networkMode: "always",
+      // Keys can contain long integers, on which the default function fails.
+      queryKeyHashFn: toCanonicalJson,
       // The event stream tells what has changed.
       staleTime: 30_000,
       refetchOnWindowFocus: false,

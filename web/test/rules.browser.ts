@@ -202,6 +202,23 @@ it("edits a rule as YAML, and keeps what was typed when the page is loaded again
   await context.close();
 });
 
+it("keeps a long integer through the YAML text, a trial, a reload, the form and saving", async () => {
+  const id = "1234567890123456789";
+  await makeRule("long");
+  const { context, page, faults } = await visit(browser, "/rules/acme.long?as=yaml", signedIn);
+  const text = page.getByRole("textbox", { name: "YAML" });
+  const tried = page.waitForRequest(request => request.postData()?.includes(`"pattern":${id}`) ?? false);
+  await text.fill((await text.inputValue()).replace("pattern: 100", `pattern: ${id}`));
+  await tried;
+  await page.goto("/rules/acme.long?as=form");
+  await expect.poll(() => page.getByRole("textbox", { name: "Value", exact: true }).inputValue()).toBe(id);
+  const saved = page.waitForResponse(response => response.request().method() === "PUT");
+  await page.getByRole("button", { name: "Save" }).click();
+  expect(await (await saved).text()).toMatch(new RegExp(`"pattern": ?${id}`));
+  expect(faults).toEqual([]);
+  await context.close();
+});
+
 it("writes a changed rule to the file of its pack", async () => {
   const file = `# Who is called
 name: filed

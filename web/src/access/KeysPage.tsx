@@ -8,6 +8,7 @@ import { isMembership } from "../teams.ts";
 import { Time } from "../time/Time.tsx";
 import { Confirm } from "../ui/Confirm.tsx";
 import { Icon } from "../ui/Icon.tsx";
+import { toJson } from "../ui/json.ts";
 import { ListLimit } from "../ui/ListLimit.tsx";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { Switch } from "../ui/Switch.tsx";
@@ -82,7 +83,7 @@ export function KeysPage(): ReactNode {
 /** Returns what somebody has noted about a key: `backup`, or `used_by: backup, since: May`. */
 function notesOf({ id, metadata }: ApiKey): string {
   const notes = Object.entries(metadata);
-  const text = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+  const text = (value: unknown): string => (typeof value === "string" ? value : toJson(value));
   if (notes.length === 0) return id;
   if (notes.length === 1) return text(notes[0]?.[1]);
   return notes.map(([name, value]) => `${name}: ${text(value)}`).join(", ");

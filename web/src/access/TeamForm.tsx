@@ -2,6 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { getTeam, setTeam, type Team } from "../api/teams.ts";
 import { ParameterForm } from "../form/ParameterForm.tsx";
+import { toJson } from "../ui/json.ts";
 import { teamsQuery } from "./queries.ts";
 import { TEAM_FIELDS, teamOf, valuesOf } from "./teamFields.ts";
 
@@ -12,7 +13,7 @@ export function TeamForm({ team, onClose }: { team: Team | null; onClose: () => 
   const saving = useMutation({
     mutationFn: async (values: Record<string, unknown>) => {
       const name = base?.name ?? String(values.name);
-      if (JSON.stringify(await getTeam(name)) !== JSON.stringify(base)) {
+      if (toJson(await getTeam(name)) !== toJson(base)) {
         throw new Error(
           base
             ? "Someone else has changed this team. Cancel to see their changes."

@@ -1,3 +1,4 @@
+import { toJson } from "../ui/json.ts";
 import { conditionsOf, type Filter } from "./executions.ts";
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
@@ -20,7 +21,7 @@ function bodyOf(change: BulkChange, selection: BulkSelection): Body<typeof START
 
 /** Returns the change as a call of the API. */
 export function bulkCommand(origin: string, change: BulkChange, selection: BulkSelection): string {
-  const body = JSON.stringify(bodyOf(change, selection)).replaceAll("'", "'\\''");
+  const body = toJson(bodyOf(change, selection)).replaceAll("'", "'\\''");
   return `curl ${origin}${address(START)} -H "X-Auth-Token: $ST2_AUTH_TOKEN" -H 'Content-Type: application/json' -d '${body}'`;
 }
 

@@ -1,3 +1,4 @@
+import { toJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
 import { ApiError, request, requestAll, send } from "./request.ts";
 import { address, type Body, type Query } from "./routes.ts";
@@ -113,7 +114,7 @@ export async function listEvents(
   const { body, headers } = await send(LIST, { query: queryOf(filter, after), signal });
   // Nodes that are one release older send whole events, and don't know `after`.
   const rows = body.map(event =>
-    "about" in event ? event : { ...event, about: JSON.stringify(event.payload), fired: null, failed: null },
+    "about" in event ? event : { ...event, about: toJson(event.payload), fired: null, failed: null },
   );
   const isFull = !filter.text && rows.length === PAGE_SIZE && rows[0]?.fired !== null;
   return { rows, next: headers.get("X-Next") ?? (isFull ? (rows.at(-1)?.id ?? null) : null) };

@@ -1,3 +1,4 @@
+import { parseJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
 import { ApiError } from "./request.ts";
 
@@ -10,7 +11,10 @@ export async function readHealth(signal?: AbortSignal): Promise<Health> {
     signal: signal ?? null,
   });
   // A node that isn't ready says why, with status 503. A load balancer that finds no node answers in its own way.
-  const health: Health | null = await response.json().catch(() => null);
+  const health = await response
+    .text()
+    .then(text => parseJson<Health | null>(text))
+    .catch(() => null);
   if (!Array.isArray(health?.dependencies))
     throw new ApiError(response.status, "No node reported its health.");
   return health;

@@ -1,4 +1,5 @@
 import { isFailed } from "../status/status.ts";
+import { toJson } from "../ui/json.ts";
 import { isFields, isFile } from "../ui/values.ts";
 import type { Row, Task } from "./executions.ts";
 import { faultOf } from "./fault.ts";
@@ -44,7 +45,7 @@ function short(value: unknown): string | null {
   const items = [value].flat();
   if (items.length > 0 && items.every(isFile)) return cut(items.map(file => file.name).join(", "));
   if (typeof value === "object") {
-    const text = JSON.stringify(value);
+    const text = toJson(value);
     return text.length <= 2 ? null : cut(text);
   }
   return cut(String(value).trim().split("\n", 1)[0] ?? "");

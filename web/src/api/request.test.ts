@@ -25,3 +25,8 @@ it("reports the status of a response that isn't the API's", async () => {
     permission: null,
   });
 });
+
+it("refuses to send an integer that the server would round", async () => {
+  const sent = request("POST /api/v1/executions", { written: { ids: [2n ** 64n + 1n] } });
+  await expect(sent).rejects.toThrow("18446744073709551617 exceeds 64 bits");
+});

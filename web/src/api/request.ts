@@ -1,3 +1,5 @@
+import { parseJson, toJson } from "../ui/json.ts";
+import { isTooLong } from "../ui/numbers.ts";
 import { isFields } from "../ui/values.ts";
 import type * as api from "./generated.ts";
 import {
@@ -65,6 +67,11 @@ export function whenUnauthorized(action: () => void): void {
   onUnauthorized = action;
 }
 
+function refuseTooLong(value: unknown): unknown {
+  if (!isTooLong(value)) return value;
+  throw new ApiError(400, `The integer ${value} exceeds 64 bits and would be rounded. Enter it as text.`);
+}
+
 /** Returns a response with a status of 2xx. Throws an `ApiError` for any other. */
 async function fetchResponse(route: string, options: AnyOptions): Promise<Response> {
   const { method, url } = locate(route, options);
@@ -76,7 +83,7 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
     init.body = options.file;
   } else if (body !== undefined) {
     headers["Content-Type"] = "application/json";
-    init.body = JSON.stringify(body);
+    init.body = toJson(body, 0, refuseTooLong);
   }
   if (options.signal) init.signal = options.signal;
   let response: Response;
@@ -88,7 +95,7 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
   }
   if (response.ok) {
     const warnings = response.headers.get("X-Squall-Warnings");
-    if (warnings || method === "PUT") reportWarnings(JSON.parse(warnings ?? "[]"));
+    if (warnings || method === "PUT") reportWarnings(parseJson(warnings ?? "[]"));
     return response;
   }
   const error = errorOf(response, await response.text());
@@ -99,7 +106,7 @@ async function fetchResponse(route: string, options: AnyOptions): Promise<Respon
 async function fetchJson<T>(route: string, options: AnyOptions): Promise<Answer<T>> {
   const response = await fetchResponse(route, options);
   const text = await response.text();
-  return { body: text ? JSON.parse(text) : undefined, headers: response.headers };
+  return { body: (text ? parseJson(text) : undefined) as T, headers: response.headers };
 }
 
 /** Sends a request and returns body and headers. Throws an `ApiError` for any other status than 2xx. */
@@ -154,7 +161,7 @@ function errorOf({ status, headers }: Response, text: string): ApiError {
 
 function faultOf(text: string): Record<string, unknown> {
   try {
-    const body: unknown = JSON.parse(text);
+    const body = parseJson(text);
     return isFields(body) ? body : {};
   } catch {
     // A proxy's page.

@@ -1,3 +1,4 @@
+import { parseJson, toJson } from "../ui/json.ts";
 import { ApiError, request, send } from "./request.ts";
 
 /** A saved list of executions. */
@@ -26,7 +27,7 @@ interface Stored {
 
 function parse(text: string): Settings {
   try {
-    const { views, preferences } = JSON.parse(text) as Partial<Settings>;
+    const { views, preferences } = parseJson(text) as Partial<Settings>;
     return { views: Array.isArray(views) ? views : [], preferences: preferences ?? {} };
   } catch {
     // Somebody has written something else under this key.
@@ -62,7 +63,7 @@ export async function changeSettings(change: (old: Settings) => Settings): Promi
     try {
       await request("PUT /api/v1/keys/{name}", {
         path: { name: NAME },
-        body: { name: NAME, value: JSON.stringify(changed), scope: SCOPE },
+        body: { name: NAME, value: toJson(changed), scope: SCOPE },
         headers,
       });
       return changed;

@@ -1,3 +1,4 @@
+import { parseJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
 
 /** The data of server-sent events, by name. */
@@ -18,6 +19,6 @@ export function listen<Name extends keyof Events>(
   onEvent: (data: Events[Name], id: string) => void,
 ): void {
   source.addEventListener(name, (event: MessageEvent<string>) =>
-    onEvent(JSON.parse(event.data), event.lastEventId),
+    onEvent(parseJson(event.data), event.lastEventId),
   );
 }

@@ -1,4 +1,5 @@
 import { randomName } from "../platform.ts";
+import { toJson } from "../ui/json.ts";
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
 import { readFile } from "./packs.ts";
@@ -87,7 +88,7 @@ export async function createWorkflow(pack: string, name: string): Promise<Stored
     enabled: true,
   };
   // JSON is YAML, and quotes names such as `on`.
-  const metadata = Object.entries(action).map(([key, value]) => `${key}: ${JSON.stringify(value)}\n`);
+  const metadata = Object.entries(action).map(([key, value]) => `${key}: ${toJson(value)}\n`);
   const files = [
     { file_path: `${name}.yaml`, content: `---\n${metadata.join("")}` },
     { file_path: action.entry_point, content: FIRST_TEXT },

@@ -8,6 +8,7 @@ import { Conflict, isOvertaken } from "../ui/Conflict.tsx";
 import { CopyButton } from "../ui/CopyButton.tsx";
 import { quote } from "../ui/commands.ts";
 import { JsonTree } from "../ui/JsonTree.tsx";
+import { parseJson } from "../ui/json.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { useKeptText } from "../ui/useKeptText.ts";
 import { useSettled } from "../ui/useSettled.ts";
@@ -48,7 +49,7 @@ export function Editor({ scope, name, onClose }: Props): ReactNode {
 /** Returns the value in JSON if it is an object or a list. */
 function parsed(text: string): object | null {
   try {
-    const value: unknown = JSON.parse(text);
+    const value = parseJson(text);
     return typeof value === "object" ? value : null;
   } catch {
     return null;

@@ -1,4 +1,5 @@
 import type { KeyInput, KeyValue, Scope } from "../api/keys.ts";
+import { toJson } from "../ui/json.ts";
 import { loadYaml } from "../ui/yaml.ts";
 
 /** An entry of a file, as `st2 key load` reads it. */
@@ -27,7 +28,7 @@ export async function readKeys(text: string): Promise<Entry[]> {
     const scope = entry?.scope?.replace(/^st2kv\./, "");
     return {
       name,
-      value: typeof value === "string" ? value : JSON.stringify(value),
+      value: typeof value === "string" ? value : toJson(value),
       ...(scope === "system" || scope === "user" ? { scope } : {}),
       ...(secret ? { secret } : {}),
       ...(encrypted ? { encrypted } : {}),

@@ -1,4 +1,6 @@
 import { type Field, type Parsed, parseField, textOf } from "../form/fields.ts";
+import { parseJson, toJson } from "../ui/json.ts";
+import { parseNumber } from "../ui/numbers.ts";
 import type { Path } from "./text/source.ts";
 
 const EXPRESSION = /<%.*%>|\{\{.*\}\}/s;
@@ -27,15 +29,13 @@ export function parseInput(field: Field, text: string, former?: unknown): Parsed
 
 /** Returns a parameter as the text that `parseInput` reads. A list with one expression isn't that expression. */
 export function textOfInput(field: Field, value: unknown): string {
-  return Array.isArray(value) && expressionsIn(value).length > 0
-    ? JSON.stringify(value)
-    : textOf(field, value);
+  return Array.isArray(value) && expressionsIn(value).length > 0 ? toJson(value) : textOf(field, value);
 }
 
 /** Reads a value that has no declared type: JSON, or else a text. */
 export function parseValue(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseJson(text);
   } catch {
     return text;
   }
@@ -44,12 +44,12 @@ export function parseValue(text: string): unknown {
 /** Returns a value as the text that `parseValue` reads. */
 export function textOfValue(value: unknown): string {
   if (value === undefined) return "";
-  return typeof value === "string" && parseValue(value) === value ? value : JSON.stringify(value);
+  return typeof value === "string" && parseValue(value) === value ? value : toJson(value);
 }
 
 /** Reads what was typed for a number, a name or an expression. */
-export function parseOption(text: string): string | number {
-  return /^\d+$/.test(text) ? Number(text) : text;
+export function parseOption(text: string): string | number | bigint {
+  return /^\d+$/.test(text) ? (parseNumber(text) ?? text) : text;
 }
 
 /** Reads the sizes of batches: one size, an expression, or a list such as `1, 25%`. */

@@ -10,6 +10,7 @@ import { useSensors } from "../sensors/queries.ts";
 import { useSession } from "../session.ts";
 import { Time } from "../time/Time.tsx";
 import { blockingError } from "../ui/blockingError.ts";
+import { parseJson, toJson } from "../ui/json.ts";
 import { Failure, Notice, Skeleton } from "../ui/Notice.tsx";
 import { useBackKey } from "../ui/useBackKey.ts";
 import { NewRuleLink } from "./NewRuleLink.tsx";
@@ -123,8 +124,8 @@ function Triggers({ type }: { type: TriggerType }): ReactNode {
       <ul>
         {triggers.map(({ ref, parameters }) => (
           <li key={ref}>
-            <Link to="/events" search={{ trigger: ref }} title={JSON.stringify(parameters)}>
-              {scheduleOf({ type: type.ref, parameters }) || JSON.stringify(parameters)}
+            <Link to="/events" search={{ trigger: ref }} title={toJson(parameters)}>
+              {scheduleOf({ type: type.ref, parameters }) || toJson(parameters)}
             </Link>
             <NextTime at={nextTimes.get(ref)} />
           </li>
@@ -191,10 +192,10 @@ function TestForm({ refs, first, payload }: { refs: string[]; first: string; pay
   const navigate = route.useNavigate();
   const nameOf = useTriggerNames();
   const [ref, setRef] = useState(first);
-  const [text, setText] = useState(() => JSON.stringify(payload, null, 2));
+  const [text, setText] = useState(() => toJson(payload, 2));
   const [key, setKey] = useState(randomName);
   const sending = useMutation({
-    mutationFn: () => sendEvent(ref, JSON.parse(text), key),
+    mutationFn: () => sendEvent(ref, parseJson(text), key),
     onSuccess: sent => navigate({ to: "/events/$id", params: { id: sent.id } }),
     onError: () => setKey(randomName()),
   });

@@ -1,4 +1,5 @@
 import type { RawExecution } from "../api/raw.ts";
+import { toJson } from "../ui/json.ts";
 import { isFile } from "../ui/values.ts";
 
 export interface Change {
@@ -13,7 +14,7 @@ const MAX_LENGTH = 80;
 function short(value: unknown): string {
   if (value === undefined) return "default";
   const shown = isFile(value) ? value.name : value;
-  const text = typeof shown === "string" ? shown : JSON.stringify(shown);
+  const text = typeof shown === "string" ? shown : toJson(shown);
   return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH - 1)}…` : text;
 }
 
@@ -26,7 +27,7 @@ export function changedParameters(
   if (typeof before === "string" || typeof after === "string") return [];
   const names = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})]);
   return [...names]
-    .filter(name => JSON.stringify(before?.[name]) !== JSON.stringify(after?.[name]))
+    .filter(name => toJson(before?.[name]) !== toJson(after?.[name]))
     .slice(0, MAX_CHANGES)
     .map(name => ({ name, from: short(before?.[name]), to: short(after?.[name]) }));
 }

@@ -1,4 +1,5 @@
 import { faultOf } from "../api/fault.ts";
+import { toJson } from "../ui/json.ts";
 import { isFields } from "../ui/values.ts";
 
 export interface HostOutcome {
@@ -14,7 +15,7 @@ export function hostsOf(result: unknown): HostOutcome[] {
   const hosts: HostOutcome[] = [];
   for (const [name, host] of Object.entries(isFields(result) ? result : {})) {
     if (!isFields(host) || typeof host.return_code !== "number") return [];
-    const output = typeof host.stdout === "string" ? host.stdout : JSON.stringify(host.stdout ?? null);
+    const output = typeof host.stdout === "string" ? host.stdout : toJson(host.stdout ?? null);
     hosts.push({
       name,
       status: host.timeout ? "timeout" : host.failed ? "failed" : "succeeded",

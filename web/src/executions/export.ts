@@ -1,6 +1,7 @@
 import { type Filter, listExecutions, type Page, type Row } from "../api/executions.ts";
 import { whenAllowed } from "../api/request.ts";
 import { csvOf } from "../ui/csv.ts";
+import { toJson } from "../ui/json.ts";
 
 export type Format = "csv" | "jsonl";
 
@@ -25,7 +26,7 @@ function valuesOf(row: Row): Record<string, string | number | null> {
 /** Returns the text of some rows; `isFirst` adds the names of the columns. */
 export function textOf(rows: Row[], format: Format, isFirst: boolean): string {
   const lines = rows.map(valuesOf);
-  if (format === "jsonl") return lines.map(line => `${JSON.stringify(line)}\n`).join("");
+  if (format === "jsonl") return lines.map(line => `${toJson(line)}\n`).join("");
   const names = isFirst && lines[0] ? [Object.keys(lines[0])] : [];
   return csvOf([...names, ...lines.map(line => Object.values(line))]);
 }

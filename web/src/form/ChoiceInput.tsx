@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
 import { type Choice, listChoices } from "../api/actions.ts";
 import { Icon } from "../ui/Icon.tsx";
+import { toJson } from "../ui/json.ts";
 import { hasWords } from "../ui/words.ts";
 import { Chip } from "./Chip.tsx";
 import { type Field, valuesIn } from "./fields.ts";
@@ -40,7 +41,7 @@ export function ChoiceInput({
   const isOpen = search !== null && !error;
   const isMultiple = field.kind === "list";
   const selected = isMultiple ? valuesIn(field, text) : [];
-  const setSelected = (values: unknown[]): void => set(values.length > 0 ? JSON.stringify(values) : "");
+  const setSelected = (values: unknown[]): void => set(values.length > 0 ? toJson(values) : "");
   const labelOf = (value: unknown): string =>
     data.find(choice => String(choice.value) === String(value))?.label ?? String(value);
   const current = isMultiple ? "" : labelOf(text);

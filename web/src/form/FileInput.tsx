@@ -4,6 +4,7 @@ import { MAX_FILE_SIZE, uploadFile } from "../api/files.ts";
 import type { FileRef } from "../api/generated.ts";
 import { FileLink, sizeText } from "../ui/FileLink.tsx";
 import { Icon } from "../ui/Icon.tsx";
+import { toJson } from "../ui/json.ts";
 import { isFile } from "../ui/values.ts";
 import { Chip } from "./Chip.tsx";
 import { type Field, valuesIn } from "./fields.ts";
@@ -22,8 +23,7 @@ export function FileInput({
 }: InputProps & { field: Field; action: string }): ReactNode {
   const isMultiple = field.schema.type === "array";
   const files = valuesIn(field, text).filter(isFile);
-  const setFiles = (all: FileRef[]): void =>
-    set(all.length === 0 ? "" : JSON.stringify(isMultiple ? all : all[0]));
+  const setFiles = (all: FileRef[]): void => set(all.length === 0 ? "" : toJson(isMultiple ? all : all[0]));
   const controller = useRef<AbortController>(null);
   useEffect(() => () => controller.current?.abort(), []);
   const upload = useMutation({

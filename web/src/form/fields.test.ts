@@ -1,7 +1,16 @@
 import { expect, it } from "vitest";
 import { ApiError } from "../api/request.ts";
 import type { Schemas } from "../api/schemas.ts";
-import { fieldOf, fieldsOf, fixedOf, messageAtField, parseForm, textOf, withoutSecrets } from "./fields.ts";
+import {
+  fieldOf,
+  fieldsOf,
+  fixedOf,
+  messageAtField,
+  parseForm,
+  textOf,
+  textsOf,
+  withoutSecrets,
+} from "./fields.ts";
 
 const SCHEMAS: Schemas = {
   timeout: { type: "integer", default: 60 },
@@ -99,4 +108,43 @@ it("shows no pattern or parameter name below a field", () => {
     "This value doesn't have the required format.",
   );
   expect(shown(`0 is less than the minimum of 1 (field "n")`)).toBe("0 is less than the minimum of 1");
+});
+
+it("keeps the digits of long integers", () => {
+  const id = 1234567890123456789n;
+  const integer = { type: "integer" };
+  const fields = fieldsOf(
+    {
+      one: integer,
+      many: { type: "array", items: integer },
+      nested: { type: "object" },
+      choice: { enum: [id - 1n, id] },
+    },
+    [],
+  );
+  const texts = { one: `${id}`, many: `${id}\nnone`, nested: `{"id": ${id}}`, choice: `${id}` };
+  expect(parseForm(fields, texts).parameters).toEqual({
+    one: id,
+    many: [id, "none"],
+    nested: { id },
+    choice: id,
+  });
+});
+
+it.each([" ", "Infinity", "1e999", "1234567890123456789.5"])("refuses %j as an integer", timeout => {
+  expect(parseForm(FIELDS, { cmd: "x", timeout }).errors).toEqual({ timeout: "Must be an integer." });
+});
+
+it.each([" a", "", "[a]", "a\rb", "{{ a }}"])("keeps the item %j of a list", item => {
+  const values = { hosts: [item] };
+  expect(parseForm(FIELDS, textsOf(FIELDS, values)).parameters).toEqual(values);
+});
+
+it("keeps the values of fields that nobody has changed", () => {
+  const fields = fieldsOf(
+    { id: {}, data: {}, suffix: { default: "-old" }, hosts: { type: "array", default: ["all"] } },
+    [],
+  );
+  const values = { id: 5, data: { a: 1 }, suffix: "", hosts: [] };
+  expect(parseForm(fields, textsOf(fields, values), values).parameters).toEqual(values);
 });

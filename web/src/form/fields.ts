@@ -3,6 +3,8 @@ import { ApiError } from "../api/request.ts";
 import type { Schema, Schemas } from "../api/schemas.ts";
 import { parseSpan } from "../time/format.ts";
 import { MASK } from "../ui/commands.ts";
+import { parseJson, toJson } from "../ui/json.ts";
+import { parseNumber } from "../ui/numbers.ts";
 import { isFields } from "../ui/values.ts";
 
 export type Kind =
@@ -86,19 +88,24 @@ export function fixedOf(schemas: Schemas): string[] {
   return Object.entries(schemas)
     .filter(([, schema]) => schema.immutable && schema.default !== undefined && schema.default !== null)
     .map(([name, schema]) => {
-      const value = typeof schema.default === "string" ? schema.default : JSON.stringify(schema.default);
+      const value = typeof schema.default === "string" ? schema.default : toJson(schema.default);
       return `${name}=${schema.secret ? MASK : value}`;
     });
+}
+
+/** Returns `true` if a list reads back unchanged with one item on each line. */
+function fitsLines(items: unknown[]): boolean {
+  if (!items.every(item => typeof item === "string" && /^\S(.*\S)?$/.test(item))) return false;
+  const text = items.join("\n");
+  return !text.startsWith("[") && !isExpression(text);
 }
 
 /** Returns a value as the text of its field. */
 export function textOf(field: Field, value: unknown): string {
   if (value === undefined || value === null) return "";
   if (typeof value === "string") return value;
-  const isPlainList =
-    Array.isArray(value) && value.every(item => typeof item === "string" && !item.includes("\n"));
-  if (field.kind === "list" && isPlainList) return value.join("\n");
-  return JSON.stringify(value, null, field.kind === "object" || field.kind === "list" ? 2 : 0);
+  if (field.kind === "list" && Array.isArray(value) && fitsLines(value)) return value.join("\n");
+  return toJson(value, field.kind === "object" || field.kind === "list" ? 2 : 0);
 }
 
 /** Returns the texts of the fields. Masked secrets are empty: they would replace the real ones. */
@@ -116,17 +123,23 @@ function isExpression(text: string): boolean {
   return /^(\{\{.*\}\}|\$\{secret:[^}]*\})$/s.test(text.trim());
 }
 
+/** Returns `true` if a field still shows its former value, whose type the text may not reveal. */
+function isUntouched(field: Field, text: string, former: unknown): boolean {
+  return former !== undefined && former !== null && field.kind !== "secret" && text === textOf(field, former);
+}
+
 /** Reads the text of a field; an expression stays a text, as the server computes it. */
 export function parseField(field: Field, text: string, former?: unknown): Parsed {
+  if (isUntouched(field, text, former)) return { value: former };
   const trimmed = text.trim();
   if (isExpression(trimmed)) return { value: trimmed };
   switch (field.kind) {
     case "number": {
       // The server knows which parameters are durations, and their units.
       if (parseSpan(trimmed) !== null) return { value: trimmed };
-      const value = Number(trimmed);
+      const value = parseNumber(trimmed);
       const isInteger = field.schema.type === "integer";
-      if (Number.isNaN(value) || (isInteger && !Number.isInteger(value))) {
+      if (value === null || (isInteger && typeof value === "number" && !Number.isSafeInteger(value))) {
         return { error: isInteger ? "Must be an integer." : "Must be a number." };
       }
       return { value };
@@ -136,10 +149,10 @@ export function parseField(field: Field, text: string, former?: unknown): Parsed
     case "choice":
       return { value: field.schema.enum?.find(value => textOf(field, value) === text) ?? text };
     case "list":
-      return trimmed.startsWith("[") ? parseJson(trimmed) : { value: listOf(field, trimmed) };
+      return trimmed.startsWith("[") ? parseStructure(trimmed) : { value: listOf(field, trimmed) };
     case "file":
     case "object":
-      return parseJson(trimmed);
+      return parseStructure(trimmed);
     default:
       return structureOf(field, text, former) ?? { value: text };
   }
@@ -150,13 +163,13 @@ function structureOf(field: Field, text: string, former: unknown): Parsed | null
   if (typeof former !== "object" || former === null) return null;
   const type = { "{": "object", "[": "array" }[text.charAt(0)];
   if (!type || !field.schema.anyOf?.some(one => one.type === type)) return null;
-  const parsed = parseJson(text);
+  const parsed = parseStructure(text);
   return "value" in parsed ? parsed : null;
 }
 
-function parseJson(text: string): Parsed {
+function parseStructure(text: string): Parsed {
   try {
-    return { value: JSON.parse(text) };
+    return { value: parseJson(text) };
   } catch (error) {
     return { error: `Invalid JSON: ${error instanceof Error ? error.message : error}` };
   }
@@ -166,7 +179,7 @@ function listOf(field: Field, text: string): unknown[] {
   const lines = text.split("\n").map(line => line.trim());
   const { items } = field.schema;
   const isNumeric = isFields(items) && (items.type === "integer" || items.type === "number");
-  return lines.filter(line => line !== "").map(line => (isNumeric ? Number(line) : line));
+  return lines.filter(line => line !== "").map(line => (isNumeric ? (parseNumber(line) ?? line) : line));
 }
 
 export interface Values {
@@ -174,7 +187,7 @@ export interface Values {
   errors: Record<string, string>;
 }
 
-/** Reads a whole form. Empty fields are left out, and so are those that have their default. */
+/** Reads a whole form. Fields that have their default are left out, and so are empty ones unless `initial` has them so. */
 export function parseForm(
   fields: Field[],
   texts: Record<string, string>,
@@ -183,6 +196,7 @@ export function parseForm(
   const values: Values = { parameters: {}, errors: {} };
   for (const field of fields) {
     const text = texts[field.name] ?? "";
+    const former = initial[field.name];
     const isDefault = text === textOf(field, field.schema.default);
     if (isDefault && isExpression(text)) continue;
     // Inquiries don't apply defaults.
@@ -191,9 +205,10 @@ export function parseForm(
       // A switch that nobody has touched is off, which is an answer.
       if (field.schema.required && field.kind === "switch") values.parameters[field.name] = text === "true";
       else if (field.schema.required && text === "") values.errors[field.name] = "This field is required.";
+      else if (text === "" && isUntouched(field, text, former)) values.parameters[field.name] = former;
       continue;
     }
-    const parsed = parseField(field, text, initial[field.name]);
+    const parsed = parseField(field, text, former);
     if ("error" in parsed) values.errors[field.name] = parsed.error;
     else values.parameters[field.name] = parsed.value;
   }

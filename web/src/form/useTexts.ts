@@ -1,4 +1,5 @@
 import { useEffect, useState } from "react";
+import { parseJson, toJson } from "../ui/json.ts";
 import { keep, readKept } from "../ui/kept.ts";
 import { type Field, textsOf } from "./fields.ts";
 
@@ -33,9 +34,9 @@ export function useTexts({ fields, initial, keptAs, isSent }: Options): TypedTex
   const texts = { ...first, ...known };
   const changed = fields.filter(field => texts[field.name] !== first[field.name]);
   const plain = changed.filter(field => field.kind !== "secret").map(({ name }) => [name, texts[name]]);
-  const text = isSent ? "[]" : JSON.stringify(plain);
+  const text = isSent ? "[]" : toJson(plain);
   useEffect(() => {
-    if (keptAs) keep(keptAs, text === "[]" ? null : Object.fromEntries(JSON.parse(text)));
+    if (keptAs) keep(keptAs, text === "[]" ? null : Object.fromEntries(parseJson<[string, string][]>(text)));
   }, [keptAs, text]);
   return {
     texts,

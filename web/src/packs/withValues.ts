@@ -1,5 +1,6 @@
 import { applyChanges } from "../designer/text/changes.ts";
 import { type Path, Source } from "../designer/text/source.ts";
+import { toJson } from "../ui/json.ts";
 
 type Fields = Record<string, unknown>;
 
@@ -21,7 +22,7 @@ interface Difference {
 function differences(before: Fields, after: Fields, path: Path): Difference[] {
   return Object.entries(after).flatMap(([name, value]): Difference[] => {
     const [old, place] = [before[name], [...path, name]];
-    if (JSON.stringify(old) === JSON.stringify(value) || (isEmpty(old) && isEmpty(value))) return [];
+    if (toJson(old) === toJson(value) || (isEmpty(old) && isEmpty(value))) return [];
     if (!isFields(old) || !isFields(value) || isEmpty(value)) return [{ path: place, value }];
     // What the file has beside the values of an object isn't there any more.
     const gone = Object.keys(old).map(name => [name, undefined]);

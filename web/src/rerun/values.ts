@@ -2,6 +2,7 @@ import type { RawExecution } from "../api/raw.ts";
 import { namedParameters } from "../api/raw.ts";
 import type { Graph } from "../api/workflow.ts";
 import type { Field } from "../form/fields.ts";
+import { toJson } from "../ui/json.ts";
 
 type Values = Record<string, unknown>;
 
@@ -27,7 +28,7 @@ export function keepingFields(fields: Field[], raw: RawExecution): Field[] {
   );
 }
 
-const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
+const isSame = (a: unknown, b: unknown): boolean => toJson(a ?? null) === toJson(b ?? null);
 
 /**
  * Returns what has to be sent so that the form's values count. The server keeps the earlier value of each parameter that

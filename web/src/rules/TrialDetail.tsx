@@ -3,6 +3,7 @@ import type { Trial } from "../api/rules.ts";
 import { Time } from "../time/Time.tsx";
 import { Icon } from "../ui/Icon.tsx";
 import { JsonTree } from "../ui/JsonTree.tsx";
+import { toJson } from "../ui/json.ts";
 import { fieldOf } from "./criteria/criteria.ts";
 import { VERDICTS } from "./trials.ts";
 
@@ -23,7 +24,7 @@ export function TrialDetail({ trial }: { trial: Trial }): ReactNode {
             <span className="offscreen">{matched ? "Matches:" : "Doesn't match:"}</span>
             <code>{fieldOf(field)}</code>
             <span>was</span>
-            <code>{JSON.stringify(value)?.slice(0, 300)}</code>
+            <code>{toJson(value).slice(0, 300)}</code>
             {error && <span>{error}</span>}
           </li>
         ))}

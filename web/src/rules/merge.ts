@@ -1,6 +1,6 @@
 import type { Rule } from "../api/rules.ts";
-
-type Fields = Record<string, unknown>;
+import { toCanonicalJson } from "../ui/json.ts";
+import { isFields } from "../ui/values.ts";
 
 export interface Merged {
   rule: Rule;
@@ -8,18 +8,8 @@ export interface Merged {
   conflicts: string[];
 }
 
-const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
-/** Returns a text that is the same for equal values, whatever the order of their fields. */
-function canonical(value: unknown): string {
-  const sorted = (_: string, part: unknown): unknown =>
-    isFields(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part;
-  return JSON.stringify(value ?? null, sorted);
-}
-
 export function isSame(a: unknown, b: unknown): boolean {
-  return canonical(a) === canonical(b);
+  return toCanonicalJson(a) === toCanonicalJson(b);
 }
 
 /** Puts one's own changes of a rule and those of somebody else together. `base` is what both began with. */

@@ -1,4 +1,5 @@
 import type { Trial } from "../api/rules.ts";
+import { toJson } from "../ui/json.ts";
 import { fieldOf } from "./criteria/criteria.ts";
 
 export const VERDICTS: Record<Trial["result"], string> = {
@@ -13,7 +14,7 @@ export const VERDICTS: Record<Trial["result"], string> = {
 const MAX_VALUE = 60;
 
 function short(value: unknown): string {
-  const text = JSON.stringify(value) ?? "null";
+  const text = toJson(value ?? null);
   return text.length > MAX_VALUE ? `${text.slice(0, MAX_VALUE)}…` : text;
 }
 

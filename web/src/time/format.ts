@@ -1,4 +1,5 @@
 /** Every time on the page is written by these functions. Times are milliseconds since 1970. */
+import { toJson } from "../ui/json.ts";
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -22,7 +23,7 @@ export function duration(ms: number): string {
 }
 
 function formatter(options: Intl.DateTimeFormatOptions, zone: string): Intl.DateTimeFormat {
-  const key = `${zone} ${JSON.stringify(options)}`;
+  const key = `${zone} ${toJson(options)}`;
   let known = formatters.get(key);
   if (!known) {
     known = new Intl.DateTimeFormat("en-CA", { ...options, timeZone: zone, hourCycle: "h23" });

@@ -3,6 +3,7 @@ import { withoutAnsi } from "./ansi.ts";
 import { CopyButton } from "./CopyButton.tsx";
 import { FileLink } from "./FileLink.tsx";
 import { Icon } from "./Icon.tsx";
+import { toJson } from "./json.ts";
 import { isFile, pathOf } from "./values.ts";
 import "./json.css";
 
@@ -109,7 +110,7 @@ interface LeafProps {
 
 function Leaf({ value, path, name, isPlain = false }: LeafProps): ReactNode {
   const [isWhole, setWhole] = useState(false);
-  const text = typeof value === "string" ? withoutAnsi(value) : JSON.stringify(value);
+  const text = typeof value === "string" ? withoutAnsi(value) : toJson(value);
   const isBlock = text.includes("\n") || text.length > 200;
   const kind = isPlain ? "empty" : value === null ? "null" : typeof value;
   return (
@@ -132,7 +133,7 @@ function Leaf({ value, path, name, isPlain = false }: LeafProps): ReactNode {
 
 function Tools({ value, path }: { value: unknown; path: string }): ReactNode {
   // Made at the click: the texts of all parts together would be several times the value.
-  const text = (): string => (typeof value === "string" ? value : JSON.stringify(value, null, 2));
+  const text = (): string => (typeof value === "string" ? value : toJson(value, 2));
   return (
     <span className="json-tools">
       <CopyButton text={text} name="Copy value" />

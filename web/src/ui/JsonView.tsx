@@ -1,6 +1,7 @@
 import { type ReactNode, useDeferredValue, useMemo, useState } from "react";
 import { Icon } from "./Icon.tsx";
 import { JsonTree } from "./JsonTree.tsx";
+import { toJson } from "./json.ts";
 import { findValues } from "./values.ts";
 
 interface Props {
@@ -84,7 +85,7 @@ function Found({ value, path, wanted }: { value: unknown; path: string; wanted: 
 }
 
 function Text({ value }: { value: unknown }): ReactNode {
-  const text = useMemo(() => JSON.stringify(value, null, 2), [value]);
+  const text = useMemo(() => toJson(value, 2), [value]);
   if (text.length > MAX_TEXT) return <p>Too large to display as text. Download it instead.</p>;
   return <pre className="json-text">{text}</pre>;
 }

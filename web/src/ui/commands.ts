@@ -1,4 +1,6 @@
 /** Commands to copy into a shell. */
+
+import { toJson } from "./json.ts";
 import { isFile } from "./values.ts";
 
 /** What the server shows instead of a secret. */
@@ -14,7 +16,7 @@ function argumentOf(value: unknown): string {
   const items = [value].flat();
   return items.length > 0 && items.every(isFile)
     ? items.map(file => `./${file.name}`).join(",")
-    : JSON.stringify(value);
+    : toJson(value);
 }
 
 /** Returns the action with its parameters as an `st2` command. */
@@ -35,11 +37,11 @@ export function curlCommand(method: "POST" | "PUT", url: string, body: unknown):
     `curl ${method === "PUT" ? "-X PUT " : ""}${quote(url)}`,
     '-H "St2-Api-Key: $ST2_API_KEY"',
     "-H 'Content-Type: application/json'",
-    `-d ${quote(JSON.stringify(body))}`,
+    `-d ${quote(toJson(body))}`,
   ].join(" \\\n  ");
 }
 
 /** Returns `true` if a command would have a masked secret, which somebody has to replace. */
 export function hasSecrets(parameters: Record<string, unknown>): boolean {
-  return JSON.stringify(parameters).includes(MASK);
+  return toJson(parameters).includes(MASK);
 }

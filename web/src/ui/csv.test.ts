@@ -12,3 +12,7 @@ it("leaves no formula for a spreadsheet that uses another separator", () => {
 it("keeps numbers, and writes nested values as JSON", () => {
   expect(csvOf([[-1, "-2.5", null, undefined, true, { a: 1 }]])).toBe('-1,-2.5,,,true,"{""a"":1}"\r\n');
 });
+
+it("keeps the digits of long integers", () => {
+  expect(csvOf([[-9007199254740993n, [9007199254740993n]]])).toBe("-9007199254740993,[9007199254740993]\r\n");
+});

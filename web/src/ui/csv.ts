@@ -1,3 +1,5 @@
+import { toJson } from "./json.ts";
+
 /** Spreadsheets evaluate text that starts like this, in some locales also with the full-width characters. */
 const FORMULA = /^[\t\r\n]|^\s*[=+\-@＝＋－＠]/;
 /** Where the separator is a semicolon or a tab, a cell can start in the middle of a text, despite its quotes. */
@@ -7,7 +9,7 @@ const NEGATIVE_NUMBER = /^-\d+(\.\d+)?$/;
 function csvCell(value: unknown): string {
   if (value === null || value === undefined) return "";
   if (typeof value === "number") return String(value);
-  const plain = typeof value === "string" ? value : JSON.stringify(value);
+  const plain = typeof value === "string" ? value : toJson(value);
   const prefix = FORMULA.test(plain) && !NEGATIVE_NUMBER.test(plain) ? "'" : "";
   const text = prefix + plain.replace(INNER_FORMULA, "$&'");
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;

@@ -1,3 +1,5 @@
+import { toJson } from "./json.ts";
+
 /** A line that both texts have, or only one of them. */
 export interface DiffLine {
   kind: "same" | "removed" | "added";
@@ -88,6 +90,6 @@ export function foldUnchanged(lines: DiffLine[]): DiffPart[] {
 /** Returns values as a text that can be compared: a line for each that there is, in the order of names. */
 export function textOfValues(values: Record<string, unknown>): string {
   const known = Object.entries(values).filter(([, value]) => value !== undefined && value !== null);
-  const lines = known.map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+  const lines = known.map(([name, value]) => `${name}: ${toJson(value)}`);
   return lines.sort().join("\n");
 }

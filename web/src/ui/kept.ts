@@ -1,11 +1,12 @@
 /** What somebody has typed and not saved: it survives a reload, and lasts until the tab is closed. Not for secrets. */
+import { parseJson, toJson } from "./json.ts";
 
 const keyOf = (name: string): string => `squall.${name}`;
 
 /** Returns what is kept under a name; `null` if there is nothing. */
 export function readKept(name: string): unknown {
   try {
-    return JSON.parse(sessionStorage.getItem(keyOf(name)) ?? "null");
+    return parseJson(sessionStorage.getItem(keyOf(name)) ?? "null");
   } catch {
     // The browser may forbid storage, or somebody has changed what is in it.
     return null;
@@ -16,7 +17,7 @@ export function readKept(name: string): unknown {
 export function keep(name: string, value: unknown): void {
   try {
     if (value === null) sessionStorage.removeItem(keyOf(name));
-    else sessionStorage.setItem(keyOf(name), JSON.stringify(value));
+    else sessionStorage.setItem(keyOf(name), toJson(value));
   } catch {
     // The browser may forbid storage, or have no more space: the value lasts as long as the page.
   }

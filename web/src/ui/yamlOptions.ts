@@ -19,6 +19,18 @@ function narrow(tag: Tags[number]): Tags {
   return [pattern ? { ...tag, test: new RegExp(`^(?=(?:${pattern.source})$)${tag.test.source}`) } : tag];
 }
 
+/** Reads an integer as a `bigint` if a `number` would round it. */
+function withLongIntegers(tag: Tags[number]): Tags[number] {
+  if (typeof tag === "string" || tag.tag !== `${PREFIX}int`) return tag;
+  const scalar = tag as ScalarTag;
+  const resolve: ScalarTag["resolve"] = (text, onError, options) => {
+    const value = scalar.resolve(text, onError, options);
+    const isLong = Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER;
+    return isLong ? scalar.resolve(text, onError, { ...options, intAsBigInt: true }) : value;
+  };
+  return { ...scalar, resolve };
+}
+
 /** Writes `1e-7` as `1.0e-7`, which the server reads as a number. */
 function withPoint(tag: Tags[number]): Tags[number] {
   if (typeof tag === "string" || !/:(int|float)$/.test(tag.tag)) return tag;
@@ -27,7 +39,10 @@ function withPoint(tag: Tags[number]): Tags[number] {
   return { ...(tag as ScalarTag), stringify: (...all) => stringify(...all).replace(/^(-?\d+)e/, "$1.0e") };
 }
 
-export const READING = { version: "1.1", customTags: (tags: Tags): Tags => tags.flatMap(narrow) } as const;
+export const READING = {
+  version: "1.1",
+  customTags: (tags: Tags): Tags => tags.flatMap(narrow).map(withLongIntegers),
+} as const;
 
 /** Texts get quotes if the library or the server would read them as something else. */
 export const WRITING = {

@@ -1,3 +1,4 @@
+import { toJson } from "../../ui/json.ts";
 import { isFields } from "../../ui/values.ts";
 import { type ConditionSummary, delimit, type Outcome, portsOf, summarize } from "../text/conditions.ts";
 import { type Language, MISTRAL_COMMANDS } from "../text/otherLanguages.ts";
@@ -64,7 +65,7 @@ export function draw(tasks: TaskDetail[], language: Language, before?: Drawing):
     const node = nodes.get(target) ?? { id: target, name: to, kind, action: null, badges: [], next: [] };
     nodes.set(target, { ...node, isStart: false });
   }
-  const key = JSON.stringify([[...nodes.values()], edges]);
+  const key = toJson([[...nodes.values()], edges]);
   return before?.key === key ? before : { key, names, ...layOut([...nodes.values()], edges) };
 }
 

@@ -1,3 +1,4 @@
+import { toJson } from "../../ui/json.ts";
 import { isFields, pathOf } from "../../ui/values.ts";
 import { type Dialect, delimit } from "../text/conditions.ts";
 import type { Reference } from "./scope.ts";
@@ -126,6 +127,6 @@ function isKnown(value: unknown): boolean {
 /** Returns the beginning of a value as JSON; `undefined` if the value isn't known. */
 export function preview(value: unknown, length = MAX_PREVIEW_LENGTH): string | undefined {
   if (!isKnown(value)) return undefined;
-  const text = JSON.stringify(value);
+  const text = toJson(value);
   return text.length > length ? `${text.slice(0, length)}…` : text;
 }

@@ -1,5 +1,6 @@
 import type { Schema } from "../../api/schemas.ts";
 import { type Field, fieldsOf, parseField, textOf } from "../../form/fields.ts";
+import { toJson } from "../../ui/json.ts";
 import { applyChanges, type Change } from "../text/changes.ts";
 import { Source } from "../text/source.ts";
 
@@ -32,7 +33,7 @@ export function withSchema(metadata: string, name: string, schema: Schema | null
   if (!old) return apply(metadata, source => source.set(path, schema));
   const next: Record<string, unknown> = { ...schema };
   return [...new Set([...Object.keys(old), ...Object.keys(next)])]
-    .filter(attribute => JSON.stringify(old[attribute]) !== JSON.stringify(next[attribute]))
+    .filter(attribute => toJson(old[attribute]) !== toJson(next[attribute]))
     .reduce((text, attribute) => {
       const place = [...path, attribute];
       return apply(text, source =>

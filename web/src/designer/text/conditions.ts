@@ -1,5 +1,6 @@
 /** Conditions of transitions: those that the designer offers, and labels for any other. */
 import { objectSchemaOf, type Schemas } from "../../api/schemas.ts";
+import { toJson } from "../../ui/json.ts";
 import { isFields, pathOf } from "../../ui/values.ts";
 
 export const ASK = "core.ask";
@@ -65,7 +66,7 @@ function responseConditions(fields: Schemas, dialect: Dialect): Condition[] {
     // Reading a missing field is an error, except with `get`.
     const value = field.required
       ? pathOf("result().response", name, false)
-      : `result().response.get(${JSON.stringify(name)})`;
+      : `result().response.get(${toJson(name)})`;
     const answer = (word: string, test: string): Condition => ({
       label: entries.length > 1 ? `${name}: ${word}` : `Answered ${word}`,
       outcome: "success",
@@ -73,9 +74,7 @@ function responseConditions(fields: Schemas, dialect: Dialect): Condition[] {
     });
     if (field.type === "boolean") return [answer("yes", value), answer("no", `not ${value}`)];
     const equals = dialect === "jinja" ? "==" : "=";
-    return (field.enum ?? []).map(choice =>
-      answer(String(choice), `${value} ${equals} ${JSON.stringify(choice)}`),
-    );
+    return (field.enum ?? []).map(choice => answer(String(choice), `${value} ${equals} ${toJson(choice)}`));
   });
 }
 

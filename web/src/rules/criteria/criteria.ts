@@ -1,4 +1,6 @@
 import type { Criteria, Criterion } from "../../api/rules.ts";
+import { parseJson, toJson } from "../../ui/json.ts";
+import { parseNumber } from "../../ui/numbers.ts";
 import { findOperator, type PatternKind } from "./operators.ts";
 
 /** A criterion with its field. Rules have their criteria by field; a suffix from `#` on tells those of one field apart. */
@@ -60,7 +62,7 @@ export function patternType(kind: PatternKind, seen: unknown, pattern: unknown):
 /** Returns a pattern as the text of its field. */
 export function textOfPattern(pattern: unknown): string {
   if (pattern === undefined || pattern === null) return "";
-  return typeof pattern === "string" ? pattern : JSON.stringify(pattern);
+  return typeof pattern === "string" ? pattern : toJson(pattern);
 }
 
 /**
@@ -70,7 +72,7 @@ export function textOfPattern(pattern: unknown): string {
 export function parsePattern(text: string, kind: PatternKind, seen: unknown, pattern: unknown): unknown {
   if (text.includes("{{") || text.trim() === "" || patternType(kind, seen, pattern) === "text") return text;
   try {
-    const value: unknown = JSON.parse(text);
+    const value = parseJson(text);
     if (kind !== "list" || Array.isArray(value)) return value;
   } catch {
     // A plain text.
@@ -79,7 +81,7 @@ export function parsePattern(text: string, kind: PatternKind, seen: unknown, pat
 }
 
 function parseItem(text: string): unknown {
-  return /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+  return /^-?(0|[1-9]\d*)(\.\d+)?$/.test(text) ? parseNumber(text) : text;
 }
 
 /** Returns what is missing in criteria, in words; `null` if they are complete. */
