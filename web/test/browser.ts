@@ -1,39 +1,14 @@
-import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import {
-  type Browser,
-  type BrowserContext,
-  type BrowserContextOptions,
-  chromium,
-  type Page,
-  type Request,
-} from "playwright-core";
+import type { Browser, BrowserContext, BrowserContextOptions, Page, Request } from "playwright-core";
 import { expect, inject } from "vitest";
 import { TIMEOUT } from "./api.ts";
+
+export { launch } from "./chromium.ts";
 
 const SHEETS = resolve("../target/web");
 /** The checks of accessibility. */
 const AXE = readFileSync(resolve("node_modules/axe-core/axe.min.js"), "utf8");
-
-/** Finds the browser. The one without windows starts and loads pages in half the time. */
-function executable(): string {
-  if (process.env.CHROMIUM) return process.env.CHROMIUM;
-  const names = ["chromium-headless-shell", "chromium"];
-  const [found] = spawnSync("which", names, { encoding: "utf8" }).stdout.split("\n");
-  if (!found) throw new Error("Chromium is missing: scripts/deps.sh test installs it.");
-  return found;
-}
-
-export function launch(): Promise<Browser> {
-  const args = [
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-  ];
-  return chromium.launch({ executablePath: executable(), args, timeout: TIMEOUT });
-}
 
 export interface Visit {
   context: BrowserContext;
@@ -154,8 +129,12 @@ export async function checkAccessibility(page: Page): Promise<void> {
   await expect.poll(find, { timeout: TIMEOUT }).toEqual([]);
 }
 
-/** Keeps a picture of the page, for people to look at; with `SQUALL_TEST_LAYOUTS`, also in each theme and width. */
+/**
+ * Keeps a picture of the page for people to look at, if `SQUALL_TEST_SCREENSHOTS` is set. `SQUALL_TEST_LAYOUTS` also
+ * takes it in each theme and width.
+ */
 export async function picture(page: Page, name: string): Promise<void> {
+  if (!process.env.SQUALL_TEST_SCREENSHOTS && !process.env.SQUALL_TEST_LAYOUTS) return;
   mkdirSync(SHEETS, { recursive: true });
   await page.screenshot({ path: join(SHEETS, `${name}.png`) });
   const viewport = page.viewportSize();
