@@ -4,13 +4,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/ansible-lint-venv
-packages=(ansible-core==2.19.15 ansible-lint==26.11.0)
-if [ "$(cat "$tools/complete" 2>/dev/null)" != "${packages[*]}" ]; then
-    rm -rf "$tools"
-    python3 -m venv "$tools"
-    "$tools/bin/pip" install --quiet "${packages[@]}"
-    echo "${packages[*]}" >"$tools/complete"
-fi
+# shellcheck source=scripts/venv.sh
+. scripts/venv.sh
+venv_install "$tools" ansible-core==2.19.15 ansible-lint==26.11.0
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 # The names of modules and roles are only known in a directory with the collection's name.

@@ -5,7 +5,8 @@ The directory of the run has:
 * `steps.tsv`: the name, exit status and seconds of each step;
 * `NAME.xml`: results of tests in JUnit's format;
 * `NAME.skipped`: the suite, name, missing prerequisite and remedy of tests that couldn't run, even if `NAME.xml` lists
-  them as passed.
+  them as passed;
+* `cpu.tsv`, optionally: the suite, name, user seconds and system seconds of each Rust test.
 """
 
 from __future__ import annotations
@@ -19,6 +20,9 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SLOWEST = 10
+COSTLIEST_MODULES = 20
+# A plain clone lacks this prerequisite. Tests report it only if `reference::folder` finds no directory of recordings.
+RECORDINGS = "recordings of StackStorm"
 
 
 class Outcome(enum.IntEnum):
@@ -34,6 +38,7 @@ class Result:
     outcome: Outcome
     seconds: float = 0
     reason: str = ""
+    is_required: bool = True
 
 
 def rows(path: Path) -> list[list[str]]:
@@ -41,10 +46,11 @@ def rows(path: Path) -> list[list[str]]:
 
 
 def read_run(directory: Path, run: str) -> dict[str, Result]:
-    results = {
-        f"{suite} {test}": Result(Outcome.SKIPPED, reason=f"for lack of {missing}: {remedy}")
-        for suite, test, missing, remedy in rows(directory / f"{run}.skipped")
-    }
+    results: dict[str, Result] = {}
+    for suite, test, missing, remedy in rows(directory / f"{run}.skipped"):
+        name, is_required = f"{suite} {test}", missing != RECORDINGS
+        if is_required or name not in results:
+            results[name] = Result(Outcome.SKIPPED, reason=f"for lack of {missing}: {remedy}", is_required=is_required)
     junit = directory / f"{run}.xml"
     seen: Counter[str] = Counter()
     for case in ElementTree.parse(junit).iter("testcase") if junit.exists() else ():
@@ -76,10 +82,33 @@ def section(title: str, lines: list[str]) -> None:
         print(f"\n== {title}", *lines, sep="\n")
 
 
+def report_cpu(directory: Path) -> None:
+    """Prints the top-level test modules that took the most CPU time, and lists all of them in a file."""
+    modules: dict[str, list[float]] = defaultdict(list)
+    for row in rows(directory / "cpu.tsv"):
+        try:
+            suite, test, user, system, *_ = row
+            seconds = float(user) + float(system)
+        except ValueError:
+            print(f"cpu.tsv: ignoring the malformed row {row}", file=sys.stderr)
+            continue
+        module, separator, _name = test.partition("::")
+        modules[f"{suite} {module}" if separator else suite].append(seconds)
+    if not modules:
+        return
+    ranked = sorted(modules.items(), key=lambda entry: -sum(entry[1]))
+    lines = [f"{sum(times):6.1f} s {len(times):4} tests  {module}" for module, times in ranked]
+    listing = directory / "cpu-by-module.txt"
+    listing.write_text("\n".join(lines) + "\n")
+    total = sum(sum(times) for times in modules.values())
+    section(f"CPU time of test modules: {total:.0f} s in total, all listed in {listing}", lines[:COSTLIEST_MODULES])
+
+
 def report(directory: Path, allows_skips: bool) -> bool:
     """Prints the report, and returns `True` if the run succeeded."""
     steps, results = rows(directory / "steps.tsv"), read(directory)
     section("Steps", [f"{seconds:>6} s  {name}" for name, _, seconds in steps])
+    report_cpu(directory)
     ran = [(result.seconds, name) for name, result in results.items() if result.outcome != Outcome.SKIPPED]
     section("Slowest tests", [f"{seconds:6.1f} s  {name}" for seconds, name in sorted(ran, reverse=True)[:SLOWEST]])
 
@@ -94,7 +123,8 @@ def report(directory: Path, allows_skips: bool) -> bool:
     failures = [f"step: {name}" for name, status, _ in steps if status != "0"]
     failures += [f"test: {name}" for name, result in results.items() if result.outcome == Outcome.FAILED]
     if not allows_skips:
-        failures += [f"skipped despite SQUALL_TEST_NO_SKIPS: {name}" for names in skipped.values() for name in names]
+        required = [name for names in skipped.values() for name in names if results[name].is_required]
+        failures += [f"skipped despite SQUALL_TEST_NO_SKIPS: {name}" for name in required]
     section("FAILED", failures)
 
     if results:
@@ -106,6 +136,6 @@ def report(directory: Path, allows_skips: bool) -> bool:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("directory", type=Path)
-    parser.add_argument("--no-skips", action="store_true", help="fail if a test was skipped")
+    parser.add_argument("--no-skips", action="store_true", help="fail if a test was skipped, except for lack of recordings")
     arguments = parser.parse_args()
     sys.exit(0 if report(arguments.directory, not arguments.no_skips) else 1)

@@ -12,6 +12,7 @@ pub enum Missing<'a> {
     Root,
     Program(&'a str),
     SharedServers,
+    /// The recordings of StackStorm. A plain clone lacks them, so even `SQUALL_TEST_NO_SKIPS` allows this skip.
     RecordedData,
     PackageIndex,
     ControlGroups,
@@ -36,10 +37,11 @@ impl<'a> Missing<'a> {
 /// which `scripts/test_report.py` takes it.
 ///
 /// # Panics
-/// If `SQUALL_TEST_NO_SKIPS` is set, or the file can't be written.
+/// If `SQUALL_TEST_NO_SKIPS` forbids the skip, or the file can't be written.
 pub fn skip(missing: Missing<'_>) {
     let (name, remedy) = missing.name_and_remedy();
-    assert!(env::var_os("SQUALL_TEST_NO_SKIPS").is_none(), "the test needs {name}: {remedy}");
+    let can_skip = matches!(missing, Missing::RecordedData) || env::var_os("SQUALL_TEST_NO_SKIPS").is_none();
+    assert!(can_skip, "the test needs {name}: {remedy}");
     // Unlike `eprintln!`, this isn't captured by `cargo test`.
     let _ = io::stderr().write_all(format!("SKIPPED for lack of {name}: {remedy}\n").as_bytes());
     let Some(path) = env::var_os("SQUALL_TEST_SKIPPED") else { return };
