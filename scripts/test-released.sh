@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks today's programs against the last release; tests/released/README.md describes how.
 #   scripts/test-released.sh [PART...]    openapi, sdk, manual, e2e, upgrade; all by default
+#   scripts/test-released.sh quick        openapi, and the tests of sdk and manual that differ from today's
 #   scripts/test-released.sh record       writes the release's OpenAPI document to tests/released
 # The programs are those in `SQUALL_TEST_BIN_DIR`, by default the debug build. ONLY=REGEX selects end-to-end tests.
 # shellcheck disable=SC2317,SC2329 # Parts are called by their names.
@@ -11,7 +12,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/node.sh
 . scripts/node.sh
 
-release=26ce0fbb
+release=d160a88d
 # The release has a target directory of its own, or its programs would replace today's.
 released=$CARGO_TARGET_DIR/released-$release
 tree=$released/tree
@@ -47,13 +48,15 @@ judge() { # part, status for failed tests, command...
     python3 tests/released/verdict.py "$1" "$results/$1" ${ONLY:+--partial}
 }
 
+unchanged() { PYTHONPATH=tests/manual python3 tests/released/unchanged.py "$1" "$tree"; }
+
 part_record() {
     build_release
     openapi record "$former"
 }
 
 part_openapi() {
-    python3 -m unittest discover --quiet --start-directory tests/released
+    PYTHONPATH=tests/manual python3 -m unittest discover --quiet --start-directory tests/released
     judge openapi 0 openapi compare "$programs" "$results/openapi/junit.xml"
 }
 
@@ -63,6 +66,11 @@ part_sdk() {
     trap 'rm -rf "$work"' EXIT
     tar -c --exclude sdk/python/tests sdk packs scripts | tar -x -C "$work"
     cp -r "$tree/sdk/python/tests" "$work/sdk/python"
+    if $is_quick; then
+        read -ra same <<<"$(unchanged sdk-files)"
+        echo "Leaving out ${#same[@]} unchanged files of tests, which \`make test-ci\` runs."
+        export PYTEST_ADDOPTS=${same[*]/#/--ignore=tests/}
+    fi
     SQUALL_TEST_RESULTS=$results/sdk judge sdk 1 "$work/scripts/test-sdk.sh"
     # A run that has crashed leaves no results to judge.
     ls "$results"/sdk/sdk-{with,without}-libraries.xml >/dev/null
@@ -94,9 +102,14 @@ part_upgrade() {
         -E 'test(/^operators::upgrade::/)'
 }
 
+is_quick=false
+if [ "$*" = quick ]; then
+    is_quick=true
+    set -- openapi sdk manual
+fi
 [ $# -gt 0 ] || set -- openapi sdk manual e2e upgrade
 if ! declare -F "${@/#/part_}" >/dev/null; then
-    sed -n '2,5s/^# //p' scripts/test-released.sh >&2
+    sed -n '2,6s/^# //p' scripts/test-released.sh >&2
     exit 2
 fi
 unpack
@@ -106,8 +119,12 @@ if [ -z "${SQUALL_TEST_BIN_DIR:-}" ]; then
 fi
 status=0 outcomes=()
 for part in "$@"; do
-    echo "== $part of $release"
     rm -rf "${results:?}/$part"
+    if $is_quick && unchanged "$part"; then
+        outcomes+=("$part not run: its tests are unchanged since $release, and \`make test-ci\` runs them")
+        continue
+    fi
+    echo "== $part of $release"
     mkdir -p "$results/$part"
     begin=$SECONDS outcome=succeeded
     # In a condition, the part would ignore `set -e`.

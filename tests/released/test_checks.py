@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import shutil
+import tempfile
 import unittest
+from pathlib import Path
 
 from contract import Comparison, Json
+from pages import ROOT
+from unchanged import is_unchanged, unchanged_sdk_files
 from verdict import problems, read_exceptions
 
 TEXT = {"type": "string"}
@@ -70,3 +75,33 @@ class Verdict(unittest.TestCase):
 
     def test_an_exception_needs_a_reason(self) -> None:
         self.assertRaises(ValueError, read_exceptions, "[e2e a]\nfails with = 403", "e2e")
+
+
+class UnchangedTest(unittest.TestCase):
+    def test_part_is_left_out_only_if_its_tests_are_the_same(self) -> None:
+        for part, name, addition, expected in [
+            ("sdk", "sdk/python/tests/test_sensor.py", "", True),
+            ("sdk", "sdk/python/tests/test_sensor.py", "assert True\n", False),
+            ("sdk", "sdk/python/tests/test_removed.py", "", False),
+            ("manual", "README.md", "More prose.\n", True),
+            ("manual", "README.md", "```console\n$ st2 key list\n```\n", False),
+            ("manual", "tests/manual/examples.py", "assert True\n", False),
+            ("openapi", "README.md", "", False),
+        ]:
+            with self.subTest(part=part, name=name, addition=addition), tempfile.TemporaryDirectory() as released:
+                copy = Path(released, name)
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                if (ROOT / name).exists():
+                    shutil.copy(ROOT / name, copy)
+                with copy.open("a") as file:
+                    file.write(addition)
+                self.assertEqual(is_unchanged(part, Path(released)), expected)
+
+    def test_sdk_file_runs_if_anything_that_it_imports_has_changed(self) -> None:
+        files = {"host.py": "", "test_a.py": "", "test_b.py": "import test_a", "test_c.py": "import test_b", "test_d.py": ""}
+        for changed, expected in [("test_a.py", ["test_d.py"]), ("test_b.py", ["test_a.py", "test_d.py"]), ("host.py", [])]:
+            with self.subTest(changed), tempfile.TemporaryDirectory() as released, tempfile.TemporaryDirectory() as current:
+                for name, text in files.items():
+                    Path(released, name).write_text(text)
+                    Path(current, name).write_text("pass" if name == changed else text)
+                self.assertEqual(unchanged_sdk_files(Path(released), Path(current)), expected)

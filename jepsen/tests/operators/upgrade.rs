@@ -69,8 +69,9 @@ async fn waiting_work_survives_a_rolling_upgrade() -> Result<()> {
     lab.restart(zoned).await?;
     let done = assert_ends_as(&first, waiting, "succeeded").await;
     assert_eq!(done["liveaction"]["runner_info"]["hostname"], lab.nodes[zoned].name);
-    let is_raised = || async { data_format(&first).await.filter(|format| *format > former_format) };
-    eventually("the nodes agree on the new data format", TEST_TIMEOUT, is_raised).await;
+    let newest_format = u64::from(raft::state::COMMAND_VERSION);
+    let is_newest = || async { data_format(&first).await.filter(|format| *format == newest_format) };
+    eventually("the nodes agree on the newest data format", TEST_TIMEOUT, is_newest).await;
 
     paused_throughout.resume(&first, &gates).await?;
     for queue in [forward, backward, untouched] {
