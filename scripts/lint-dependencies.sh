@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Checks licences, sources and known vulnerabilities of all crates that Squall depends on, by the rules in deny.toml.
+# Also rejects unused dependencies and scripts.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+python3 scripts/find_unused.py
 tools=$HOME/.cache/squall/cargo-deny
 export PATH=$PATH:$tools/bin
 # shellcheck source=scripts/conda.sh
