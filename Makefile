@@ -8,8 +8,11 @@ DATA_DIR ?= $(HOME)/.local/share/squall
 # Address on which `make run` listens instead of the usual ports, such as 127.0.0.1:8081.
 LISTEN ?=
 
-# Processor of the packages of `make dist`: x86_64 or aarch64, by default this machine's.
+# Processor of the packages of `make dist` and `make release`: x86_64 or aarch64, by default this machine's.
 ARCH ?=
+
+# Git tag that `make release` must match, such as v1.2.3.
+export TAG ?=
 
 # Settings of `make differential`: by default it compares all kinds, with a new seed.
 KIND ?=
@@ -36,11 +39,17 @@ MINUTES ?= 20
 TARGETS ?=
 
 .PHONY: help deps build dist run cluster cluster-down check check-long test test-long test-faults test-operators test-browser test-slow
-.PHONY: test-released test-released-quick test-hosts
+.PHONY: test-released test-released-quick test-hosts test-ci test-all test-dist release
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
+EVERYDAY := run build check test fix test-ci
+describe = sed -n 's/^\($(1)\):.*\#\# \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 28
+
 help: ## Show this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 28
+	@echo 'Everyday targets:'
+	@$(foreach target,$(EVERYDAY),$(call describe,$(target));)
+	@printf '\nOther targets:\n'
+	@$(call describe,[a-z-]*) | grep -v $(foreach target,$(EVERYDAY),-e '^  make $(target) ')
 
 deps: ## Install what building needs
 	@scripts/deps.sh build
@@ -53,6 +62,9 @@ dist: deps ## Make packages for Debian, Red Hat, other Linux systems and contain
 	@scripts/deps.sh dist $(ARCH)
 	@scripts/build-web.sh
 	@scripts/build-dist.sh $(ARCH)
+
+release: deps ## Check the versions and the changelog, and build all files of a release; publishes nothing
+	@scripts/release.sh $(ARCH)
 
 run: deps ## Start a single box with the demo, which responds to sample alerts; Ctrl-C stops it (LISTEN=HOST:PORT DATA_DIR=DIR)
 	@scripts/build-web.sh
@@ -83,6 +95,16 @@ test: ## Test every part: units, real servers, a node, a cluster and a browser (
 	@scripts/deps.sh test
 	@scripts/test.sh $(if $(ONLY),only 'test($(ONLY))',main)
 
+test-ci: ## Run the lints, `make test`, a short round of faults and the manual's examples
+	@scripts/deps.sh lint
+	@scripts/deps.sh test
+	@scripts/test.sh ci
+
+test-all: ## Run the lints, `make test`, the long suites and the quick check against the last release
+	@scripts/deps.sh lint
+	@scripts/deps.sh test
+	@status=0; scripts/test.sh all || status=1; scripts/test-released.sh quick || status=1; exit $$status
+
 test-long: ## Run the following four suites, side by side
 	@scripts/deps.sh test
 	@scripts/test.sh faults operators browser slow
@@ -100,7 +122,11 @@ test-released: ## Run the last release's tests against today's programs, and upg
 	@scripts/test-released.sh
 
 test-released-quick: deps ## Check the API, the SDK and the commands against the last release, without building it
-	@scripts/test-released.sh openapi sdk manual
+	@scripts/test-released.sh quick
+
+test-dist: ## Check that the packages are reproducible and that `cargo install` works (three optimized builds)
+	@scripts/test-dist.sh
+	@scripts/test-cargo-install.sh
 
 safeguards: deps ## Search for violations of the safeguards with new seeds (MINUTES=20)
 	. scripts/cargo.sh && SQUALL_TEST_MINUTES=$(MINUTES) \
@@ -154,7 +180,7 @@ lint: ## Check format and lints
 	@scripts/deps.sh lint
 	@scripts/test.sh lint
 
-fix: ## Format
+fix: ## Format the Rust code
 	$(CARGO) fmt --all
 
 web-types: ## Generate the web UI's types after a change to the crate api

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs missing programs for building (`build`), packages (`dist`, optionally with the processor `x86_64` or `aarch64`),
-# a trial cluster (`cluster`), the fault lab (`jepsen`), lints (`lint`), tests (`test`), those in a virtual machine
-# (`cgroups`), on booted hosts (`hosts`) or in Kubernetes (`kubernetes`). The packages of Debian and Ubuntu need root or
-# sudo. Programs that they lack come from conda-forge, and go to ~/.cache/squall.
+# the Helm chart (`chart`), a trial cluster (`cluster`), the fault lab (`jepsen`), lints (`lint`), tests (`test`), those in a
+# virtual machine (`cgroups`), on booted hosts (`hosts`) or in Kubernetes (`kubernetes`). The packages of Debian and Ubuntu
+# need root or sudo. Programs that they lack come from conda-forge, and go to ~/.cache/squall.
 #
 # Tests run against other versions of the servers if variables name them, with the versions of conda-forge:
 #   SQUALL_TEST_MONGODB_VERSION (5.0 to 8.3), SQUALL_TEST_RABBITMQ_VERSION (3.10 to 4.2),
@@ -157,6 +157,8 @@ if [[ $what =~ ^(cluster|jepsen|kubernetes|test)$ ]] && ! command -v mongod >/de
 fi
 if [[ $what =~ ^(kubernetes|test)$ ]]; then
     command -v vault >/dev/null || [ -x "$cache/vault/bin/vault" ] || conda_install "$cache/vault" vault=2.0.1
+fi
+if [[ $what =~ ^(chart|kubernetes|test)$ ]]; then
     [ -x "$helm_dir/bin/helm" ] || conda_install "$helm_dir" "kubernetes-helm=$helm_version" || command -v helm
 fi
 if [ "$what" = kubernetes ] && [ ! -x "$kubernetes_dir/bin/kubelet" ]; then

@@ -24,7 +24,7 @@ mmdebstrap --variant=essential --architectures="$architecture" --aptopt='APT::In
     --customize-hook='install -d -m 775 "$1"/var/lib/squall && ln -sf bash "$1"/bin/sh' \
     --customize-hook='rm -rf "$1"/usr/share/doc "$1"/usr/share/man "$1"/var/log/* "$1"/var/cache/*' \
     bookworm "$work/rootfs.tar" "${DIST_MIRROR:-http://deb.debian.org/debian}"
-gzip -n <"$work/rootfs.tar" >"$out/$name"
+gzip -n ${DIST_FAST:+-1} <"$work/rootfs.tar" >"$out/$name"
 # That of another processor has its name: docker build -f Dockerfile.arm64
 dockerfile=$out/Dockerfile
 [ "$architecture" = "$(dpkg --print-architecture)" ] || dockerfile+=.$architecture
