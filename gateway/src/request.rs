@@ -24,6 +24,7 @@ use crate::audit::AuditedCall;
 use crate::auth::rate::QuotaGuard;
 use crate::auth::trusted_proxies::network;
 use crate::auth::{Authentication, Identity, authorization, origin, signatures};
+use crate::http::body::MAX_PUBLIC_BODY_BYTES;
 use crate::http::context::Caller;
 use crate::http::query::{Params, PathParams};
 use crate::http::route::{Callers, Route, RouteAccess, Service};
@@ -31,9 +32,6 @@ use crate::http::streamed_body::StreamedBody;
 use crate::http::{ApiError, Query, Reply, RequestContext, Result, body, etag, idempotency, unsupported};
 use crate::routes;
 use crate::shared::Shared;
-
-/// Maximum size in bytes of a body that is sent without login: anybody may send many at a time.
-const MAX_PUBLIC_BODY_BYTES: usize = 64 * 1024;
 
 /// The route that a response comes from and the user who called it, for the log.
 #[derive(Debug, Clone)]
@@ -113,12 +111,8 @@ async fn serve(
     if route.body.media == api::Media::Raw {
         ctx.streamed_body = Some(StreamedBody::new(body));
     } else if !is_read {
-        let limits = &shared.options.limits;
-        let (limit, setting) = match is_public {
-            true => (MAX_PUBLIC_BODY_BYTES.min(limits.max_body_size), "requests that need no login"),
-            false => (limits.max_body_size, "api.max_body_size"),
-        };
-        ctx.body = budget.run(body::read(body, limit, setting, limits.body_timeout)).await?;
+        let (limit, setting) = ctx.body_limit();
+        ctx.body = budget.run(body::read(body, limit, setting, shared.options.limits.body_timeout)).await?;
     }
     let streamed_body = ctx.streamed_body.clone();
     let upload = upload.filter(|_| streamed_body.is_some());
@@ -200,7 +194,8 @@ async fn admit(
         Authentication::Signature(settings) => (RouteAccess::Public, Identity::default(), None, Some(settings)),
     };
     shared.hosts.check(&parts, shared.options.auth.enabled, &shared.cors)?;
-    if !(routes::is_webhook(route) && origin::names_sender(&parts.headers)) {
+    let takes_events = routes::is_webhook(route) || routes::is_callback(route);
+    if !(takes_events && origin::names_sender(&parts.headers)) {
         origin::check(&route.method, &parts, &shared.cors)?;
     }
     let can_use_route =

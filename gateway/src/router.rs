@@ -14,6 +14,7 @@ use axum::{Extension, Router};
 use http::{Method, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
+use crate::api::callbacks;
 use crate::api::webhooks::handshake;
 use crate::http::context::Caller;
 use crate::http::query::PathParams;
@@ -116,8 +117,9 @@ async fn unknown(
     let client = request.extensions().get::<Caller>().and_then(|caller| caller.client);
     let now = shared.options.services.now();
     shared.rejections.record_method(request.method(), request.uri().path(), error.status, client, now);
+    let refusal = callbacks::refuse_method(request.uri().path());
     shared.discard(request.into_body()).await;
-    Err(error)
+    refusal.map(IntoResponse::into_response).ok_or(error)
 }
 
 /// Gives a request the path that the router knows. Returns this path.

@@ -74,6 +74,10 @@ pub fn is_webhook(route: &Route) -> bool {
     route.method == Method::POST && route.pattern == "/webhooks/{hook...}"
 }
 
+pub fn is_callback(route: &Route) -> bool {
+    route.pattern == "/callbacks/{id}/{token}"
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;

@@ -3,10 +3,13 @@
 use api::Empty;
 use api::callbacks::SendCallback;
 use domain::executions::waits::callbacks;
-use http::HeaderMap;
-use serde_json::Value;
+use http::StatusCode;
+use http::header::ALLOW;
 
-use crate::http::{ApiError, Handler, RequestContext, Response, Result, Route, RouteAccess, Spec, body};
+use super::webhooks::{content, envelope};
+use crate::http::{
+    ApiError, Handler, Reply, RequestContext, Response, Result, Route, RouteAccess, Spec, content_coding,
+};
 use crate::routes::routes_of;
 
 pub fn routes() -> Vec<Route> {
@@ -16,18 +19,19 @@ pub fn routes() -> Vec<Route> {
 impl Handler for SendCallback {
     const SPEC: Spec = Spec::new("Signal a workflow through its callback URL.", RouteAccess::Public);
 
-    async fn handle(self, ctx: RequestContext) -> Result<Response<Empty>> {
+    async fn handle(self, mut ctx: RequestContext) -> Result<Response<Empty>> {
         let unknown = || ApiError::not_found("This callback URL is unknown, or its workflow has completed.");
         let workflow = self.id.parse().map_err(|_| unknown())?;
-        let is_sent = callbacks::call(ctx.services(), workflow, &self.token, data(&ctx)?).await?;
+        ctx.body = content_coding::decode(&ctx).await?;
+        let (data, query) = (content::parse_callback(&ctx)?, envelope::masked_parameters(&ctx.query));
+        let is_sent = callbacks::call(ctx.services(), workflow, &self.token, data, query).await?;
         is_sent.then(Response::no_content).ok_or_else(unknown)
     }
 }
 
-/// JSON counts as JSON under any content type: `curl -d`, for one, declares a form.
-fn data(ctx: &RequestContext) -> Result<Value> {
-    if ctx.body.is_empty() {
-        return Ok(Value::Null);
-    }
-    body::parse(&HeaderMap::new(), &ctx.body).or_else(|_| ctx.parsed_body())
+/// Returns 405 if a request that has no route is for a callback URL, valid or not. `path` is the router's.
+pub fn refuse_method(path: &str) -> Option<Reply> {
+    path.strip_prefix("/api/callbacks/").filter(|rest| rest.split('/').count() == 2)?;
+    let error = ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "A callback URL accepts only POST.");
+    Some(Reply::from(&error).header(ALLOW, "POST"))
 }

@@ -21,6 +21,8 @@ use serde_json::Value;
 
 use super::{ApiError, Result, form, media_type};
 
+/// Maximum size in bytes of a body that is sent without login: anybody may send many at a time.
+pub const MAX_PUBLIC_BODY_BYTES: usize = 64 * 1024;
 /// Multiple of the limit up to which an oversized body is read and discarded, so that the client can read the response.
 const DRAIN_FACTOR: usize = 16;
 

@@ -43,9 +43,10 @@ async fn decode_all(ctx: &RequestContext) -> Result<Bytes> {
         return Err(unsupported());
     }
     while let Some(coding) = codings.pop() {
-        let decoded = into_body(decoder(&coding, bytes)?.take(limits.max_body_size as u64 + 1));
-        let read =
-            body::read(decoded, limits.max_body_size, "api.max_body_size, after decompression", limits.body_timeout);
+        let (limit, setting) = ctx.body_limit();
+        let setting = format!("{setting}, after decompression");
+        let decoded = into_body(decoder(&coding, bytes)?.take(limit as u64 + 1));
+        let read = body::read(decoded, limit, &setting, limits.body_timeout);
         bytes = read.await.map_err(|error| match error.status {
             StatusCode::BAD_REQUEST => body::refused(format!("it isn't valid {coding}, as Content-Encoding says")),
             _ => error,

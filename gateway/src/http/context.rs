@@ -76,6 +76,15 @@ impl RequestContext {
         body::parse(&self.headers, &self.body)
     }
 
+    /// Returns the maximum size of the body in bytes, and the name of that limit for errors.
+    pub fn body_limit(&self) -> (usize, &'static str) {
+        let configured = self.gateway.options.limits.max_body_size;
+        match self.route.spec.access {
+            RouteAccess::Public => (body::MAX_PUBLIC_BODY_BYTES.min(configured), "requests that need no login"),
+            _ => (configured, "api.max_body_size"),
+        }
+    }
+
     /// Returns 403 unless the caller has the permission on this resource.
     pub fn require(&self, permission: Permission, target: Target) -> Result<()> {
         self.audit.set_checked(&target.uid);

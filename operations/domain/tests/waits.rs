@@ -34,7 +34,14 @@ async fn wait(bench: &Bench) -> Result<StoredExecution> {
 }
 
 async fn signal(bench: &Bench, data: Value) -> Result<SignalOutcome> {
-    let signal = NewSignal { name: "go", data, execution: None, senders: Vec::new(), keep: Duration::from_secs(3600) };
+    let signal = NewSignal {
+        name: "go",
+        data,
+        query: None,
+        execution: None,
+        senders: Vec::new(),
+        keep: Duration::from_secs(3600),
+    };
     signals::send(&bench.services, signal).await
 }
 
@@ -83,6 +90,6 @@ async fn signal_for_a_held_wait_that_has_timed_out_is_refused() {
     (state.is_timeout, state.ends_at) = (true, model::Timestamp::default());
     bench.services.store.update(held).await.unwrap();
     let keep = Duration::from_secs(60);
-    let late = NewSignal { name: "go", data: Value::Null, execution: Some(id), senders: Vec::new(), keep };
+    let late = NewSignal { name: "go", data: Value::Null, query: None, execution: Some(id), senders: Vec::new(), keep };
     assert!(signals::send(&bench.services, late).await.unwrap_err().to_string().contains("has timed out"));
 }

@@ -41,6 +41,7 @@ impl Runner for SignalRunner {
         let signal = NewSignal {
             name: text(parameters, "name").unwrap_or_default(),
             data: masker.mask(parse_data(parameters.get("data").cloned().unwrap_or_default())),
+            query: None,
             execution,
             senders,
             keep: settings::keep(parameters.get("keep").unwrap_or(&Value::Null))?,

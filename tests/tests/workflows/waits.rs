@@ -113,13 +113,14 @@ async fn wait_ends_by_time_kept_signal_or_timeout() -> Result<()> {
         let ended: Value = serde_json::from_str(&request(&parameters, "respond-async, wait=60").await?.text)?;
         assert_eq!((&ended["status"], &ended["result"]["data"]), (&json!(status), &data), "{parameters}: {ended}");
     }
-    let unfinished = request(&json!({"duration": "1h"}), "wait=0").await?;
-    assert!(unfinished.status == 201 && !unfinished.text.contains("end_timestamp"), "{unfinished:?}");
+    for prefer in ["wait=0", "wait=1.5", "wait=-1", "wait=soon"] {
+        let unfinished = request(&json!({"duration": "1h"}), prefer).await?;
+        assert!(unfinished.status == 201 && !unfinished.text.contains("end_timestamp"), "{prefer}: {unfinished:?}");
+    }
     for (parameters, prefer, reason) in [
         (json!({"duration": 1, "signal": "x"}), "wait=1", "exactly one"),
         (json!({"duration": -1}), "wait=1", "duration"),
         (json!({"until": "tomorrow"}), "wait=1", "until"),
-        (json!({"duration": 1}), "wait=soon", "Prefer"),
     ] {
         let reply = request(&parameters, prefer).await?;
         assert!(reply.status == 400 && reply.text.contains(reason), "{reply:?}");
@@ -135,5 +136,53 @@ async fn rerun_warns_of_callbacks() -> Result<()> {
     waiting_task(&bed, &id, "gate").await;
     let view = bed.api.get(&format!("/v1/executions/{id}/workflow")).await?;
     assert!(text(&view["rerun_warning"]).contains("callback_url()"), "{view}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn callback_delivers_its_body_and_query_or_is_refused() -> Result<()> {
+    const FORM: (&str, &str) = ("Content-Type", "application/x-www-form-urlencoded");
+    const GZIP: (&str, &str) = ("Content-Encoding", "gzip");
+    let gzip = |text: &str| {
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        std::io::Write::write_all(&mut encoder, text.as_bytes())?;
+        encoder.finish()
+    };
+    let bed = Bed::with_settings(&[]).await?;
+    // Each signal is followed by another wait.
+    let repeating = CALLBACK.replace("publish: [{data: <% result().data %>}]", "do: wait");
+    bed.workflow("job", "orquesta", json!({}), &repeating).await?;
+    let id = bed.api.run("default.job", json!({})).await?;
+    let url = format!("{}/api{}?state=a%26b&n=1&n=&token=t", bed.node.base, callback_path(&bed, &id).await?);
+    bed.ends("core.signal", json!({"name": "open"})).await?;
+    let client = reqwest::Client::builder().tls_certs_only([]).no_proxy().timeout(TEST_TIMEOUT).build()?;
+    for method in [Method::GET, Method::HEAD, Method::PUT, Method::PATCH] {
+        let reply = client.request(method, &url).header("Accept", "text/html").send().await?;
+        assert!(reply.status() == 405 && reply.headers()["allow"] == "POST", "{reply:?}");
+    }
+    for ((name, value), body, expected) in [
+        (("Content-Type", "application/json"), Vec::from("{"), Err(400)),
+        (FORM, vec![0, 255], Err(415)),
+        (GZIP, gzip(&" ".repeat(70_000))?, Err(413)),
+        (FORM, Vec::new(), Ok(json!(null))),
+        (FORM, "42".into(), Ok(json!(42))),
+        (FORM, "a=1&a=2".into(), Ok(json!({"a": ["1", "2"]}))),
+        (FORM, "broken".into(), Ok(json!("broken"))),
+        (FORM, "{state: broken}".into(), Ok(json!("{state: broken}"))),
+        (("Content-Type", "text/plain"), "a=1".into(), Ok(json!("a=1"))),
+        (("Content-Type", "application/xml"), "<a b='c'/>".into(), Ok(json!("<a b='c'/>"))),
+        (("Origin", "sender.example"), "\"done\"".into(), Ok(json!("done"))),
+        (GZIP, gzip("[1]")?, Ok(json!([1]))),
+    ] {
+        let wait = waiting_task(&bed, &id, "wait").await;
+        let status = client.post(&url).header(name, value).body(body).send().await?.status().as_u16();
+        if status != 204 {
+            assert_eq!(Err(status), expected);
+            continue;
+        }
+        let mut result = bed.becomes(&wait, "succeeded").await["result"].take();
+        assert_eq!(Ok(result["data"].take()), expected);
+        assert_eq!(result["query"], json!({"state": "a&b", "n": ["1", ""], "token": "********"}));
+    }
     Ok(())
 }

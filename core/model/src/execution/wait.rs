@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::resource::id::Id;
-use crate::resource::{index, resource};
+use crate::resource::{Object, index, resource};
 use crate::time::Timestamp;
 
 /// State of an execution of `core.wait`.
@@ -40,6 +40,9 @@ pub fn signal_address(name: &str, execution: Option<Id>) -> Id {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Signal {
     pub data: Value,
+    /// Parameters in the URL of a callback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub query: Option<Object>,
     /// `None` for a callback.
     pub sent_by: Option<String>,
     pub sent_at: Timestamp,

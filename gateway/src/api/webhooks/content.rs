@@ -49,6 +49,23 @@ pub fn parse_named(ctx: &RequestContext) -> Result<Json> {
     }
 }
 
+/// Parses the body of a callback, whose data may have any type: it is null without a body, and may be any JSON value.
+pub fn parse_callback(ctx: &RequestContext) -> Result<Value> {
+    if ctx.body.is_empty() {
+        return Ok(Value::Null);
+    }
+    let content_type = ctx.header("content-type").unwrap_or_default();
+    let as_event = || parse(ctx).map(Json::into_value);
+    body::json(&body::decoded("", &ctx.body)).or_else(|_| match body::essence(content_type).as_str() {
+        // This is the label of `curl -d`, so what only starts like JSON is text.
+        "application/x-www-form-urlencoded" => as_event().or_else(|error| match error.status {
+            StatusCode::BAD_REQUEST => text(content_type, &ctx.body).or(Err(error)),
+            _ => Err(error),
+        }),
+        _ => ctx.parsed_body().or_else(|_| as_event()),
+    })
+}
+
 fn text(content_type: &str, bytes: &[u8]) -> Result<Value> {
     let fault =
         "The body is binary, or isn't UTF-8 and Content-Type names no known charset. Send JSON, a form or text.";

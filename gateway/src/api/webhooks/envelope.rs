@@ -2,6 +2,7 @@
 
 use domain::triggers::is_credential_header;
 use model::Object;
+use model::schema::MASK;
 use serde_json::{Value, json};
 
 use super::TRACE_TAG;
@@ -46,20 +47,23 @@ pub fn of(ctx: &RequestContext) -> Value {
     Value::from_iter([("headers", headers), ("headers_lower", lower), ("query", parameters(&ctx.query))])
 }
 
-/// Returns each parameter as a string, or as a list if it is repeated. Leaves out those that aren't UTF-8.
+/// Returns the query of an event. Leaves out credentials, and parameters that aren't UTF-8.
 fn parameters(query: &Query) -> Object {
     let is_text = |text: &str| !text.contains([char::REPLACEMENT_CHARACTER, '\0']);
+    let pairs = query.pairs().iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    group(pairs.filter(|(name, value)| !has_secret(name, value) && is_text(name) && is_text(value)))
+}
+
+/// Returns every parameter of a query, with the mask in place of credentials.
+pub fn masked_parameters(query: &Query) -> Object {
+    let pairs = query.pairs().iter();
+    group(pairs.map(|(name, value)| (name.as_str(), if has_secret(name, value) { MASK } else { value.as_str() })))
+}
+
+/// Returns each parameter as a string, or as a list if it is repeated.
+fn group<'a>(pairs: impl Iterator<Item = (&'a str, &'a str)>) -> Object {
     let mut parameters = Object::new();
-    for (name, value) in query.pairs() {
-        // A sender that appends `?a=b` to a URL with a query puts that into the last value.
-        let hides_secret = value
-            .split(['?', ';', '&'])
-            .skip(1)
-            .filter_map(|pair| pair.split_once('='))
-            .any(|(name, _)| is_secret(name));
-        if is_secret(name) || hides_secret || !is_text(name) || !is_text(value) {
-            continue;
-        }
+    for (name, value) in pairs {
         match parameters.entry(name).or_insert(Value::Null) {
             Value::Array(values) => values.push(json!(value)),
             absent @ Value::Null => *absent = json!(value),
@@ -67,6 +71,12 @@ fn parameters(query: &Query) -> Object {
         }
     }
     parameters
+}
+
+fn has_secret(name: &str, value: &str) -> bool {
+    // A sender that appends `?a=b` to a URL with a query puts that into the last value.
+    let mut appended = value.split(['?', ';', '&']).skip(1).filter_map(|pair| pair.split_once('='));
+    is_secret(name) || appended.any(|(name, _)| is_secret(name))
 }
 
 fn is_secret(parameter: &str) -> bool {

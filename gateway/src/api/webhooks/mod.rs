@@ -1,9 +1,9 @@
 //! Webhooks: triggers of a type that has the URL as a parameter.
 
 mod cloud_events;
-mod content;
+pub(super) mod content;
 mod delivery;
-mod envelope;
+pub(super) mod envelope;
 pub mod handshake;
 mod lossy_json;
 pub mod rejections;

@@ -1,6 +1,6 @@
 //! Callback URLs. Each has a random token, which is among the encrypted secrets of its workflow's execution.
 
-use model::{Execution, Id};
+use model::{Execution, Id, Object};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use store::StoreExt;
@@ -44,7 +44,7 @@ pub async fn url(services: &Services, workflow: Id, signal: &str) -> Result<Stri
 }
 
 /// Sends the signal that a token stands for. Returns `false` if the token is unknown, or its workflow has completed.
-pub async fn call(services: &Services, workflow: Id, token: &str, data: Value) -> Result<bool> {
+pub async fn call(services: &Services, workflow: Id, token: &str, data: Value, query: Object) -> Result<bool> {
     let found = services.store.read::<Execution>(workflow).await?.filter(|found| !found.status.is_completed());
     let Some(Ok(secrets)) = found.map(|found| ExecutionSecrets::open(services, &found)) else { return Ok(false) };
     // The time that a comparison of hashes takes says nothing about the token.
@@ -52,6 +52,7 @@ pub async fn call(services: &Services, workflow: Id, token: &str, data: Value) -
     let Some((name, _)) = secrets.callback_tokens.iter().find(|(_, known)| Sha256::digest(known) == hash) else {
         return Ok(false);
     };
-    let signal = NewSignal { name, data, execution: Some(workflow), senders: Vec::new(), keep: MAX_KEEP };
+    let signal =
+        NewSignal { name, data, query: Some(query), execution: Some(workflow), senders: Vec::new(), keep: MAX_KEEP };
     signals::send(services, signal).await.map(|_| true)
 }

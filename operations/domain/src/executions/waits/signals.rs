@@ -9,7 +9,7 @@ use std::time::Duration;
 use bus::Queue;
 use model::execution::wait::{KeptSignal, Signal, signal_address};
 use model::resource::stored_json;
-use model::{Execution, Id, Resource, Timestamp, Versioned};
+use model::{Execution, Id, Object, Resource, Timestamp, Versioned};
 use serde_json::Value;
 use store::{Batch, Condition, Order, Query, StoreExt};
 
@@ -30,6 +30,8 @@ const MAX_CANDIDATES: u64 = 1000;
 pub struct NewSignal<'a> {
     pub name: &'a str,
     pub data: Value,
+    /// Parameters in the URL of a callback.
+    pub query: Option<Object>,
     /// Limits the signal to the waits of this workflow.
     pub execution: Option<Id>,
     /// The user who sends it, then the authors of the workflow that does. Empty for a callback.
@@ -45,7 +47,7 @@ pub enum SignalOutcome {
 
 /// Ends a wait with a signal, or keeps the signal.
 pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutcome> {
-    let NewSignal { name, mut data, execution, senders, keep } = new;
+    let NewSignal { name, mut data, query, execution, senders, keep } = new;
     stored_json::flatten_result(&mut data);
     if data.to_string().len() > MAX_DATA_BYTES {
         let text = format!("\"data\" is larger than the limit of {MAX_DATA_BYTES} bytes.");
@@ -56,7 +58,7 @@ pub async fn send(services: &Services, new: NewSignal<'_>) -> Result<SignalOutco
         None => None,
     };
     let (now, address) = (services.now(), signal_address(signal_name("name", name)?, run));
-    let signal = Signal { data, sent_by: senders.first().cloned(), sent_at: now };
+    let signal = Signal { data, query, sent_by: senders.first().cloned(), sent_at: now };
     let kept = KeptSignal { id: Id::fresh(now), address, signal, senders, expires_at: now.saturating_add(keep) };
     let waits = Query::eq(if run.is_some() { "run_signal" } else { "signal" }, address)
         .order(Order::Asc("start_timestamp"))
