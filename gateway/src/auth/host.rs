@@ -9,7 +9,7 @@ use http::header::ORIGIN;
 use http::request::Parts;
 use http::uri::Authority;
 
-use super::origin::{authority, fetch_site};
+use super::origin::{authority, fetch_site, names_sender};
 use crate::http::cors::Cors;
 use crate::http::{ApiError, Result};
 
@@ -58,7 +58,7 @@ impl KnownHosts {
 /// Returns `true` for requests of pages that came without TLS. Browsers tell the origin of such a page when it changes
 /// something, and nothing else about it.
 fn is_from_page_without_tls(parts: &Parts) -> bool {
-    let origin = parts.headers.get(ORIGIN);
+    let origin = parts.headers.get(ORIGIN).filter(|_| !names_sender(&parts.headers));
     fetch_site(&parts.headers).is_none() && origin.is_some_and(|origin| !origin.as_bytes().starts_with(b"https://"))
 }
 
@@ -106,6 +106,8 @@ mod tests {
             (Some(("origin", "https://squall.example")), true, false),
             (Some(("sec-fetch-site", "same-origin")), true, false),
             (Some(("origin", "http://squall.example")), false, false),
+            (Some(("origin", "eventgrid.azure.net")), true, false),
+            (Some(("origin", "null")), false, false),
             (Some(("origin", "http://ui.example")), true, true),
         ] {
             let headers: Vec<_> = std::iter::once(host).chain(more).collect();

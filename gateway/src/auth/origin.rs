@@ -21,7 +21,7 @@ pub fn check(method: &Method, parts: &Parts, cors: &Cors) -> Result<()> {
 
 /// Returns `true` if `Origin` is a bare host name, as from senders of CloudEvents. Browsers send a URL or `null`.
 pub fn names_sender(headers: &HeaderMap) -> bool {
-    let is_host = |origin: &[u8]| origin.contains(&b'.') && !origin.contains(&b':');
+    let is_host = |origin: &[u8]| !matches!(origin, b"" | b"null") && !origin.contains(&b':');
     fetch_site(headers).is_none() && headers.get(ORIGIN).is_some_and(|origin| is_host(origin.as_bytes()))
 }
 

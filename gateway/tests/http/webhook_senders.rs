@@ -191,8 +191,14 @@ async fn event_grids_handshakes_need_a_login_and_rules_see_its_validation() {
     assert_eq!(options("deploy").send().await.unwrap().status(), 200);
     let events = payloads(&server).await;
     assert_eq!((events.len(), &events[0]["body"][0]["data"]["validationCode"]), (1, &json!("c")));
-    for (origin, status) in [("grid.example", 202), ("https://grid.example", 403), ("null", 403)] {
-        let headers = [("Origin", origin), ("aeg-event-type", "Notification")];
+    for (origin, status) in [
+        ("grid.example", 202),
+        ("grid", 202),
+        ("http://hooks.example.org", 403),
+        ("https://grid.example", 403),
+        ("null", 403),
+    ] {
+        let headers = [("Origin", origin), ("Host", "hooks.example.org"), ("aeg-event-type", "Notification")];
         assert_eq!(send_with_login(&server, &headers, &event).await.status, status, "{origin}");
     }
 }
