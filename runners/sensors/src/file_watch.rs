@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use tokio::sync::watch;
 
 use super::changed;
 use super::specs::SensorSpecs;
+use super::writable_view::WritableView;
 
 /// Maximum number of files that are watched.
 pub const MAX_FILES: usize = 2000;
@@ -109,18 +111,23 @@ fn content(path: &Path) -> Option<[u8; 32]> {
 
 /// Waits until a check finds a changed file. `read` holds the files that the process has read, whose state is recorded at
 /// once. They are checked now and after each read of the sensors, of which `specs` notifies. A disk that hangs blocks only
-/// the thread of the check.
+/// the thread of the check. Each check also updates the process's `view`.
 pub async fn changed_file(
     mut files: Files,
+    view: Option<Arc<WritableView>>,
     mut read: watch::Receiver<BTreeSet<PathBuf>>,
     mut specs: watch::Receiver<SensorSpecs>,
 ) -> PathBuf {
     let mut is_due = true;
     loop {
         let paths = read.borrow_and_update().clone();
+        let view = view.clone().filter(|_| is_due);
         let check = tokio::task::spawn_blocking(move || {
             files.add(paths);
             let found = if is_due { files.first_changed() } else { None };
+            if let Some(view) = view.filter(|_| found.is_none()) {
+                view.update();
+            }
             (files, found)
         });
         let (checked, found) = check.await.unwrap_or_default();

@@ -23,6 +23,7 @@ mod file_watch;
 mod launch;
 mod outbox;
 mod output;
+mod pack_mirror;
 pub mod partition;
 mod poll_errors;
 mod pools;

@@ -288,7 +288,9 @@ impl SensorSupervisor {
     }
 
     async fn watch_process(&mut self, spec: &Arc<Spec>, launched: Launched, lease_end: Instant) -> (ProcessEnd, bool) {
-        let Launched { started, start, command, files, secrets, external_secrets, view: _view } = launched;
+        let Launched { started, start, command, files, secrets, external_secrets, view } = launched;
+        // The view lasts until the process has ended, which is longer than its files are watched.
+        let view = view.map(Arc::new);
         let mut hidden = external_secrets.texts();
         if self.shared.services.settings.mask_secrets {
             hidden.extend(&secrets);
@@ -297,7 +299,7 @@ impl SensorSupervisor {
         let mut changed_secret =
             Box::pin(changed_secret(self.shared.services.clone(), &spec.row.pack, external_secrets));
         let (read, on_read) = watch::channel(BTreeSet::new());
-        let mut changed_file = pin!(changed_file(files, on_read, self.known.clone()));
+        let mut changed_file = pin!(changed_file(files, view.clone(), on_read, self.known.clone()));
         let mut process = started.process;
         let pid = process.pid();
         let began = Instant::now();
