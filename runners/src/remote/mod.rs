@@ -67,6 +67,10 @@ impl Runner for RemoteShell {
         };
         check_key_file(run, parameters, "private_key").await?;
         check_node_credentials(run, parameters)?;
+        // OpenSSH would drop the connection without giving a reason.
+        if line.contains('\0') {
+            return Err(AttemptError("The command contains a NUL byte, which no shell accepts.".to_owned()));
+        }
         let hosts = plan::hosts(parameters, &run.host.options.ssh, &run.execution.id.to_string()).await?;
         let mut environment = Environment::new();
         user_environment(parameters, &mut environment)?;

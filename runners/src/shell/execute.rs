@@ -101,8 +101,11 @@ pub fn user_environment(parameters: &Object, environment: &mut Environment) -> R
                 pycompat::type_name(value)
             )));
         };
-        if name.is_empty() || name.contains(['=', '\0']) || value.contains('\0') {
+        if name.is_empty() || name.contains(['=', '\0']) {
             return Err(AttemptError(format!("illegal environment variable {name:?}")));
+        }
+        if value.contains('\0') {
+            return Err(AttemptError(format!("illegal environment variable {name:?}: its value contains a NUL byte")));
         }
         environment.insert(name.clone(), value.clone());
     }
