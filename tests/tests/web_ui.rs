@@ -6,9 +6,19 @@ use std::process::Command;
 use reference::Missing;
 use servers::binaries;
 
+/// Returns `true` if Chromium is installed. Otherwise, it reports the test as skipped.
+pub fn require_chromium() -> bool {
+    let names = ["chromium-headless-shell", "chromium"];
+    let is_installed = names.iter().any(|name| binaries::find("CHROMIUM", name, &[]).is_ok());
+    if !is_installed {
+        reference::skip(Missing::Program("Chromium"));
+    }
+    is_installed
+}
+
 fn run(name: &str) {
-    if ["chromium-headless-shell", "chromium"].iter().all(|browser| binaries::find("CHROMIUM", browser, &[]).is_err()) {
-        return reference::skip(Missing::Program("Chromium"));
+    if !require_chromium() {
+        return;
     }
     // Tests run in the directory of their package. The path isn't compiled in, because checkouts share builds.
     let mut command = Command::new("../scripts/test-web.sh");

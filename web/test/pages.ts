@@ -24,7 +24,7 @@ async function hasBuiltPages(node: string): Promise<boolean> {
 export async function servePages(node: string): Promise<Pages> {
   if (await hasBuiltPages(node)) return { base: node, close: async () => {} };
   process.env.API_URL = node;
-  const files = await preview({ preview: { port: FIRST_PORT } });
+  const files = await preview({ logLevel: "warn", preview: { port: FIRST_PORT } });
   const base = (files.resolvedUrls?.local[0] ?? "").replace(/\/$/, "");
   return { base, close: () => files.close() };
 }
