@@ -110,3 +110,8 @@ it("moves a target to a transition of its own, however the targets are written",
     }
   }
 });
+
+it("spells out Always, because a missing condition depends on the edition", () => {
+  expect(defaultWhen({}, "always", "yaql")).toBe("<% completed() %>");
+  expect(summarize({}, null).label).toBe("Default");
+});

@@ -15,7 +15,7 @@ export const OUTCOMES = ["success", "failure", "always"] as const;
 export interface Condition {
   label: string;
   outcome: Outcome;
-  /** Without delimiters; `null` for a transition that always fires. */
+  /** Without delimiters; `null` for a transition without `when`, whose meaning depends on the pack's edition. */
   expression: string | null;
 }
 
@@ -86,7 +86,8 @@ export function conditionsOf(task: unknown, dialect: Dialect): Condition[] {
     ...responseConditions(responseFieldsOf(task) ?? {}, dialect),
     { label: success, outcome: "success", expression: "succeeded()" },
     { label: action === APPROVE ? "Not approved" : "Failure", outcome: "failure", expression: "failed()" },
-    { label: "Always", outcome: "always", expression: null },
+    { label: "Always", outcome: "always", expression: "completed()" },
+    { label: "Default", outcome: "always", expression: null },
   ];
 }
 
@@ -119,8 +120,7 @@ export function summarize(task: unknown, when: string | null): ConditionSummary 
   const expression = when === null ? null : unwrap(when);
   // A condition without delimiters is a plain string, whatever it says.
   if (when !== null && expression === null) return { label: when, outcome: "always", isCustom: true };
-  const wanted = expression === "completed()" ? null : expression;
-  const known = conditionsOf(task, dialectOf(when ?? "")).find(found => found.expression === wanted);
+  const known = conditionsOf(task, dialectOf(when ?? "")).find(found => found.expression === expression);
   if (known) return { label: known.label, outcome: known.outcome, isCustom: false };
   const [, status, rest] = /^(succeeded|failed)\(\) and (?!.*\bor\b)(.*)$/.exec(expression ?? "") ?? [];
   const outcome = status === "succeeded" ? "success" : status === "failed" ? "failure" : "always";

@@ -78,7 +78,7 @@ export function connect(source: Source, from: string, to: string, outcome: Outco
   const alike = transitions.filter(transition => isSameWhen(transition.when, when));
   const next: Path = ["tasks", from, "next"];
   const [first] = alike;
-  if (!first) return source.push(next, when === null ? { do: to } : { when, do: to });
+  if (!first) return source.push(next, { when, do: to });
   for (const { targets } of alike) requireNew(targets, from, to);
   return addTarget(source, [...next, transitions.indexOf(first), "do"], first.targets, to);
 }
