@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Runs parts of the checks, goes on after a failure, and ends with a report. The Makefile has a target for each part.
-#   scripts/test.sh PART...        lint, unit, main, faults, operators, browser, slow
+#   scripts/test.sh PART...        lint, unit, main, round, manual, pythons, faults, operators, browser, slow
+#   scripts/test.sh ci             the parts that every change must pass
+#   scripts/test.sh all            all parts, with full sizes
 #   scripts/test.sh only FILTER    the Rust tests that match a filter of nextest, with the servers
 # With SQUALL_TEST_NO_SKIPS=1, the run fails if a test can't run. The results stay in target/results.
 set -euo pipefail
@@ -13,6 +15,7 @@ cd "$(dirname "$0")/.."
 # The Rust tests of each part. `main` has all that no long part has, so none is left out.
 declare -A filters=(
     [unit]='kind(lib) + kind(bin)'
+    [round]='package(jepsen) & test(=faults::short_round)'
     [faults]='(kind(test) & test(/^(faults|postgres_faults|crash|crash_cluster)::/))
         + (package(bus-rabbitmq) & test(/^cluster::/)) + package(servers)
         + (package(raft) & test(/^(linearizable|simulation)::/))'
@@ -29,18 +32,22 @@ if [ "${1:-}" = only ] && [ $# = 2 ]; then
     set -- only
 fi
 parts=${*:-main}
+results=$PWD/target/results/${parts// /-}
+case $parts in
+ci) parts='lint main round manual pythons' ;;
+all) parts='lint main faults operators browser slow' && export SQUALL_TEST_FULL=1 ;;
+esac
 filter=
 for part in $parts; do
     if [ -n "${filters[$part]:-}" ]; then
         filter+="${filter:+ + }(${filters[$part]})"
-    elif [ "$part" != lint ]; then
-        sed -n '2,5s/^# //p' scripts/test.sh >&2
+    elif ! [[ $part =~ ^(lint|manual|pythons)$ ]]; then
+        sed -n '2,7s/^# //p' scripts/test.sh >&2
         exit 2
     fi
 done
 wants() { [[ " $parts " =~ \ ($1)\  ]]; }
 
-results=$PWD/target/results/${parts// /-}
 rm -rf "$results"
 mkdir -p "$results"
 export SQUALL_TEST_RESULTS=$results
@@ -91,7 +98,7 @@ lint() {
 # Builds the tests with the programs that they start, and describes them so that nextest can run them without Cargo.
 build() {
     local targets=()
-    needs_servers || targets=(--lib --bins)
+    needs_servers || wants manual || targets=(--lib --bins)
     nextest list --workspace "${targets[@]}" --locked --list-type binaries-only --message-format json >"$results/binaries.json" &&
         cargo metadata --format-version 1 --locked --no-deps >"$results/cargo.json"
 }
@@ -100,13 +107,15 @@ has_match() {
     [ -n "$(nextest list -E "$filter" --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json")" ]
 }
 
-needs_servers() { wants 'main|faults|operators|browser|slow|only'; }
+needs_servers() { wants 'main|round|faults|operators|browser|slow|only'; }
 
 rust_tests() { # name of the results, filter, command prefix...
-    local status=0 junit=target/nextest/ci/junit.xml
+    local status=0 junit=target/nextest/ci/junit.xml host
+    host=$(rustc --print host-tuple | tr a-z- A-Z_)
     rm -f $junit
     touch "$results/$1.skipped"
-    TMPDIR=$files SQUALL_TEST_SKIPPED=$results/$1.skipped "${@:3}" cargo-nextest nextest run --profile ci -E "$2" \
+    TMPDIR=$files SQUALL_TEST_SKIPPED=$results/$1.skipped "${@:3}" \
+        env "CARGO_TARGET_${host}_RUNNER=scripts/measure-test.sh" cargo-nextest nextest run --profile ci -E "$2" \
         --binaries-metadata "$results/binaries.json" --cargo-metadata "$results/cargo.json" \
         --test-threads $((3 * $(nproc))) || status=$?
     mv -f $junit "$results/$1.xml" && return $status
@@ -143,18 +152,32 @@ clean_up() {
     rm -rf "$files" || true
 }
 
+script_tests() {
+    if wants 'unit|main'; then
+        step "web unit tests" web test -- --reporter=default --reporter=junit --outputFile="$results/web.xml"
+    fi
+    if wants slow; then
+        step "Python SDK, all versions" scripts/test-sdk.sh 3.{8..13}
+    elif wants pythons; then
+        step "Python SDK, oldest and newest version" scripts/test-sdk.sh 3.8 3.13
+    elif wants 'unit|main'; then
+        step "Python SDK" scripts/test-sdk.sh
+    fi
+}
+
 tests() {
     # Short, because it has sockets, and open to the other users as whom actions run.
     files=$(mktemp -d -p "$temporary" squall.XXX) && chmod 1777 "$files"
     trap clean_up EXIT
     keep_sudo
     step "build the web UI" scripts/build-web.sh
-    if wants 'unit|main'; then
-        step "web unit tests" web test -- --reporter=default --reporter=junit --outputFile="$results/web.xml"
-        step "Python SDK" scripts/test-sdk.sh
-    fi
-    if wants slow; then step "Python SDK, all versions" scripts/test-sdk.sh 3.{8..13}; fi
-    required_step build build || return 0
+    # These don't need the programs, and fill the cores that the build leaves idle.
+    script_tests >"$results/scripts.log" 2>&1 &
+    local beside=$! is_built=true
+    required_step build build || is_built=false
+    wait $beside
+    cat "$results/scripts.log"
+    $is_built || return 0
     if wants only; then required_step "find tests that match $filter" has_match || return 0; fi
     if wants main; then
         step "types of the web UI" scripts/web-types.sh check
@@ -162,7 +185,8 @@ tests() {
     fi
     # Only now, because Cargo runs one build at a time.
     if wants lint && needs_servers; then start_lint; fi
-    if wants slow; then step manual scripts/manual.sh test; fi
+    if wants 'manual|slow'; then step manual scripts/manual.sh test; fi
+    [ -n "$filter" ] || return 0
     if needs_servers && required_step "start servers" "$CARGO_TARGET_DIR/debug/servers" up --dir "$servers" --env-file "$results/servers.env"; then
         # shellcheck disable=SC1091
         . "$results/servers.env"
@@ -177,5 +201,5 @@ tests() {
 }
 
 if wants lint && ! needs_servers; then lint; fi
-if [ -n "$filter" ]; then tests; fi
+if [ "$parts" != lint ]; then tests; fi
 python3 scripts/test_report.py "$results" ${no_skips:+--no-skips}

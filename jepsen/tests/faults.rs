@@ -42,6 +42,13 @@ async fn nothing_is_violated(test: &str, options: TestClusterOptions, nemeses: &
     Ok(())
 }
 
+/// The round that every change must pass: one fault each of a node, of the network and of a server.
+#[tokio::test(flavor = "multi_thread")]
+async fn short_round() -> Result<()> {
+    let nemeses: [&[Nemesis]; 3] = [&[Nemesis::Kill], &[Nemesis::PartitionNode], &[Nemesis::Postgresql]];
+    nothing_is_violated("short_round", TestClusterOptions::default(), &nemeses).await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn faults_of_nodes_and_networks() -> Result<()> {
     let options = TestClusterOptions {
