@@ -1,6 +1,6 @@
 namespace: squall
 name: squall
-version: 0.3.0
+version: 0.4.0
 readme: README.md
 authors:
   - the authors of Squall
@@ -10,7 +10,6 @@ license:
 tags:
   - automation
   - infrastructure
-repository: https://example.org/squall
 build_ignore:
   - .ansible
   - tests
