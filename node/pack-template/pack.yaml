@@ -4,3 +4,4 @@ name: "PACK_REF"
 description: Welcomes new users.
 version: 0.1.0
 author: PACK_AUTHOR
+edition: 2

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, ValueEnum};
 use content::lint::{self, Environment, Finding, Report, Severity};
 use content::{PackDir, checks, pack_dir};
+use model::Edition;
 use serde::Serialize;
 use tempfile::TempDir;
 
@@ -20,6 +21,9 @@ pub struct ValidateArguments {
     /// Fail on warnings too.
     #[arg(long)]
     strict: bool,
+    /// Also list, as warnings, what would change if the pack had this edition.
+    #[arg(long, value_name = "NUMBER")]
+    edition: Option<Edition>,
     /// Output format. With github, the findings become annotations in GitHub Actions.
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -49,7 +53,7 @@ struct JsonReport<'a> {
 
 /// Prints the findings of a pack. Fails if there are errors, or with `--strict` if there are warnings.
 pub async fn run(arguments: ValidateArguments) -> Result<()> {
-    let ValidateArguments { directory, strict, format, packs_dir, python } = arguments;
+    let ValidateArguments { directory, strict, edition, format, packs_dir, python } = arguments;
     let given = directory.clone();
     let open = move || anyhow::Ok((open_pack(&given)?, other_packs(&packs_dir)?));
     let (dir, (packs, _unpacked)) = tokio::task::spawn_blocking(open).await??;
@@ -57,7 +61,13 @@ pub async fn run(arguments: ValidateArguments) -> Result<()> {
     let root = std::env::var_os("GITHUB_WORKSPACE").map_or_else(std::env::current_dir, |root| Ok(root.into()))?;
     let in_repository = dir.path.strip_prefix(root).unwrap_or(&directory).to_owned();
     let runner_types = crate::run::runner_types();
-    let environment = Environment { runner_types: &runner_types, packs: &packs, installation: None, python: &python };
+    let environment = Environment {
+        runner_types: &runner_types,
+        packs: &packs,
+        installation: None,
+        python: &python,
+        target: edition.map(Edition::behavior),
+    };
     let report = lint::check(dir, environment).await?;
     let (errors, warnings) = (report.count(Severity::Error), report.count(Severity::Warning));
     let valid = errors == 0 && (warnings == 0 || !strict);

@@ -5,4 +5,5 @@ description: Responds to "disk full" alerts with a check, an approval and a clea
 version: 0.1.0
 python_versions: ["3"]
 author: Squall
+edition: 2
 email: packs@squall.example

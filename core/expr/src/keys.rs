@@ -68,6 +68,10 @@ pub trait KeySource: Debug + Send + Sync {
     fn pack_config(&self) -> ConfigLookup<'_> {
         ConfigLookup::Refused("config() only has a value while a workflow runs.")
     }
+    /// Returns `true` if a template fails at a missing key for which it gives no default.
+    fn requires_keys(&self) -> bool {
+        false
+    }
     /// Returns the time of a simulated datastore, which expressions then read instead of the system's clock.
     fn simulated_time(&self) -> Option<Timestamp> {
         None
@@ -141,6 +145,28 @@ impl KeySource for ViewedSecrets<'_> {
         }
         self.has_rejected.store(true, Ordering::Relaxed);
         Err(DecryptError::NotViewed)
+    }
+}
+
+/// Another source, for the templates of one pack.
+#[derive(Debug, Clone, Copy)]
+pub struct PackKeys<'a> {
+    pub keys: &'a dyn KeySource,
+    /// See [`KeySource::requires_keys`].
+    pub are_required: bool,
+}
+
+impl KeySource for PackKeys<'_> {
+    fn get(&self, request: &KeyRequest) -> KeyLookup {
+        self.keys.get(request)
+    }
+
+    fn decrypt(&self, ciphertext: &str) -> Result<String, DecryptError> {
+        self.keys.decrypt(ciphertext)
+    }
+
+    fn requires_keys(&self) -> bool {
+        self.are_required
     }
 }
 

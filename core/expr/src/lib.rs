@@ -23,9 +23,11 @@ pub mod workflow;
 mod yaql;
 
 pub use error::RenderError;
-pub use jinja::{Context, TemplateNames, is_template, render, render_lenient, render_nested, render_text, template_names};
+pub use jinja::{
+    Context, TemplateNames, is_template, render, render_lenient, render_nested, render_text, template_names,
+};
 pub use keys::{
-    ConfigLookup, DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, ViewedSecrets,
+    ConfigLookup, DecryptError, EmptyKeySource, FetchedKeys, KeyLookup, KeyRequest, KeySource, PackKeys, ViewedSecrets,
 };
 pub use pycompat::TextCache;
 pub use variables::{Data, Variables};

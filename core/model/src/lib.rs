@@ -51,6 +51,7 @@ pub use keyvalue::{KeyValue, Scope};
 pub use pack::action::{Action, ActionAlias, RunnerType, Tag};
 pub use pack::apply::{AppliedManifest, ApplyRun};
 pub use pack::authorship::Authorship;
+pub use pack::edition::{Edition, PackBehavior};
 pub use pack::origin::{
     DroppedAction, PackResourceKind, PackUpload, PinnedRevisions, ResourceOrigin, RevisionCause, RevisionOrigin,
 };

@@ -57,6 +57,7 @@ impl WatchedPack {
         let pack_dirs = services.settings.pack_dirs.clone();
         let (dir, is_in_place) = spawn_blocking(move || locate(path, &pack_dirs)).await?;
         let environment = Environment {
+            target: None,
             runner_types: &services.settings.runner_types,
             packs: &[],
             installation: Some(services),

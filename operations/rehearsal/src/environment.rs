@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::test_files::TestDatastore;
+use domain::rendering::pack_config::{fill_defaults, without_unset};
 use expr::{ConfigLookup, DecryptError, KeyLookup, KeyRequest, KeySource};
 use model::{Object, Scope, Timestamp};
 use parking_lot::Mutex;
@@ -25,15 +26,18 @@ pub(crate) fn start_time(now: Option<&str>) -> Result<Timestamp> {
 /// Returns the variables that the templates in an action's parameters can read.
 pub(crate) fn template_variables(pack: &TestedPack, config: Option<&Object>, action_context: Value) -> Object {
     let mut config = config.cloned().unwrap_or_default();
-    domain::rendering::pack_config::fill_defaults(&mut config, &pack.config_schema);
-    Object::from_iter([("action_context".to_owned(), action_context), ("config_context".to_owned(), config.into())])
+    fill_defaults(&mut config, &pack.config_schema);
+    Object::from_iter([
+        ("action_context".to_owned(), action_context),
+        ("config_context".to_owned(), without_unset(config, pack.behavior).into()),
+    ])
 }
 
 /// Returns the configuration as a workflow sees it: with defaults, and with placeholders for external secrets.
 pub(crate) fn workflow_config(pack: &TestedPack, config: Option<&Object>) -> Object {
     let mut config = config.cloned().unwrap_or_default();
-    domain::rendering::pack_config::fill_defaults(&mut config, &with_placeholders(pack.config_schema.clone()));
-    config
+    fill_defaults(&mut config, &with_placeholders(pack.config_schema.clone()));
+    without_unset(config, pack.behavior)
 }
 
 /// The datastore of a test.
@@ -42,18 +46,25 @@ pub(crate) struct TestKeys<'a> {
     values: Option<&'a TestDatastore>,
     /// The value of `config()` in a workflow.
     config: Object,
+    requires_keys: bool,
     missing: Mutex<BTreeSet<(Scope, String)>>,
     now: Mutex<Option<Timestamp>>,
 }
 
 impl<'a> TestKeys<'a> {
-    pub fn new(values: Option<&'a TestDatastore>) -> Self {
-        Self { values, config: Object::new(), missing: Mutex::default(), now: Mutex::default() }
+    pub fn new(pack: &TestedPack, values: Option<&'a TestDatastore>) -> Self {
+        Self {
+            values,
+            config: Object::new(),
+            requires_keys: pack.behavior.requires_keys,
+            missing: Mutex::default(),
+            now: Mutex::default(),
+        }
     }
 
     /// Returns the datastore and the configuration of a workflow's test.
     pub fn for_workflow(pack: &TestedPack, values: Option<&'a TestDatastore>, config: Option<&Object>) -> Self {
-        Self { config: workflow_config(pack, config), ..Self::new(values) }
+        Self { config: workflow_config(pack, config), ..Self::new(pack, values) }
     }
 
     /// Sets the value of `now()` in expressions.
@@ -103,6 +114,10 @@ impl KeySource for TestKeys<'_> {
 
     fn pack_config(&self) -> ConfigLookup<'_> {
         ConfigLookup::Values(&self.config)
+    }
+
+    fn requires_keys(&self) -> bool {
+        self.requires_keys
     }
 
     fn simulated_time(&self) -> Option<Timestamp> {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use content::{PackDir, checks, pack_dir};
 use domain::services::catalog::Plan;
-use model::{Action, Object, RunnerType, Timestamp};
+use model::{Action, Object, PackBehavior, RunnerType, Timestamp};
 use serde_json::Value;
 use walkdir::{DirEntry, WalkDir};
 
@@ -25,7 +25,7 @@ pub struct TestedPack {
     /// The actions whose parameters are known, of any pack, by ref.
     pub(crate) actions: BTreeMap<String, Arc<Plan>>,
     pub(crate) config_schema: Object,
-    pub(crate) has_untrusted_results: bool,
+    pub(crate) behavior: PackBehavior,
 }
 
 impl TestedPack {
@@ -34,13 +34,13 @@ impl TestedPack {
         let path = path.canonicalize().map_err(|error| format!("can't read {}: {error}", path.display()))?;
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let (dir, actions) = (PackDir { name, path }, BTreeMap::new());
-        let mut pack = Self { dir, actions, config_schema: Object::new(), has_untrusted_results: false };
+        let mut pack = Self { dir, actions, config_schema: Object::new(), behavior: PackBehavior::default() };
         let manifest = pack.read_optional("pack.yaml")?;
         let mut names = ["ref", "name"].into_iter().filter_map(|field| manifest.get(field)?.as_str());
         if let Some(name) = names.find(|name| pack_dir::is_pack_ref(name)) {
             name.clone_into(&mut pack.dir.name);
         }
-        pack.has_untrusted_results = manifest.get("untrusted_results") == Some(&Value::Bool(true));
+        pack.behavior = PackBehavior::from_manifest(&manifest).map_err(|error| format!("pack.yaml: {error}"))?;
         pack.config_schema = pack.read_optional("config.schema.yaml")?;
         replace_defaults(&mut pack.config_schema);
         Ok(pack)
@@ -72,6 +72,11 @@ impl TestedPack {
             errors.extend(added.err().map(|error| format!("{file}: {error}")));
         }
         errors
+    }
+
+    /// Returns the behavior of an action's pack. Those of other packs aren't known.
+    pub(crate) fn behavior_of(&self, plan: Option<&Plan>) -> PackBehavior {
+        if plan.is_some_and(|plan| plan.action.pack == self.name()) { self.behavior } else { PackBehavior::default() }
     }
 
     /// Returns the pack's actions that run a file.

@@ -32,7 +32,7 @@ impl<'a> Suite<'a> {
 
     /// Creates a suite that runs only the tests of one workflow, with this text instead of its file.
     pub(crate) fn for_workflow(pack: &'a TestedPack, file: &'a str, definition: &str) -> Self {
-        let workflows = BTreeMap::from([(file.to_owned(), TestedWorkflow::new(file, definition))]);
+        let workflows = BTreeMap::from([(file.to_owned(), TestedWorkflow::new(pack, file, definition))]);
         Self { pack, workflows, only: Some(file) }
     }
 
@@ -76,7 +76,7 @@ impl<'a> Suite<'a> {
         let read = match self.workflows.entry(normalize(file)) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => {
-                let read = TestedWorkflow::new(new.key(), &self.pack.read_text(file)?);
+                let read = TestedWorkflow::new(self.pack, new.key(), &self.pack.read_text(file)?);
                 new.insert(read)
             }
         };

@@ -22,7 +22,8 @@ use super::{NodeId, Secret};
 /// * 6: sessions that stop draining. From here on, all nodes also respect cordons and the leases of runners in the store.
 /// * 7: no new command. From here on, all nodes apply the flow control of rules, the settings of webhooks, and approvals.
 /// * 8: no new command. From here on, all nodes read and apply what release 0.3.0 stores.
-pub const COMMAND_VERSION: u16 = 8;
+/// * 9: no new command. From here on, all nodes read and apply what release 0.4.0 stores.
+pub const COMMAND_VERSION: u16 = 9;
 
 /// A change of the [`State`](super::State). Every command can be repeated safely.
 ///

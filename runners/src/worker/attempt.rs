@@ -10,6 +10,7 @@ use domain::executions::admission::direct_start::Offer;
 use domain::executions::secrets::ExecutionSecrets;
 use domain::executions::{self, Outcome, inquiry};
 use domain::secrets::external_secrets::AttemptSecrets;
+use domain::secrets::http_credentials;
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use domain::{DomainError, Missing};
@@ -318,6 +319,9 @@ async fn attempt(
     secrets.lock().extend(&decrypted);
     secrets.lock().extend(&ExecutionSecrets::open(&shared.services, claimed)?.texts);
     secrets.lock().extend(&plan.secrets_in(&parameters));
+    for given in [&parameters.runner, &parameters.action] {
+        secrets.lock().extend(&http_credentials::in_request(&plan, claimed.behavior, given));
+    }
     if let Some(reason) = stop.reason().filter(|_| claimed.external.is_none()) {
         return Ok(AttemptOutcome::new(reason.status(), Value::Null));
     }
@@ -349,6 +353,7 @@ async fn attempt(
     run.live.finish().await;
     let ending = ended?;
     secrets.lock().extend(&plan.secrets_in_result(&ending.result));
+    secrets.lock().extend(&http_credentials::in_response(&plan, claimed.behavior, &ending.result));
     let (status, result) = plan.validate_output(&shared.services, ending.status, ending.result);
     Ok(attempt_files::collect(&mut run, AttemptOutcome { status, result, ..ending }).await)
 }

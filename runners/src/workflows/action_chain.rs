@@ -59,6 +59,7 @@ async fn begin(run: &mut Attempt<'_>, definition: Definition, authors: &[String]
         parent: parent.to_object(),
         config: workflow_config(run.services, execution, authors).await?,
         has_limited_authors: !authors.is_empty(),
+        requires_keys: run.execution.behavior.requires_keys,
         display_published: run.parameters.runner.get("display_published") != Some(&Value::Bool(false)),
         skip_notify: texts(run.parameters.runner.get("skip_notify")),
         notify: execution.notify.clone(),

@@ -94,6 +94,7 @@ impl Workflows {
         if !faults.is_empty() {
             return Err(HandoffError::faults(&json!(faults)));
         }
+        let document = document.with_behavior(run.execution.behavior);
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
         domain::cluster::pools::require_support(run.services, has_pool)?;

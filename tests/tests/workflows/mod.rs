@@ -5,6 +5,7 @@ mod bed;
 mod choices;
 mod cleanup;
 mod control;
+mod editions;
 mod examples;
 mod flow_control;
 mod inventory;

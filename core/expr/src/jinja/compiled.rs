@@ -1,7 +1,6 @@
 //! Compiled templates and their evaluation.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use budget::Budget;
@@ -11,8 +10,8 @@ use minijinja::{Environment, Expression, Value as Jinja};
 
 use super::limits::{begin_rendering, is_exhausted, is_past_deadline, too_much_work};
 use super::lookups::{Answer, Lookup, Lookups};
-use super::names::context_names;
-use super::paths::{Path, continued_paths};
+use super::names::{ContextNames, context_names};
+use super::paths::{KeyPaths, key_paths};
 use super::syntax_errors::{Source, syntax_error};
 use super::{complexity, dialect, errors, guards, mutable, placeholders, unparsed};
 use crate::error::RawEvalError;
@@ -44,8 +43,9 @@ pub(crate) struct Compiled {
     written: Box<str>,
     /// Names that it takes from its context.
     pub(crate) names: Vec<String>,
-    /// Paths below `st2kv` that an attribute or subscript follows.
-    pub(super) continued: Arc<HashSet<Path>>,
+    /// Those of the names that it may call.
+    pub(crate) callable: Vec<String>,
+    pub(super) paths: Arc<KeyPaths>,
     /// Set if it modifies lists or mappings.
     pub(crate) changes: bool,
     /// Set if it can take many steps. MiniJinja doesn't check the time between them.
@@ -67,12 +67,12 @@ impl Compiled {
         let written = Box::from(&*text);
         let text = dialect::to_engine(&text);
         let parsed = parse(&text, TEMPLATE, SyntaxConfig::default()).map_err(|error| syntax_error(&error, source))?;
-        let mut names = context_names(&parsed);
+        let ContextNames { all: mut names, callable } = context_names(&parsed);
         if text.contains("decrypt_kv") && !names.iter().any(|name| name == "st2kv") {
             names.push("st2kv".to_owned());
         }
         let reads_keys = names.iter().any(|name| name == "st2kv" || name == "system");
-        let continued = Arc::new(if reads_keys { continued_paths(&parsed)? } else { HashSet::new() });
+        let paths = Arc::new(if reads_keys { key_paths(&parsed)? } else { KeyPaths::default() });
         let changes = mutable::is_needed(&text);
         let may_take_long = text.len() >= LONG_TEMPLATE_BYTES || text.contains("endfor") || text.contains("endmacro");
         let compile = |text: &str| match source {
@@ -95,7 +95,8 @@ impl Compiled {
             code: code.map_err(|error| syntax_error(&error, source))?,
             written,
             names,
-            continued,
+            callable,
+            paths,
             changes,
             may_take_long,
         })

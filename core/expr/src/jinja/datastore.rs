@@ -1,6 +1,5 @@
 //! `st2kv` in templates.
 
-use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -9,7 +8,7 @@ use minijinja::{Error, State, Value as Jinja};
 use model::Scope;
 
 use super::lookups::Lookups;
-use super::paths::Path;
+use super::paths::{KeyPaths, includes};
 use super::values;
 use crate::error::failed;
 use crate::keys::KeyRequest;
@@ -18,8 +17,9 @@ use crate::keys::KeyRequest;
 #[derive(Clone)]
 pub(crate) struct Node {
     pub(crate) lookups: Arc<Lookups>,
-    /// Paths that an attribute or subscript follows in the template.
-    pub(super) continued: Arc<HashSet<Path>>,
+    pub(super) paths: Arc<KeyPaths>,
+    /// Set if a missing key without a default is an error.
+    pub(super) requires_keys: bool,
     /// Set if `st2kv.user` exists.
     pub(super) has_user: bool,
     /// The scope, then the parts of the key's name.
@@ -41,19 +41,37 @@ impl Node {
             let is_scope = key == "system" || key == "user" && self.has_user;
             return is_scope.then(|| Jinja::from_object(child));
         }
-        let fits = |(wanted, part): (&Option<String>, &String)| wanted.as_ref().is_none_or(|wanted| wanted == part);
-        let is_continued = |path: &Path| path.len() == child.parts.len() && path.iter().zip(&child.parts).all(fits);
-        if self.continued.iter().any(is_continued) {
+        if includes(&self.paths.continued, &child.parts) {
             return Some(Jinja::from_object(child));
         }
-        child.text().map(Jinja::from)
+        Some(self.value(&child.request()?, &child.parts))
     }
 
-    /// Returns the text of the key that the parts name so far, or `None` for `st2kv` and its scopes.
-    fn text(&self) -> Option<String> {
+    /// Returns the key that the parts name so far, or `None` for `st2kv` and its scopes.
+    fn request(&self) -> Option<KeyRequest> {
         let (scope, name) = self.parts.split_first().filter(|(_, name)| !name.is_empty())?;
         let scope = if scope == "user" { Scope::User } else { Scope::System };
-        Some(self.lookups.stored_text(KeyRequest { scope, name: name.join(".") }))
+        Some(KeyRequest { scope, name: name.join(".") })
+    }
+
+    /// Returns the value of a key that the template names by `path`.
+    fn value(&self, request: &KeyRequest, path: &[String]) -> Jinja {
+        match self.lookups.stored_text(request) {
+            None if self.requires_keys && includes(&self.paths.may_be_undefined, path) => Jinja::UNDEFINED,
+            stored => stored.unwrap_or_else(|| self.missing_text(request, path)).into(),
+        }
+    }
+
+    fn text(&self) -> Option<String> {
+        let request = self.request()?;
+        Some(self.lookups.stored_text(&request).unwrap_or_else(|| self.missing_text(&request, &self.parts)))
+    }
+
+    fn missing_text(&self, request: &KeyRequest, path: &[String]) -> String {
+        if self.requires_keys && !includes(&self.paths.may_be_empty, path) {
+            self.lookups.fail_for_missing(request);
+        }
+        String::new()
     }
 }
 
@@ -75,7 +93,7 @@ impl Object for Node {
             Some(("user", name)) if self.has_user => (Scope::User, name),
             _ => (Scope::System, key),
         };
-        Ok(Jinja::from(self.lookups.stored_text(KeyRequest { scope, name: name.to_owned() })))
+        Ok(self.value(&KeyRequest { scope, name: name.to_owned() }, &[key.to_owned()]))
     }
 
     fn is_true(self: &Arc<Self>) -> bool {

@@ -78,8 +78,8 @@ impl Compiled {
 
     pub(crate) fn value(&self, variables: &Variables<'_>) -> Result<Jinja, RenderError> {
         let datastore = |lookups: &Arc<Lookups>, parts| {
-            let (lookups, continued) = (lookups.clone(), self.continued.clone());
-            Jinja::from_object(Node { lookups, continued, has_user: variables.user_keys, parts })
+            let (lookups, paths, requires_keys) = (lookups.clone(), self.paths.clone(), variables.keys.requires_keys());
+            Jinja::from_object(Node { lookups, paths, requires_keys, has_user: variables.user_keys, parts })
         };
         let variable = |name: &str, lookups: &Arc<Lookups>| match (variables.lookup)(name) {
             Some(value) if self.changes => Some(mutable::modifiable(value)),

@@ -1,5 +1,7 @@
 //! Inspection of templates without rendering them.
 
+use std::collections::BTreeSet;
+
 use minijinja::{ErrorKind, Value as Jinja};
 
 use super::engine::{BASE, compile, is_global};
@@ -13,11 +15,16 @@ pub struct TemplateNames {
     /// Variables that the context must have.
     pub variables: Vec<String>,
     pub unknown_filters: Vec<String>,
+    /// Datastore keys for which it gives no default, such as `system.tenant`.
+    pub required_keys: BTreeSet<String>,
+    /// Those before the filter `default`, or the test `defined`.
+    pub optional_keys: BTreeSet<String>,
 }
 
 /// Compiles a template, and returns the names in it.
 pub fn template_names(text: &str) -> Result<TemplateNames, RenderError> {
-    let variables = compile(text, false)?.names.iter().filter(|name| !is_global(name)).cloned().collect();
+    let compiled = compile(text, false)?;
+    let variables = compiled.names.iter().filter(|name| !is_global(name)).cloned().collect();
     let (mut unknown_filters, mut is_filter) = (Vec::new(), false);
     for token in tokens(text, false) {
         if is_filter && token.kind == Kind::Word && !has_filter(token.text) {
@@ -25,7 +32,12 @@ pub fn template_names(text: &str) -> Result<TemplateNames, RenderError> {
         }
         is_filter = token.kind == Kind::Sign && token.text == "|";
     }
-    Ok(TemplateNames { variables, unknown_filters })
+    Ok(TemplateNames {
+        variables,
+        unknown_filters,
+        required_keys: compiled.paths.required(),
+        optional_keys: compiled.paths.optional(),
+    })
 }
 
 /// MiniJinja doesn't list its filters, so this tries one on an empty text.

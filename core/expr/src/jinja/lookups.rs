@@ -126,18 +126,28 @@ impl Lookups {
         failure.map_or(Ok(!is_final), Err)
     }
 
-    /// Returns the stored text of a key, which is empty if there is none. If the key may not be read, the evaluation
+    /// Returns the stored text of a key, or `None` if there is no such key. If the key may not be read, the evaluation
     /// fails in the end.
-    pub(super) fn stored_text(&self, request: KeyRequest) -> String {
+    pub(super) fn stored_text(&self, request: &KeyRequest) -> Option<String> {
         let answer = self.find(Lookup::Key { request: request.clone(), decrypt: false });
         let mut table = self.0.lock();
-        table.last_key = Some(request);
+        table.last_key = Some(request.clone());
         match answer.map(|answer| answer.map(Json::into_value)) {
-            Some(Ok(Value::String(text))) => return text,
+            Some(Ok(Value::String(text))) => return Some(text),
+            Some(Ok(_)) => return None,
             Some(Err(error)) => table.failure = Some(error),
-            _ => {}
+            None => {}
         }
-        String::new()
+        Some(String::new())
+    }
+
+    /// Lets the evaluation fail in the end, whatever the template does with the key.
+    pub(super) fn fail_for_missing(&self, KeyRequest { scope, name }: &KeyRequest) {
+        let text = format!(
+            "The key \"{name}\" doesn't exist in {}. Create it, or write | default('VALUE') directly after its name.",
+            scope.as_str()
+        );
+        self.0.lock().failure.get_or_insert(RawEvalError::new("UndefinedError", text));
     }
 
     /// Decrypts a secret for the `decrypt_kv` filter. An empty text is an error, because it means that the key is

@@ -30,7 +30,7 @@ pub(crate) mod values;
 use serde_json::Value;
 
 use crate::error::{RawEvalError, RenderError};
-use crate::keys::KeySource;
+use crate::keys::{KeySource, PackKeys};
 use engine::{Compiled, LENIENT, Variables};
 use syntax_errors::Source;
 
@@ -48,6 +48,11 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
+    /// Calls `render` with a context in which missing keys are errors, or else empty.
+    pub fn requiring_keys<T>(&self, are_required: bool, render: impl FnOnce(&Context<'_>) -> T) -> T {
+        render(&Context { vars: self.vars, keys: &PackKeys { keys: self.keys, are_required } })
+    }
+
     /// Calls `then` with the variables as values of MiniJinja.
     pub(crate) fn with<T>(&self, then: impl FnOnce(&Variables<'_>) -> T) -> T {
         let lookup = |name: &str| self.vars.get(name).map(unparsed::data_to_jinja);

@@ -1,11 +1,11 @@
-//! Finds the paths below `st2kv` that a template continues with an attribute or subscript, also through names that it
-//! binds.
+//! Finds the paths below `st2kv` that a template continues with an attribute or subscript, or gives a default for, also
+//! through names that it binds.
 //!
 //! `st2kv.system.a.b` is the key `a.b`, so the meaning of `st2kv.system.a` depends on what follows it, maybe only after
 //! `{% set a = st2kv.system.a %}`.
 
 use std::cell::Cell;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use minijinja::machinery::ast::{BinOpKind, CallArg, Expr, Stmt};
 
@@ -21,25 +21,61 @@ const MAX_ROUNDS: usize = 4;
 const MAX_PATHS: usize = 64;
 const MAX_PARTS: usize = 32;
 /// Maximum number of parts in all paths together, counted each time that a path is found. A thousand keys need fewer.
-const MAX_ALL_PARTS: usize = 50_000;
+const MAX_ALL_PARTS: usize = 200_000;
+
+/// The uses that a template makes of paths. The path of `st2kv('key')` is only that argument.
+#[derive(Debug, Default)]
+pub(super) struct KeyPaths {
+    /// Those that an attribute or subscript follows.
+    pub continued: HashSet<Path>,
+    /// Those before the filter `default`, or the test `defined`.
+    pub may_be_undefined: HashSet<Path>,
+    /// Those before `or`.
+    pub may_be_empty: HashSet<Path>,
+    /// All that are read.
+    read: HashSet<Path>,
+}
+
+impl KeyPaths {
+    /// Returns the names of the keys without a default, with `*` for a computed part.
+    pub fn required(&self) -> BTreeSet<String> {
+        let others = [&self.continued, &self.may_be_undefined, &self.may_be_empty];
+        self.read.iter().filter(|path| others.iter().all(|paths| !paths.contains(*path))).map(key_name).collect()
+    }
+
+    /// Like [`Self::required`], for the keys that may be undefined.
+    pub fn optional(&self) -> BTreeSet<String> {
+        self.may_be_undefined.iter().map(key_name).collect()
+    }
+}
+
+fn key_name(path: &Path) -> String {
+    Vec::from_iter(path.iter().map(|part| part.as_deref().unwrap_or("*"))).join(".")
+}
+
+/// Returns `true` if one of the paths stands for these parts.
+pub(super) fn includes(paths: &HashSet<Path>, parts: &[String]) -> bool {
+    let fits = |(wanted, part): (&Option<String>, &String)| wanted.as_ref().is_none_or(|wanted| wanted == part);
+    paths.iter().any(|path| path.len() == parts.len() && path.iter().zip(parts).all(fits))
+}
 
 /// Names with the paths that they may stand for.
 #[derive(Debug)]
 struct Finder<'t> {
     names: HashMap<&'t str, HashSet<Path>>,
     macros: HashMap<&'t str, Vec<&'t str>>,
-    continued: HashSet<Path>,
+    found: KeyPaths,
     /// Number of parts in the paths found so far.
     parts: Cell<usize>,
 }
 
-/// Finds the continued paths; `system` is a short form of `st2kv.system`. Fails if the paths have more than
+/// Finds the paths; `system` is a short form of `st2kv.system`. Fails if the paths have more than
 /// [`MAX_ALL_PARTS`] parts.
-pub(super) fn continued_paths(template: &Stmt<'_>) -> Result<HashSet<Path>, RawEvalError> {
+pub(super) fn key_paths(template: &Stmt<'_>) -> Result<KeyPaths, RawEvalError> {
     let names = [("st2kv", Path::new()), ("system", vec![Some("system".to_owned())])];
     let names = names.map(|(name, path)| (name, HashSet::from([path])));
     let mut finder =
-        Finder { names: names.into(), macros: HashMap::new(), continued: HashSet::new(), parts: Cell::new(0) };
+        Finder { names: names.into(), macros: HashMap::new(), found: KeyPaths::default(), parts: Cell::new(0) };
     for _ in 0..MAX_ROUNDS {
         let known = finder.size();
         statements(template).iter().for_each(|statement| finder.visit(statement));
@@ -50,7 +86,7 @@ pub(super) fn continued_paths(template: &Stmt<'_>) -> Result<HashSet<Path>, RawE
     if finder.parts.get() > MAX_ALL_PARTS {
         return Err(RawEvalError::limit("the template names too many keys of the datastore"));
     }
-    Ok(finder.continued)
+    Ok(finder.found)
 }
 
 impl<'t> Finder<'t> {
@@ -123,9 +159,20 @@ impl<'t> Finder<'t> {
 
     /// Visits an expression and its operands.
     fn read(&mut self, expr: &Expr<'t>) {
+        self.found.read.extend(self.keys_of(expr));
         match expr {
-            Expr::GetAttr(attribute) => self.continued.extend(self.of(&attribute.expr)),
-            Expr::GetItem(item) => self.continued.extend(self.of(&item.expr)),
+            Expr::Filter(filter) if matches!(filter.name, "default" | "d") => {
+                let keys = filter.expr.as_ref().map(|operand| self.keys_of(operand));
+                self.found.may_be_undefined.extend(keys.unwrap_or_default());
+            }
+            Expr::Test(test) if matches!(test.name, "defined" | "undefined") => {
+                self.found.may_be_undefined.extend(self.keys_of(&test.expr));
+            }
+            Expr::BinOp(choice) if matches!(choice.op, BinOpKind::ScOr) => {
+                self.found.may_be_empty.extend(self.keys_of(&choice.left));
+            }
+            Expr::GetAttr(attribute) => self.found.continued.extend(self.of(&attribute.expr)),
+            Expr::GetItem(item) => self.found.continued.extend(self.of(&item.expr)),
             Expr::Call(call) => {
                 match &call.expr {
                     // A method call ends the path.
@@ -161,6 +208,16 @@ impl<'t> Finder<'t> {
         }
     }
 
+    /// Returns the paths of the keys that an expression may stand for.
+    fn keys_of(&self, expr: &Expr<'t>) -> HashSet<Path> {
+        if let Expr::Call(call) = expr
+            && matches!(&call.expr, Expr::Var(function) if function.id == "st2kv")
+        {
+            return extended(HashSet::from([Path::new()]), arguments(&call.args).next().and_then(constant));
+        }
+        self.of(expr).into_iter().filter(|path| path.len() > 1).collect()
+    }
+
     /// Returns the paths that an expression may stand for.
     fn of(&self, expr: &Expr<'t>) -> HashSet<Path> {
         if self.parts.get() > MAX_ALL_PARTS {
@@ -169,13 +226,7 @@ impl<'t> Finder<'t> {
         let found: HashSet<Path> = match expr {
             Expr::Var(variable) => self.names.get(variable.id).cloned().unwrap_or_default(),
             Expr::GetAttr(attribute) => extended(self.of(&attribute.expr), Some(attribute.name)),
-            Expr::GetItem(item) => {
-                let key = match &item.subscript_expr {
-                    Expr::Const(constant) => constant.value.as_str(),
-                    _ => None,
-                };
-                extended(self.of(&item.expr), key)
-            }
+            Expr::GetItem(item) => extended(self.of(&item.expr), constant(&item.subscript_expr)),
             Expr::IfExpr(choice) => {
                 let other = choice.false_expr.iter().flat_map(|other| self.of(other));
                 self.of(&choice.true_expr).into_iter().chain(other).take(MAX_PATHS).collect()
@@ -188,6 +239,10 @@ impl<'t> Finder<'t> {
         self.parts.set(self.parts.get() + found.iter().map(Vec::len).sum::<usize>());
         found
     }
+}
+
+fn constant<'a>(expr: &'a Expr<'_>) -> Option<&'a str> {
+    if let Expr::Const(constant) = expr { constant.value.as_str() } else { None }
 }
 
 fn extended(paths: HashSet<Path>, part: Option<&str>) -> HashSet<Path> {

@@ -325,3 +325,29 @@ fn thousands_of_keys_are_asked_for_in_time() {
     let _ = text(keys, json!({}), &EmptyKeySource);
     assert!(start.elapsed().as_secs() < 20, "{:?}", start.elapsed());
 }
+
+#[test]
+fn required_keys_fail_unless_the_template_gives_a_default() {
+    let keys = crate::PackKeys { keys: &EmptyKeySource, are_required: true };
+    for template in [
+        "{{ st2kv.system.a.b | default('d') }}",
+        "{{ st2kv.system.a or st2kv.user.a or 'd' }}",
+        "{{ st2kv.system[n] | d('d') }}",
+        "{{ st2kv('system.a') | default('d') }}",
+        "{% set k = st2kv.system.a %}{{ k if k is defined else 'd' }}",
+    ] {
+        assert_eq!(text(template, json!({"n": "a"}), &keys).as_deref(), Ok("d"), "{template}");
+        assert!(crate::template_names(template).unwrap().required_keys.is_empty(), "{template}");
+    }
+    for template in [
+        "/data/{{ st2kv.system.a }}",
+        "{{ st2kv.system.a | int }}",
+        "{{ [st2kv('system.a')] | length }}",
+        "{% if st2kv.system.a %}frozen{% endif %}",
+        "{{ st2kv.system.b or st2kv.system.a }}",
+    ] {
+        let error = text(template, json!({}), &keys).unwrap_err().to_string();
+        assert!(error.starts_with("The key \"a\" doesn't exist in st2kv.system."), "{template}: {error}");
+        assert_eq!(Vec::from_iter(crate::template_names(template).unwrap().required_keys), ["system.a"]);
+    }
+}

@@ -19,6 +19,7 @@ use crate::error::{ParamError, RawEvalError, RenderError};
 use crate::jinja::engine::{Compiled, compile, is_global};
 use crate::jinja::unparsed::as_unparsed;
 use crate::jinja::{Context, nested};
+use crate::keys::PackKeys;
 use crate::variables::{Data, Variables};
 
 struct Node<'v> {
@@ -28,6 +29,8 @@ struct Node<'v> {
     template: Option<Template<'v>>,
     /// Set if it may contain untrusted text.
     is_untrusted: bool,
+    /// Set if its template is a default, and not the caller's.
+    is_default: bool,
 }
 
 enum Template<'v> {
@@ -42,7 +45,7 @@ enum Template<'v> {
 pub(super) struct Graph<'v> {
     context: &'v Context<'v>,
     schemas: [&'v Object; 2],
-    given: &'v Object,
+    given: GivenParameters<'v>,
     nodes: DiGraph<Node<'v>, ()>,
     index: HashMap<String, NodeIndex>,
     /// Names of global functions in templates, with the node that uses them: a parameter of that name takes precedence.
@@ -55,14 +58,8 @@ impl<'v> Graph<'v> {
         given: GivenParameters<'v>,
         context: &'v Context<'v>,
     ) -> Result<Self, ParamError> {
-        let mut graph = Self {
-            context,
-            schemas,
-            given: given.values,
-            nodes: DiGraph::new(),
-            index: HashMap::new(),
-            optional: Vec::new(),
-        };
+        let mut graph =
+            Self { context, schemas, given, nodes: DiGraph::new(), index: HashMap::new(), optional: Vec::new() };
         for (name, value) in context.vars.iter() {
             graph.add_value(name, value);
         }
@@ -99,8 +96,13 @@ impl<'v> Graph<'v> {
         if let Some(node) = self.index.get(name) {
             return *node;
         }
-        let node =
-            self.nodes.add_node(Node { name: name.to_owned(), value: None, template: None, is_untrusted: false });
+        let node = self.nodes.add_node(Node {
+            name: name.to_owned(),
+            value: None,
+            template: None,
+            is_untrusted: false,
+            is_default: false,
+        });
         self.index.insert(name.to_owned(), node);
         node
     }
@@ -166,7 +168,10 @@ impl<'v> Graph<'v> {
                 if let Some(node) = present.filter(|_| is_immutable(schema)) {
                     self.nodes[node].template = None;
                 }
-                self.add(name, schema.get("default").unwrap_or(&Value::Null))?;
+                let default = schema.get("default").unwrap_or(&Value::Null);
+                self.add(name, default)?;
+                let node = self.node(name);
+                self.nodes[node].is_default |= has_template(default);
             }
         }
         Ok(())
@@ -210,20 +215,21 @@ impl<'v> Graph<'v> {
             if self.nodes.neighbors_directed(node, Incoming).any(|used| self.nodes[used].is_untrusted) {
                 self.nodes[node].is_untrusted = true;
             }
-            let Node { name, value, template, is_untrusted } = &self.nodes[node];
+            let Node { name, value, template, is_untrusted, is_default } = &self.nodes[node];
             if *is_untrusted {
                 untrusted.insert(name.clone());
             }
-            if !self.given.contains_key(name) && !self.schemas.iter().any(|schemas| schemas.contains_key(name)) {
+            if !self.given.values.contains_key(name) && !self.schemas.iter().any(|schemas| schemas.contains_key(name)) {
                 continue;
             }
             // A large variable that only shares its name with a parameter, as `trigger` does in `core.inject_trigger`.
             if template.is_none() && matches!(value, Some(Data::Unparsed(_))) {
                 continue;
             }
+            let are_required = if *is_default { self.context.keys.requires_keys() } else { self.given.requires_keys };
             let context = Context {
                 vars: &Rendered { parameters: &resolved, outer: self.context.vars },
-                keys: self.context.keys,
+                keys: &PackKeys { keys: self.context.keys, are_required },
             };
             let limit = |limit: budget::LimitExceeded| RenderError::from(RawEvalError::from(limit));
             let value = match (self.large_data(node, &context), template) {

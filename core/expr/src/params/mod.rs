@@ -47,13 +47,15 @@ pub struct GivenParameters<'a> {
     pub fragments: &'a [TemplateFragment],
     /// Variables of the context that may contain untrusted text.
     pub untrusted_variables: &'a [&'a str],
+    /// Set if missing keys are errors in their templates. For defaults, the context's keys decide that.
+    pub requires_keys: bool,
 }
 
 impl<'a> GivenParameters<'a> {
     /// Creates parameters without untrusted text.
     pub fn new(values: &'a Object, is_rendered: bool) -> Self {
         static NONE: BTreeSet<String> = BTreeSet::new();
-        Self { values, is_rendered, untrusted: &NONE, fragments: &[], untrusted_variables: &[] }
+        Self { values, is_rendered, untrusted: &NONE, fragments: &[], untrusted_variables: &[], requires_keys: false }
     }
 
     fn is_template(&self, name: &str, value: &Value) -> bool {

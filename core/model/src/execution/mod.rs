@@ -245,6 +245,9 @@ pub struct Execution {
     /// Set for a task that may not start, because a user has paused a workflow above it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_held: bool,
+    /// That of the action's pack when the execution was requested, with what its caller adds.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub behavior: crate::PackBehavior,
     /// How the execution was canceled. A workflow cancels its tasks in the same way.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cancel_mode: CancelMode,

@@ -11,6 +11,7 @@ mod choices;
 mod defaults;
 mod definitions;
 mod error;
+mod formats;
 mod keywords;
 mod mask;
 mod validator;
@@ -26,6 +27,7 @@ use validator::check_root;
 pub use choices::{Choice, ChoiceList, ChoiceSource, InvalidChoices};
 pub use definitions::{DEFINITION, check_overrides, check_parameter_schemas, effective_parameters};
 pub use error::{SchemaError, ViolationKind};
+pub use formats::check_formats;
 pub use mask::{MASK, item_schema, mask, property_schemas, restore};
 
 /// Checks `parameters` against `schemas` (name → schema) and returns them with defaults filled in. Optional parameters

@@ -205,8 +205,10 @@ async fn render(
 ) -> Result<(Value, SecretTexts)> {
     let user = key_reader(ctx, alias).await?;
     let reader = DatastoreCaller { user: &user, trusted: false };
-    let (rendered, secrets) =
-        rendering::render_as(ctx.services(), reader, vars, |context| expr::render(template, context)).await?;
+    let requires_keys = ctx.services().catalog.behavior(&alias.pack).await?.requires_keys;
+    let render =
+        |context: &expr::Context<'_>| context.requiring_keys(requires_keys, |context| expr::render(template, context));
+    let (rendered, secrets) = rendering::render_as(ctx.services(), reader, vars, render).await?;
     Ok((rendered.map_err(ApiError::bad_request)?, secrets))
 }
 

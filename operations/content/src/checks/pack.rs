@@ -5,7 +5,7 @@ use domain::secrets::external_secrets::reference;
 use domain::{DomainError, Result};
 use model::resource::to_object;
 use model::schema::{SchemaError, ViolationKind, validate, validate_parameters};
-use model::{Id, Object, Pack, Timestamp};
+use model::{Edition, Id, Object, Pack, Timestamp};
 use serde_json::{Value, json};
 
 use super::secret_references::accept_references;
@@ -22,6 +22,10 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
     source.retain(|_, value| !value.is_null());
     validate(&definitions::PACK, &Value::Object(source.clone()))?;
     domain::cluster::pools::check_setting(text(&source, "pool").as_deref())?;
+    let unknown = |text: String| DomainError::InvalidField { field: "edition".to_owned(), text };
+    if Edition::from_manifest(&source).map_err(|error| unknown(error.to_string()))?.is_none() {
+        source.shift_remove("edition");
+    }
     let reference = pack_ref(&source, &dir.name)?;
     let version = text(&source, "version").unwrap_or_default();
     if semver::Version::parse(&version).is_err() {

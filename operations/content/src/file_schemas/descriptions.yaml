@@ -2,6 +2,7 @@
 pack:
   ref: First part of the references to the pack's resources. Lower-case letters, digits and underscores.
   version: Semantic version, such as 1.2.0.
+  edition: Set it to 2 for safer defaults than StackStorm's. squall pack validate --edition 2 lists what would change.
   dependencies: Packs to install with this one, by name or URL, optionally followed by =VERSION.
   pool: Pool of nodes for the pack's actions and sensors that name none. A name or a template.
 action:

@@ -89,6 +89,7 @@ fn in_pack(definition: &Value) -> Value {
 fn pack() -> Value {
     let mut schema = to_standard(&definitions::PACK);
     schema["properties"]["ref"] = json!({"type": ["string", "null"], "pattern": "^[a-z0-9_]+$"});
+    schema["properties"]["edition"] = json!({"enum": [1, 2]});
     schema["properties"]["version"]["pattern"] = r"^\d+\.\d+\.\d+([-+].+)?$".into();
     schema
 }

@@ -66,7 +66,7 @@ pub async fn install_findings(
     python: &Path,
 ) -> Summary {
     let runner_types = &services.settings.runner_types;
-    let environment = Environment { runner_types, packs: together, installation: Some(services), python };
+    let environment = Environment { runner_types, packs: together, installation: Some(services), python, target: None };
     Summary::new(&dir.name, super::check_with_teams(dir.clone(), environment, teams).await)
 }
 

@@ -11,9 +11,11 @@ mod calls;
 mod choices;
 pub(crate) mod code;
 mod criteria;
+mod editions;
 mod fields;
 mod files;
 mod findings;
+mod http_bodies;
 mod installed;
 mod known;
 mod layout;
@@ -36,7 +38,7 @@ use budget::Budget;
 use domain::{Result, Services};
 use futures::future::BoxFuture;
 use model::schema::ChoiceSource;
-use model::{Teams, Timestamp};
+use model::{PackBehavior, Teams, Timestamp};
 
 use self::access::Reader;
 pub(crate) use self::criteria::SEARCH_CONDITIONS;
@@ -63,6 +65,8 @@ pub struct Environment<'a> {
     pub installation: Option<&'a Services>,
     /// Interpreter that compiles Python files.
     pub python: &'a Path,
+    /// The behavior of another edition. What it would change is reported too.
+    pub target: Option<PackBehavior>,
 }
 
 /// Returns a pack's directory with the ref under which it would be installed, or else with its own name. Blocks.
@@ -96,7 +100,14 @@ fn check_with_teams<'a>(
             run.check_access(services, teams.unwrap_or(&current), Reader::Installer).await?;
         }
         python::check_syntax(environment.python, &run.python_files, &mut run.findings).await;
-        Ok(blocking(move || Ok(run.resolve())).await?)
+        let target = environment.target;
+        let resolve = move || {
+            if let Some(target) = target {
+                editions::check(&mut run.source, &run.workflows, target, &run.known, &mut run.findings);
+            }
+            Ok(run.resolve())
+        };
+        Ok(blocking(resolve).await?)
     })
 }
 

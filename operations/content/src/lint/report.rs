@@ -37,6 +37,8 @@ pub enum Code {
     UnknownPayloadField,
     InvalidExpression,
     PythonSyntax,
+    MissingClass,
+    BodyEncoding,
     ShellInjection,
     IgnoredResponse,
     IgnoredValue,
@@ -47,6 +49,7 @@ pub enum Code {
     BroadCancellation,
     PolicyDeadlock,
     UnusedWebhook,
+    EditionChange,
     NotChecked,
 }
 

@@ -8,7 +8,7 @@ use api::file_schemas::FileKind;
 use budget::Budget;
 use domain::DomainError;
 use model::schema::{SchemaError, check_parameter_schemas, validate};
-use model::{Object, Timestamp};
+use model::{Edition, Object, PackBehavior, Timestamp};
 use serde_json::Value;
 
 use super::files::PackFiles;
@@ -17,7 +17,7 @@ use super::known::{PackInterface, Runners};
 use super::report::{Code, Severity};
 use super::{fields, secret_references};
 use crate::checks::suggest;
-use crate::pack_dir::{PackDir, is_pack_ref};
+use crate::pack_dir::{PackDir, is_pack_ref, read_object};
 use crate::{Kind, checks, file_schemas};
 
 /// The folders with metadata files.
@@ -62,14 +62,18 @@ pub struct PackSource {
     pub dependencies: Vec<String>,
     /// The field `pool` of `pack.yaml`.
     pub pool: Value,
+    pub behavior: PackBehavior,
     pub metadata: Vec<Metadata>,
     pub interface: PackInterface,
 }
 
 impl PackSource {
     fn new(dir: PackDir) -> Self {
+        // A part of the pack may not include the manifest.
+        let manifest = read_object(&dir.path.join("pack.yaml")).unwrap_or_default();
+        let behavior = PackBehavior::from_manifest(&manifest).unwrap_or_default();
         let (files, interface) = (PackFiles::new(dir), PackInterface::default());
-        Self { files, dependencies: Vec::new(), pool: Value::Null, metadata: Vec::new(), interface }
+        Self { files, dependencies: Vec::new(), pool: Value::Null, behavior, metadata: Vec::new(), interface }
     }
 
     /// Reads a pack. Blocks.
@@ -127,6 +131,10 @@ impl PackSource {
         self.dependencies = dependencies.filter_map(Value::as_str).map(str::to_owned).collect();
         self.pool = file.content["pool"].clone();
         let Some(content) = file.content.as_object() else { return };
+        if content.contains_key("edition") && Edition::from_manifest(content) == Ok(None) {
+            let message = "The edition is ignored, because it isn't a number. Write \"edition: 2\".";
+            findings.warning(Code::IgnoredValue, file.place.at("edition"), message);
+        }
         let (name, stated) = (&self.files.dir.name, file.text("/ref"));
         if !stated.is_empty() && !is_pack_ref(stated) {
             let message = format!("\"{stated}\" is not a valid ref: use lowercase letters, digits and underscores.");

@@ -5,11 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use domain::rules::RuleInput;
 use domain::triggers::webhooks;
-use domain::{DomainError, Missing, Result, Services, rules, triggers};
+use domain::{DomainError, Feature, Missing, Result, Services, rules, triggers};
 use futures::future::join_all;
 use model::schema::check_parameter_schemas;
 use model::{
-    Config, ConfigSchema, Id, Object, Pack, Resource, Rule, RunnerType, SensorType, Teams, TriggerType, WebhookSettings,
+    Config, ConfigSchema, Edition, Id, Object, Pack, PackBehavior, Resource, Rule, RunnerType, SensorType, Teams,
+    TriggerType, WebhookSettings,
 };
 use serde_json::Value;
 use store::{Condition, Query, StoreError, StoreExt};
@@ -228,6 +229,16 @@ impl<'a> PackRegistration<'a> {
         })
     }
 
+    /// Returns the behavior that the manifest asks for. An invalid manifest keeps the pack from being registered.
+    pub fn behavior(&self) -> PackBehavior {
+        self.files
+            .manifest
+            .fields()
+            .ok()
+            .and_then(|fields| PackBehavior::from_manifest(fields).ok())
+            .unwrap_or_default()
+    }
+
     async fn manifest(&self) -> Result<()> {
         self.overrides.clone()?;
         let pack = self.pack()?;
@@ -238,6 +249,9 @@ impl<'a> PackRegistration<'a> {
             limits.check_pool(pack.pool.as_deref())?;
         }
         domain::cluster::pools::require_support(self.services, pack.pool.is_some())?;
+        if Edition::from_manifest(&pack.rest) == Ok(Some(Edition::Second)) {
+            self.services.require(Feature::SECOND_EDITION)?;
+        }
         self.store(&self.files.manifest, Query::eq("ref", pack.reference.as_str()), pack, self.dry).await
     }
 

@@ -103,6 +103,9 @@ impl RegistrationPlan {
         triggers: &HashSet<String>,
     ) -> Result<()> {
         let mut rejected = Vec::new();
+        // `st2 apply` passes overrides, which name the states that it keeps.
+        let keeps_disabled =
+            options.keep_disabled || (run.behavior().keeps_disabled && !options.overrides.contains_key(run.name()));
         for (key, new) in &self.defined {
             let Some(kind) = Kind::of_file(new.file()).filter(|_| run.includes(new.file())) else { continue };
             tokio::task::consume_budget().await;
@@ -115,7 +118,7 @@ impl RegistrationPlan {
             };
             let is_switched_off = old.is_some_and(|old| self.is_switched_off(old, new));
             let pinned = run.overrides.as_ref().ok().and_then(|overrides| overrides.pinned(kind, new.name()));
-            let kept = pinned.or((is_switched_off && options.keep_disabled).then_some(false));
+            let kept = pinned.or((is_switched_off && keeps_disabled).then_some(false));
             self.kept_states.extend(kept.map(|enabled| (key.clone(), enabled)));
             match (checked, old) {
                 (Err(error @ DomainError::Store(_)), _) => return Err(error),

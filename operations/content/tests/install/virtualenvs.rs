@@ -146,7 +146,7 @@ impl ClusterNodes for SecondNode {
     }
 
     fn supports(&self, feature: Feature) -> bool {
-        feature != Feature::PYTHON_SETTINGS || self.is_upgraded
+        ![Feature::PYTHON_SETTINGS, Feature::SECOND_EDITION].contains(&feature) || self.is_upgraded
     }
 }
 
@@ -156,6 +156,18 @@ fn second_node(bench: &Bench, is_upgraded: bool) -> InstallContext {
     let parts = Parts::single_node(ours.store.clone(), settings, Rbac::Off);
     let services = Services::new(Parts { nodes: Some(Arc::new(SecondNode { is_upgraded })), ..parts });
     InstallContext { services, ..bench.context.clone() }
+}
+
+#[tokio::test]
+async fn second_edition_is_refused_until_all_nodes_know_it() {
+    let (bench, go_on) = (Bench::new().await, CancellationToken::new());
+    let source = bench.draft("one", &[]);
+    let manifest = "{ref: p, name: p, description: d, version: 1.0.0, author: a, edition: 2}";
+    std::fs::write(source.join("pack.yaml"), manifest).unwrap();
+    let early = install(&second_node(&bench, false), &request(&source, false), &go_on).await.unwrap_err().to_string();
+    assert!(early.contains("Edition 2 can't be used until all nodes"), "{early}");
+    bench.install(&source, &go_on).await.unwrap();
+    assert!(bench.context.services.catalog.behavior("p").await.unwrap().requires_keys);
 }
 
 #[tokio::test]

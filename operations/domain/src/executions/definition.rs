@@ -105,7 +105,11 @@ impl Plan {
         }
         vars.insert("config_context".to_owned(), Value::Object(config));
         let key_user = team.as_deref().or(execution.datastore_user()).unwrap_or(user);
-        let render = |context: &expr::Context<'_>| render_final([action, runner], given, context);
+        let render = |context: &expr::Context<'_>| {
+            context.requiring_keys(execution.behavior.requires_keys, |context| {
+                render_final([action, runner], given, context)
+            })
+        };
         let reader = DatastoreCaller { user: key_user, trusted: false };
         Box::pin(rendering::render_for(services, reader, &authors, &vars, render)).await
     }

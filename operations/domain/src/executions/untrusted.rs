@@ -10,9 +10,6 @@ use serde_json::Value;
 use super::inquiry;
 use crate::{Result, Services};
 
-/// Key of `pack.yaml` that makes results untrusted: those of the pack's actions, and of all tasks of its workflows.
-const UNTRUSTED_RESULTS: &str = "untrusted_results";
-
 /// Returns the parts of an execution that must not be evaluated.
 pub fn text_of(services: &Services, execution: &Execution) -> UntrustedText {
     if services.settings.evaluate_untrusted_text {
@@ -37,13 +34,13 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
     if services.settings.evaluate_untrusted_text {
         return Ok(false);
     }
-    if execution.untrusted.in_result || inquiry::is_inquiry(execution) {
+    if execution.untrusted.in_result || execution.behavior.has_untrusted_results || inquiry::is_inquiry(execution) {
         return Ok(true);
     }
+    // An earlier release may have admitted it.
     let packs: Vec<&str> = execution.context.levels().take(2).filter_map(|context| context.pack.as_deref()).collect();
     for pack in packs {
-        let pack = services.catalog.pack(pack).await?;
-        if pack.is_some_and(|pack| pack.rest.get(UNTRUSTED_RESULTS) == Some(&Value::Bool(true))) {
+        if services.catalog.behavior(pack).await?.has_untrusted_results {
             return Ok(true);
         }
     }

@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use model::schema::{MASK, item_schema, mask, property_schemas};
-use model::{ConfigSchema, FormerSecrets, Object};
+use model::{ConfigSchema, FormerSecrets, Object, PackBehavior};
 use serde_json::{Value, json};
 
 use crate::access::acting::principal_of_pack;
@@ -81,7 +81,8 @@ pub async fn config_for(services: &Services, pack: &str, user: &str, authors: &[
 /// Like [`config_context`], for templates of users whom roles limit: without the values that the schema marks as secret,
 /// and without those from keys that `user` or one of `authors` may not view.
 pub async fn limited_config_context(services: &Services, pack: &str, user: &str, authors: &[String]) -> Result<Object> {
-    let mut config = Value::Object(masked_config(services, pack, user, authors).await?);
+    let behavior = services.catalog.behavior(pack).await?;
+    let mut config = Value::Object(without_unset(masked_config(services, pack, user, authors).await?, behavior));
     remove_masked(&mut config);
     Ok(if let Value::Object(config) = config { config } else { Object::new() })
 }
@@ -183,16 +184,25 @@ fn insert_secrets(at: &Place<'_>, path: &str, stored: &Value, rendered: &mut Val
 }
 
 /// Returns the `config_context` for templates of parameters. It lacks the values that refer to other external secrets
-/// than `secrets`. If a key of the configuration is invalid, it is empty, as in StackStorm. With `secrets`, that is an
-/// error instead: a template's fallback must not take the place of a secret.
+/// than `secrets`. If a key of the configuration is invalid, it is empty, as in StackStorm. With `secrets`, or if the pack
+/// requires keys, that is an error instead: a template's fallback must not take the place of a configured value.
 pub async fn config_context(services: &Services, pack: &str, user: &str, secrets: &SecretValues) -> Result<Object> {
+    let behavior = services.catalog.behavior(pack).await?;
     match render_config(Place { services, pack, user, authors: None, secrets, needs_all_secrets: false }).await {
-        Err(DomainError::Invalid(reason)) if secrets.is_empty() => {
+        Err(DomainError::Invalid(reason)) if secrets.is_empty() && !behavior.requires_keys => {
             tracing::warn!(pack, reason, "the pack's configuration is unavailable to templates");
             Ok(Object::new())
         }
-        config => config,
+        config => Ok(without_unset(config?, behavior)),
     }
+}
+
+/// Removes the settings that are null if the pack requires keys, so that a template fails instead of printing `None`.
+pub fn without_unset(mut config: Object, behavior: PackBehavior) -> Object {
+    if behavior.requires_keys {
+        config.retain(|_, value| !value.is_null());
+    }
+    config
 }
 
 /// Returns the secrets in a pack's configuration.
@@ -266,7 +276,10 @@ async fn leaf(at: &Place<'_>, path: &str, template: &str, schema: &Value) -> Res
     let vars = Object::new();
     let team = principal_of_pack(at.services, at.pack).await?;
     let reader = DatastoreCaller { user: at.user, trusted: at.authors.is_none() };
-    let render = |context: &expr::Context<'_>| expr::render_text(template, context);
+    let requires_keys = at.services.catalog.behavior(at.pack).await?.requires_keys;
+    let render = |context: &expr::Context<'_>| {
+        context.requiring_keys(requires_keys, |context| expr::render_text(template, context))
+    };
     if let Some(authors) = at.authors {
         let authors = [authors, team.as_slice()].concat();
         let (rendered, _) = rendering::render_limited(at.services, reader, &authors, &vars, render).await?;

@@ -2,7 +2,9 @@
 
 use model::{Execution, Object};
 
-use super::pack_config::{config_references, config_secrets, limited_config_context, pack_config_with, reads_secrets};
+use super::pack_config::{
+    config_references, config_secrets, limited_config_context, pack_config_with, reads_secrets, without_unset,
+};
 use crate::executions::secrets::store_texts;
 use crate::secrets::external_secrets::placeholders_for;
 use crate::{Result, Services};
@@ -19,5 +21,5 @@ pub async fn workflow_config(services: &Services, workflow: &Execution, authors:
     let external = placeholders_for(services, workflow.id, pack, &config_references(services, pack).await?).await?;
     let config = pack_config_with(services, pack, user, &external).await?;
     store_texts(services, workflow.id, &config_secrets(services, pack, &config).await?).await?;
-    Ok(config)
+    Ok(without_unset(config, workflow.behavior))
 }

@@ -53,7 +53,10 @@ pub async fn with_payload<R: Send>(
     evaluate: impl Fn(&MatchInput<'_>) -> R + Send + Sync,
 ) -> Result<R> {
     let (user, now, variables) = (&services.settings.system_user, services.now(), Object::new());
-    let evaluate = move |context: &Context<'_>| evaluate(&MatchInput::new(payload, context.keys, now));
+    let requires_keys = services.catalog.behavior(&rule.pack).await?.requires_keys;
+    let evaluate = move |context: &Context<'_>| {
+        context.requiring_keys(requires_keys, |context| evaluate(&MatchInput::new(payload, context.keys, now)))
+    };
     let team = principal_of_pack(services, &rule.pack).await?;
     let authors = rights::limited(services, team.clone().or_else(|| owner(services, rule)).as_slice()).await?;
     let reader = DatastoreCaller { user: team.as_deref().unwrap_or(user), trusted: false };

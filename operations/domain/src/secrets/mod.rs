@@ -4,6 +4,7 @@ pub mod crypto;
 pub mod external_secrets;
 pub mod former_secrets;
 pub(crate) mod hidden_parts;
+pub mod http_credentials;
 pub mod key_rotation;
 pub mod masking;
 pub mod protection;

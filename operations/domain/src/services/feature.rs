@@ -47,4 +47,6 @@ impl Feature {
     pub const HIDDEN_PARTS: Self = Self { name: "Encrypted parts of large parameters", since: 8 };
     pub const TEAMS: Self = Self { name: "Teams", since: 8 };
     pub const PYTHON_SETTINGS: Self = Self { name: "Python settings of packs", since: 8 };
+    pub const SECOND_EDITION: Self = Self { name: "Edition 2", since: 9 };
+    pub const LONG_CRONTAB_STEPS: Self = Self { name: "A crontab step that exceeds its range", since: 9 };
 }

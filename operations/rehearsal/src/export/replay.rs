@@ -43,7 +43,7 @@ pub(super) fn replay(
     recording: &Recording,
     keys: &TestDatastore,
 ) -> Result<ReplayOutcome> {
-    let mut workflow = TestedWorkflow::new(&installed.file, &installed.definition)?;
+    let mut workflow = TestedWorkflow::new(&installed.pack, &installed.file, &installed.definition)?;
     let fits = |mock: &MockExecution| {
         workflow.task(&mock.task_id).is_ok_and(|task| task.with.is_some() == mock.item_id.is_some())
     };

@@ -21,7 +21,7 @@ use crate::{Result, TestedPack};
 pub(crate) fn check(pack: &TestedPack, test: &RuleTest) -> Result<Vec<TestFailure>> {
     let matcher = Matcher::read(pack, &test.rule).map_err(|error| format!("rule: {error}"))?;
     let expected = test.expected_executions.iter().enumerate().map(listed_fields).collect::<Result<Vec<_>>>()?;
-    let keys = TestKeys::new(test.datastore.as_ref());
+    let keys = TestKeys::new(pack, test.datastore.as_ref());
     let mut history = driver::run(pack, &matcher, test, &keys)?;
     let mut actual: Vec<_> = history.executions.iter().map(|execution| json!(execution)).collect();
     for (expected, actual) in test.expected_executions.iter().zip(&mut actual) {

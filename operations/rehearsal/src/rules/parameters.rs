@@ -5,7 +5,7 @@ use domain::executions::admission::{check_enabled, check_parameters};
 use domain::secrets::external_secrets::has_reference;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{GivenParameters, has_template, render_request};
-use expr::{Context, KeySource};
+use expr::{Context, KeySource, PackKeys};
 use model::rule::key::{EventRef, Firing};
 use model::{Object, PoolName};
 use serde_json::{Value, json};
@@ -38,15 +38,21 @@ impl Renderer<'_> {
             convert_durations(&mut parameters, &plan.action, &plan.runner);
         }
         let untrusted_variables = &["trigger", "item", "rule_key", "events", "action_context"];
-        let given = GivenParameters { untrusted_variables, ..GivenParameters::new(&parameters, false) };
+        let given = GivenParameters {
+            untrusted_variables,
+            requires_keys: self.pack.behavior.requires_keys,
+            ..GivenParameters::new(&parameters, false)
+        };
         let variables = self.variables(key, firing);
-        let context = Context { vars: &variables, keys: self.keys };
+        let behavior = self.pack.behavior_of(plan.map(AsRef::as_ref));
+        let context =
+            Context { vars: &variables, keys: &PackKeys { keys: self.keys, are_required: behavior.requires_keys } };
         let rendered = render_request(schemas, given, &context).map_err(|error| error.to_string())?.values;
         if let Some(plan) = plan {
             // Tests read no external secrets, so the type of such a default is unknown.
             let mut plan = domain::services::catalog::Plan::clone(plan);
             plan.parameters.retain(|name, schema| rendered.contains_key(name) || !has_reference(&schema["default"]));
-            check_parameters(&plan, &rendered, &action.parameters).map_err(|error| error.to_string())?;
+            check_parameters(&plan, behavior, &rendered, &action.parameters).map_err(|error| error.to_string())?;
         }
         let Some(pool) = &action.pool else { return Ok((rendered, None)) };
         let schemas = plan.into_iter().flat_map(|plan| &plan.parameters);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use domain::executions::admission::{check_enabled, check_parameters};
-use domain::executions::approval_settings::{Deciders, check_texts};
+use domain::executions::approval_settings::{Deciders, check_title};
 use domain::services::catalog::Plan;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{has_template, reads_variable, render_live};
@@ -12,14 +12,14 @@ use model::schema::MASK;
 use model::{Object, has_text};
 use serde_json::Value;
 
-use crate::Result;
 use crate::test_file::suggestion;
+use crate::{Result, TestedPack};
 
 /// Variables whose values only an installation has.
 const INSTALLATION_VARIABLES: [&str; 3] = ["st2kv", "config_context", "action_context"];
 
 /// Renders and checks a task's input as admission does. Returns the parameters whose values are known.
-pub(super) fn admit(plan: Option<&Plan>, input: &Value) -> Result<Object> {
+pub(super) fn admit(pack: &TestedPack, plan: Option<&Plan>, input: &Value) -> Result<Object> {
     let none = Object::new();
     let given =
         input.as_object().or(input.is_null().then_some(&none)).ok_or("The input of the task is not a mapping.")?;
@@ -37,7 +37,7 @@ pub(super) fn admit(plan: Option<&Plan>, input: &Value) -> Result<Object> {
     let schemas = [&relaxed.parameters, &plan.runner.runner_parameters];
     let live = render_live(schemas, &known, true, &Context { vars: &none, keys: &EmptyKeySource });
     let live = live.map_err(|error| error.to_string())?;
-    check_parameters(&relaxed, &live, given).map_err(|error| error.to_string())?;
+    check_parameters(&relaxed, pack.behavior_of(Some(plan)), &live, given).map_err(|error| error.to_string())?;
     Ok(live)
 }
 
@@ -87,11 +87,13 @@ pub(super) struct ApprovalRequest<'a> {
 impl ApprovalRequest<'_> {
     /// Checks it as its runner does.
     pub fn check(&self, requester: &str) -> Result<()> {
-        let (users, roles) = (self.restriction("users"), self.restriction("roles"));
+        // A list whose value the test can't know may name someone, and the other one may then be empty.
+        let is_unknown = |name: &str| self.value(name).is_none();
+        let [users, roles] = [("users", "roles"), ("roles", "users")]
+            .map(|(name, other)| self.restriction(name).filter(|list| !list.is_empty() || !is_unknown(other)));
         let allow_requester = self.value("allow_requester") != Some(&Value::Bool(false));
         let deciders = Deciders { users: users.as_deref(), roles: roles.as_deref(), allow_requester };
-        let [title, details] = ["title", "details"].map(|name| self.value(name).and_then(Value::as_str));
-        check_texts(title, details)
+        check_title(self.value("title").and_then(Value::as_str))
             .and_then(|()| deciders.check(|user| user == requester))
             .map_err(|error| error.to_string())
     }

@@ -78,7 +78,7 @@ pub(super) fn run(
         conductor.request_status(Status::Running.into()).map_err(|error| error.to_string())?;
     }
     let rehearsal = Rehearsal { conductor, calls: Vec::new(), used_mocks: BTreeSet::new() };
-    let has_untrusted_results = is_untrusted || pack.has_untrusted_results;
+    let has_untrusted_results = is_untrusted || pack.behavior.has_untrusted_results;
     Driver { pack, workflow, user, mocks, keys, env, has_untrusted_results, rehearsal, running: BTreeMap::new() }.run()
 }
 
@@ -229,7 +229,7 @@ impl Driver<'_> {
     /// with which its execution would fail at the start.
     fn check(&self, task: &str, plan: Option<&Plan>, input: &mut Value) -> Result<Option<String>> {
         let transformed = input.as_object_mut().and_then(|input| PLACEHOLDER.resolve(input).err());
-        let known = admit(plan, input)?;
+        let known = admit(self.pack, plan, input)?;
         // A nested workflow may still decode the secret.
         if let Some(error) = transformed.filter(|_| !plan.is_some_and(Plan::is_workflow)) {
             return Ok(Some(error.to_string()));

@@ -35,7 +35,7 @@ pub(crate) struct TestedWorkflow {
 }
 
 impl TestedWorkflow {
-    pub fn new(file: &str, definition: &str) -> Result<Self> {
+    pub fn new(pack: &TestedPack, file: &str, definition: &str) -> Result<Self> {
         let value = pycompat::yaml::load(definition).map_err(|error| format!("{file}: {error}"))?;
         if let Some(entry_point) = value["entry_point"].as_str() {
             return Err(format!("{file} is the metadata of an action. Did you mean \"actions/{entry_point}\"?"));
@@ -44,7 +44,8 @@ impl TestedWorkflow {
             return Err(format!("{file} is not an Orquesta workflow"));
         }
         let document = Document::load(definition).map_err(|error| format!("{file}: {error}"))?;
-        let (program, faults) = (Program::from_document(&document), inspect(&document, &GIVEN_VARIABLES));
+        let (program, faults) =
+            (Program::from_document(&document.with_behavior(pack.behavior)), inspect(&document, &GIVEN_VARIABLES));
         Ok(Self { file: file.to_owned(), program, faults, coverage: Coverage::default() })
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use expr::{KeySource, ViewedSecrets};
+use expr::{KeySource, PackKeys, ViewedSecrets};
 use model::{Id, Json, JsonMap, Object, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -33,6 +33,9 @@ pub struct Begin {
     /// Set if roles limit an author of the chain. Its templates then decrypt only the keys that they read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_limited_authors: bool,
+    /// Set if missing keys are errors.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_keys: bool,
     pub display_published: bool,
     /// Names of nodes that send no notification.
     pub skip_notify: Vec<String>,
@@ -61,6 +64,7 @@ impl Begin {
     ) -> Result<Object, String> {
         let viewed = ViewedSecrets::new(keys);
         let keys = if self.has_limited_authors { &viewed } else { keys };
+        let keys = &PackKeys { keys, are_required: self.requires_keys };
         let mut rendered = Object::new();
         for (name, value) in values {
             let value = render(value, scope, keys).map_err(|cause| {

@@ -83,6 +83,7 @@ fn begin(definition: Value, parameters: Value) -> Begin {
         parent: object(json!({"execution_id": "e1", "user": "ana"})),
         config: object(json!({"host": "h1"})),
         has_limited_authors: false,
+        requires_keys: false,
         display_published: true,
         skip_notify: vec!["b".to_owned()],
         notify: Some(json!({"on-complete": {"routes": ["r"]}})),

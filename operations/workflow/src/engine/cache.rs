@@ -103,6 +103,7 @@ mod tests {
         let begin = Begin {
             untrusted: [].into(),
             has_limited_authors: false,
+            requires_keys: false,
             id,
             execution: id,
             definition: Definition::default(),

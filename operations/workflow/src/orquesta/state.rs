@@ -156,7 +156,7 @@ pub struct StagedTask {
     /// Number of items that may fail. Set for tasks with `batch` or `max_failures`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_failures: Option<usize>,
-    /// The list of items, for `outcome()`. Only workflows with a cleanup keep it.
+    /// The list of items, if a cleanup or a retry of the failed items may need it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item_values: Option<Arc<[Value]>>,
     /// Not part of the serialised form: each item is stored alone.

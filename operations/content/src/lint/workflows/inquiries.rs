@@ -37,7 +37,7 @@ fn check_rejections(definition: &Definition, file: &Place, findings: &mut Findin
             if let Some(target) = next.targets.iter().find(|target| definition.tasks.contains_key(*target)) {
                 let message = format!(
                     "The task \"{target}\" also runs if \"{name}\" is rejected or expires. Test succeeded() in \"when\", \
-                     or completed() if that is intended."
+                     or completed() if that is intended. Only in edition 2 does a missing \"when\" mean succeeded()."
                 );
                 findings.warning(Code::IgnoredResponse, file.at(format_args!("tasks.{name}.next[{at}]")), message);
             }

@@ -16,7 +16,7 @@ use api::file_schemas::FileKind;
 use api::workflows::{WorkflowFault, WorkflowFaultKind, WorkflowFaultSeverity};
 use budget::Budget;
 use domain::{Result, Services};
-use model::{Action, WorkflowLanguage};
+use model::{Action, PackBehavior, WorkflowLanguage};
 use pycompat::yaml::Outline;
 use serde_json::Value;
 use workflow::orquesta::{FaultCause, InspectionFault};
@@ -57,15 +57,22 @@ pub fn read(source: &mut PackSource, findings: &mut Findings) -> BTreeMap<String
         let duplicates = if language == WorkflowLanguage::Orquesta { Severity::Error } else { Severity::Warning };
         let Some(document) = source.files.mapping(&file, duplicates, findings) else { continue };
         let place = Place::file(&file);
-        let workflow = findings.bounded(&place, |findings| inspect(language, document, &place, findings));
+        let workflow =
+            findings.bounded(&place, |findings| inspect(language, document, source.behavior, &place, findings));
         workflows.extend(workflow.map(|workflow| (file, workflow)));
     }
     workflows
 }
 
-fn inspect(language: WorkflowLanguage, document: Value, place: &Place, findings: &mut Findings) -> Option<Workflow> {
+fn inspect(
+    language: WorkflowLanguage,
+    document: Value,
+    behavior: PackBehavior,
+    place: &Place,
+    findings: &mut Findings,
+) -> Option<Workflow> {
     match language {
-        WorkflowLanguage::Orquesta => orquesta::read(document, place, findings),
+        WorkflowLanguage::Orquesta => orquesta::read(document, behavior, place, findings),
         WorkflowLanguage::ActionChain => chain::read(document, place, findings),
         WorkflowLanguage::Mistral => mistral::read(&document, place, findings),
     }
@@ -73,13 +80,24 @@ fn inspect(language: WorkflowLanguage, document: Value, place: &Place, findings:
 
 /// Reads the current definition of a registered action. Returns `None` if it has none that can be read.
 pub async fn of_action(services: &Services, action: &Action) -> Result<Option<Workflow>> {
+    Ok(of_action_with(services, action, |_, _| ()).await?.map(|(workflow, ())| workflow))
+}
+
+/// Like [`of_action`], but also returns what `extract` finds in the document.
+pub async fn of_action_with<T: Send + 'static>(
+    services: &Services,
+    action: &Action,
+    extract: fn(WorkflowLanguage, &Value) -> T,
+) -> Result<Option<(Workflow, T)>> {
     let Some(language) = WorkflowLanguage::from_runner_type(&action.runner_type) else { return Ok(None) };
     let Some(path) = activation::directory(services, &action.pack).await? else { return Ok(None) };
     let (dir, file) = (PackDir { name: action.pack.clone(), path }, format!("actions/{}", action.entry_point));
+    let behavior = services.catalog.behavior(&action.pack).await?;
     let read = move || {
         let mut findings = Findings::default();
         let document = PackFiles::new(dir).mapping(&file, Severity::Warning, &mut findings)?;
-        Budget::within(|| inspect(language, document, &Place::default(), &mut findings))
+        let extracted = Budget::within(|| extract(language, &document));
+        Some((Budget::within(|| inspect(language, document, behavior, &Place::default(), &mut findings))?, extracted))
     };
     Ok(blocking(move || Ok(read())).await?)
 }

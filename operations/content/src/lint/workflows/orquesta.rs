@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use api::file_schemas::FileKind;
+use model::PackBehavior;
 use regex::Regex;
 use serde_json::Value;
 use workflow::orquesta::spec::{Misread, delay_seconds, misread_pairs, split_pairs};
@@ -21,7 +22,7 @@ use crate::lint::{fields, pools};
 /// Words of either language that a parenthesis may follow.
 const KEYWORDS: [&str; 12] = ["and", "or", "not", "in", "mod", "if", "elif", "else", "for", "set", "do", "loop"];
 
-pub fn read(mut written: Value, place: &Place, findings: &mut Findings) -> Option<Workflow> {
+pub fn read(mut written: Value, behavior: PackBehavior, place: &Place, findings: &mut Findings) -> Option<Workflow> {
     fields::correct(file_schemas::cached(FileKind::Workflow), &mut written, place, findings);
     let document = match Document::from_value(written.clone()) {
         Ok(document) => document,
@@ -36,7 +37,7 @@ pub fn read(mut written: Value, place: &Place, findings: &mut Findings) -> Optio
             return None;
         }
     };
-    let definition = Definition::read(&document);
+    let definition = Definition::read(&document.with_behavior(behavior));
     let workflow = check(&written, &definition, place, findings);
     let tasks: Vec<&str> = definition.tasks.keys().map(String::as_str).chain(COMMANDS).collect();
     workflow.report(inspect(&document, &["st2", "parent"]), &tasks, place, findings);
@@ -99,9 +100,9 @@ fn check_task(written: &Value, task: &Task, place: &Place, findings: &mut Findin
     for (at, transition) in task.next.iter().enumerate() {
         let place = place.at(format_args!("next[{at}]"));
         check_inline(written["next"][at]["publish"].as_str().unwrap_or_default(), &place.at("publish"), findings);
-        let is_only_condition =
-            transition.when.is_some() && written["next"][at].as_object().is_some_and(|keys| keys.len() == 1);
-        if is_only_condition && task.next.get(at + 1).is_some_and(|following| following.when.is_none()) {
+        let is_only_condition = written["next"][at]["when"].is_string()
+            && written["next"][at].as_object().is_some_and(|keys| keys.len() == 1);
+        if is_only_condition && written["next"].get(at + 1).is_some_and(|following| following["when"].is_null()) {
             let message = "The condition has no effect, and the next entry always applies. Remove that entry's dash.";
             findings.warning(Code::IgnoredValue, place.at("when"), message);
         }

@@ -82,7 +82,10 @@ impl Choice<'_> {
         let is_evaluated = request.pool.named.is_some() && request.parent.is_some();
         let pool = match setting.as_deref() {
             Some(text) if expr::is_template(text) && !is_evaluated => {
-                let template = PoolTemplate { text, pack: &plan.action.pack, user: self.user(), authors: &authors };
+                let of_writer = request.caller_behavior.filter(|_| request.pool.named.is_some());
+                let requires_keys = of_writer.unwrap_or(request.behavior).requires_keys;
+                let template =
+                    PoolTemplate { text, pack: &plan.action.pack, user: self.user(), requires_keys, authors: &authors };
                 template.render(services, self.variables(parameters, vars)).await?
             }
             Some(name) => parse(&Masker::new(&request.secrets).mask_text(name))?,
@@ -176,7 +179,8 @@ pub async fn sensor_pool(services: &Services, sensor: &SensorType) -> Result<Poo
     let Some(text) = sensor.pool.as_ref().or(of_pack.as_ref()) else { return Ok(PoolName::default()) };
     let team = principal_of_pack(services, &sensor.pack).await?;
     let user = team.as_deref().unwrap_or(&services.settings.system_user);
-    let template = PoolTemplate { text, pack: &sensor.pack, user, authors: &[] };
+    let requires_keys = services.catalog.behavior(&sensor.pack).await?.requires_keys;
+    let template = PoolTemplate { text, pack: &sensor.pack, user, requires_keys, authors: &[] };
     let pool = Box::pin(template.render(services, JsonMap::new())).await?;
     if let (Rbac::On(rights), Some(user)) = (&services.rbac, team)
         && !pool.is_default()

@@ -12,19 +12,23 @@ pub(super) struct PoolTemplate<'a> {
     /// The pack whose configuration it reads.
     pub pack: &'a str,
     pub user: &'a str,
+    /// Set if missing keys are errors.
+    pub requires_keys: bool,
     /// Its authors whom roles limit.
     pub authors: &'a [String],
 }
 
 impl PoolTemplate<'_> {
     pub async fn render(self, services: &Services, mut vars: JsonMap) -> Result<PoolName> {
-        let Self { text, pack, user, authors } = self;
+        let Self { text, pack, user, requires_keys, authors } = self;
         if text.contains("config_context") {
             let config = limited_config_context(services, pack, user, authors).await?;
             vars.insert("config_context".to_owned(), config.into());
         }
         let reader = DatastoreCaller { user, trusted: false };
-        let render = |context: &expr::Context<'_>| expr::render_text(text, context);
+        let render = |context: &expr::Context<'_>| {
+            context.requiring_keys(requires_keys, |context| expr::render_text(text, context))
+        };
         let (rendered, decrypted) = rendering::render_limited(services, reader, authors, &vars, render).await?;
         let failure = |reason: &str| invalid(format!("Failed to render pool \"{text:.200}\": {reason}"));
         match rendered {

@@ -81,6 +81,7 @@ impl RuleFiring {
             self.request.context.user.set(team.as_str());
             self.request.source = ParameterSource::Authors(vec![team]);
         }
+        self.request.caller_behavior = Some(services.catalog.behavior(&self.pack).await?);
         Ok(self.request)
     }
 }

@@ -119,6 +119,7 @@ fn given_in(request: &ExecutionRequest) -> GivenParameters<'_> {
     GivenParameters {
         untrusted: &request.untrusted.parameters,
         fragments: &request.fragments,
+        requires_keys: request.caller_behavior.unwrap_or(request.behavior).requires_keys,
         ..GivenParameters::new(&request.parameters, matches!(request.origin, Origin::ChainNode { .. }))
     }
 }
@@ -191,7 +192,10 @@ impl Rendering<'_> {
         vars.insert(CONFIG_CONTEXT.to_owned(), config.into());
         let visible = self.without_inherited_secrets(given);
         let render = |context: &expr::Context<'_>| {
-            render_templates(self.schemas(), GivenParameters { values: &visible, ..given }, context)
+            let given = GivenParameters { values: &visible, ..given };
+            context.requiring_keys(self.request.behavior.requires_keys, |context| {
+                render_templates(self.schemas(), given, context)
+            })
         };
         let (rendered, decrypted) =
             rendering::render_limited(self.services, self.reader, authors, &*vars, render).await?;
@@ -230,7 +234,11 @@ impl Rendering<'_> {
             secrets.extend(&config_secrets(services, pack, &config).await?);
         }
         vars.insert(CONFIG_CONTEXT.to_owned(), config.into());
-        let render = |context: &expr::Context<'_>| render_request(self.schemas(), given, context);
+        let render = |context: &expr::Context<'_>| {
+            context.requiring_keys(self.request.behavior.requires_keys, |context| {
+                render_request(self.schemas(), given, context)
+            })
+        };
         let reader = DatastoreCaller { user: self.team.unwrap_or(self.reader.user), ..self.reader };
         let (live, decrypted) = Box::pin(rendering::render_for(services, reader, &authors, &*vars, render)).await?;
         secrets.extend(&decrypted);

@@ -24,6 +24,7 @@ mod acting_team;
 mod admitted;
 pub mod approval_policy;
 pub(crate) mod awaited_approvals;
+mod behavior;
 mod call;
 mod coverage;
 pub mod direct_start;

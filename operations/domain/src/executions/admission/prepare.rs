@@ -8,7 +8,7 @@ use expr::params::ParamError;
 use model::execution::UntrustedText;
 use model::execution::context::Field;
 use model::time::MAX_DURATION;
-use model::{Execution, Id, Object, PinnedRevisions, PoolName, Status, StatusChange};
+use model::{Execution, Id, Object, PackBehavior, PinnedRevisions, PoolName, Status, StatusChange};
 use serde_json::Value;
 
 use super::live_parameters::live_parameters;
@@ -18,6 +18,7 @@ use crate::executions::authorship::author_of_action;
 use crate::executions::choices::{self, OnMiss};
 use crate::executions::{approval, draft, secrets, set_error, waits};
 use crate::secrets::external_secrets::DeferredDefaults;
+use crate::secrets::http_credentials;
 use crate::secrets::masking::Masker;
 use crate::services::catalog::Plan;
 use crate::services::catalog::durations::convert_durations;
@@ -33,6 +34,7 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         request.context.user = user;
     }
     request.context.pack.set(plan.action.pack.as_str());
+    request.behavior = super::behavior::choose(services, &plan, &request).await?;
     super::acting_team::assign(services, &plan, &mut request).await?;
     if request.draft.is_some() && !plan.is_workflow() {
         return Err(DomainError::Invalid(format!("Action \"{}\" is not a workflow.", request.action)));
@@ -82,6 +84,9 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         Origin::Retry => Ok(std::mem::take(&mut request.parameters)),
         _ => live_parameters(services, &plan, &deferred, &mut request).await?,
     };
+    let credentials =
+        http_credentials::in_request(&plan, request.behavior, rendered.as_ref().unwrap_or(&request.parameters));
+    request.secrets.extend(&credentials);
     let show = |text: String, quoted: &Object| super::error_text::shown(&text, &plan, quoted, &request.secrets);
     let (mut parameters, failure) = match rendered {
         Ok(parameters) => (parameters, None),
@@ -99,19 +104,24 @@ pub(super) async fn prepare(services: &Services, mut request: ExecutionRequest) 
         if request.origin == Origin::Rule {
             // A parameter is still a template, because of the cause.
             let with_cause = |text: String| mask(format!("{text}; {cause}"));
-            check_parameters(&plan, &parameters, &parameters).map_err(|error| change_text(error, with_cause))?;
+            check_parameters(&plan, PackBehavior::default(), &parameters, &parameters)
+                .map_err(|error| change_text(error, with_cause))?;
         }
     } else {
         check_enabled(&plan)?;
         match request.origin {
             Origin::Retry => {}
-            Origin::Rerun { is_validated: false } => plan.check_durations(&parameters)?,
+            Origin::Rerun { is_validated: false } => {
+                plan.check_durations(&parameters)?;
+                check_formats(&plan, request.behavior, &parameters)?;
+            }
             Origin::Rerun { is_validated: true }
             | Origin::Api
             | Origin::Rule
             | Origin::Task { .. }
             | Origin::ChainNode { .. } => {
-                check_parameters(&plan, &parameters, &request.parameters).map_err(|error| change_text(error, mask))?;
+                check_parameters(&plan, request.behavior, &parameters, &request.parameters)
+                    .map_err(|error| change_text(error, mask))?;
             }
         }
     }
@@ -179,8 +189,9 @@ pub fn check_enabled(plan: &Plan) -> Result<()> {
 }
 
 /// Checks the rendered parameters against the schemas, and that the given ones override nothing immutable.
-pub fn check_parameters(plan: &Plan, live: &Object, given: &Object) -> Result<()> {
+pub fn check_parameters(plan: &Plan, behavior: PackBehavior, live: &Object, given: &Object) -> Result<()> {
     model::schema::check_parameters(&plan.parameters, live)?;
+    check_formats(plan, behavior, live)?;
     let immutable: Vec<&str> = given
         .keys()
         .filter(|name| plan.parameters.get(*name).and_then(|s| s.get("immutable")) == Some(&Value::Bool(true)))
@@ -190,6 +201,13 @@ pub fn check_parameters(plan: &Plan, live: &Object, given: &Object) -> Result<()
     let names: Vec<String> = immutable.iter().map(|name| format!("'{name}'")).collect();
     let text = format!("Override of immutable parameter(s) [{}] is unsupported.", names.join(", "));
     Err(DomainError::InvalidField { field: (*first).to_owned(), text })
+}
+
+fn check_formats(plan: &Plan, behavior: PackBehavior, live: &Object) -> Result<()> {
+    if behavior.checks_formats {
+        model::schema::check_formats(&plan.parameters, live)?;
+    }
+    Ok(())
 }
 
 fn build(
@@ -262,6 +280,7 @@ fn build(
         is_pool_requested: request.pool.named.is_some(),
         pause: None,
         is_held: false,
+        behavior: request.behavior,
     };
     execution.check_at = Some(now.saturating_add(services.settings.redrive_after));
     if let Some(text) = &failure {

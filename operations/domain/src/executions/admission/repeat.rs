@@ -59,6 +59,7 @@ pub(super) async fn inherit(services: &Services, original: &Execution) -> Result
         origin: Origin::Retry,
         action: original.action.clone(),
         parameters: secrets::parameters(services, original)?.into_owned(),
+        caller_behavior: Some(original.behavior),
         pool: PoolRequest::repeat(original),
         untrusted: untrusted::text_of(services, original),
         draft: draft::definition(services, original).await?,

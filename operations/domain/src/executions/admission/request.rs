@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
-use model::{Action, ExecutionContext, Id, JsonMap, Object, PinnedRevisions, ResourceSnapshot, TriggeredBy};
+use model::{
+    Action, ExecutionContext, Id, JsonMap, Object, PackBehavior, PinnedRevisions, ResourceSnapshot, TriggeredBy,
+};
 use serde_json::Value;
 
 use super::ParameterSource;
@@ -38,6 +40,10 @@ pub(crate) struct ExecutionRequest {
     pub action: String,
     pub parameters: Object,
     pub source: ParameterSource,
+    /// Behavior of the rule's pack, of the workflow, or of the execution that is repeated.
+    pub caller_behavior: Option<PackBehavior>,
+    /// Behavior of the new execution. Admission sets it.
+    pub behavior: PackBehavior,
     /// Parameters that come from another execution. Templates of users whom roles limit can't read their secrets.
     pub inherited: BTreeSet<String>,
     /// For a re-run: parameters that have the original's values.

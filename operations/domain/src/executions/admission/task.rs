@@ -95,16 +95,18 @@ impl<'a> Task<'a> {
         let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
         let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, parent)?;
         let in_context = untrusted::text_of(services, parent).in_context;
+        let in_result = parent.behavior.has_untrusted_results;
         Ok(ExecutionRequest {
             origin: if self.is_rendered { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
             id: Some(self.id),
             action: self.action.to_owned(),
             parameters: self.parameters,
             source: ParameterSource::Authors(authors),
+            caller_behavior: Some(parent.behavior),
             inherited,
             empty_literals: self.empty_literals,
             fragments: self.fragments,
-            untrusted: UntrustedText { parameters: self.untrusted, in_context, in_result: false },
+            untrusted: UntrustedText { parameters: self.untrusted, in_context, in_result },
             context: self.context,
             delay: self.delay,
             pool: PoolRequest { named: self.pool.map(str::to_owned), inherited: parent.pool.clone() },

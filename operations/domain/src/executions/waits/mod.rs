@@ -40,7 +40,7 @@ pub(super) fn admit(services: &Services, plan: &Plan, execution: &mut Execution)
     wait.awaited = settings
         .signal()
         .map(|name| SignalAddresses { any_run: signal_address(name, None), own_run: signal_address(name, Some(run)) });
-    execution.untrusted.in_result = wait.awaited.is_some();
+    execution.untrusted.in_result |= wait.awaited.is_some();
     execution.wait = Some(Box::new(wait));
     // It must not fail because a pool has no runner.
     execution.pool = PoolName::default();

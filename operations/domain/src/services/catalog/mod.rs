@@ -12,9 +12,9 @@ use bus::{Bus, Event, SubscriptionItem, Topic};
 use model::resource::to_object;
 use model::schema::effective_parameters;
 use model::{
-    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackDeployment, Policy, Pool, PoolName,
-    Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType, WebhookSettings,
-    WorkflowLanguage, has_text,
+    Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Pack, PackBehavior, PackDeployment, Policy,
+    Pool, PoolName, Resource, ResourceSnapshot, Rule, RuleBreaker, RuleMute, RunnerType, Trigger, TriggerType,
+    WebhookSettings, WorkflowLanguage, has_text,
 };
 use serde_json::Value;
 use store::{Condition, Order, Query, Store, StoreError, StoreExt};
@@ -98,6 +98,7 @@ struct Caches {
     aliases: Cache<Arc<Vec<Arc<ActionAlias>>>>,
     packs: Cache<Arc<Pack>>,
     pack_pools: Cache<Option<String>>,
+    behaviors: Cache<PackBehavior>,
     pools: Cache<Arc<Vec<Pool>>>,
     revisions: Cache<Option<Id>>,
     configs: Cache<Option<Arc<Config>>>,
@@ -125,6 +126,7 @@ impl Caches {
         self.aliases.clear_if(is(ActionAlias::COLLECTION));
         self.packs.clear_if(is(Pack::COLLECTION));
         self.pack_pools.clear_if(is(Pack::COLLECTION));
+        self.behaviors.clear_if(is(Pack::COLLECTION));
         self.pools.clear_if(is(Pool::COLLECTION));
         self.revisions.clear_if(is_registration);
         self.configs.clear_if(is(Config::COLLECTION));
@@ -244,6 +246,15 @@ impl Catalog {
     pub async fn pack_pool(&self, pack: &str) -> Result<Option<String>, StoreError> {
         let load = async { Ok(Some(self.one::<Pack>("ref", pack).await?.and_then(|pack| pack.pool.clone()))) };
         Ok(self.caches.pack_pools.get(pack, load).await?.flatten())
+    }
+
+    /// Returns the behavior of a registered pack, or else the default.
+    pub async fn behavior(&self, pack: &str) -> Result<PackBehavior, StoreError> {
+        let load = async {
+            let pack = self.one::<Pack>("ref", pack).await?;
+            Ok(Some(pack.and_then(|pack| PackBehavior::from_manifest(&pack.rest).ok()).unwrap_or_default()))
+        };
+        Ok(self.caches.behaviors.get(pack, load).await?.unwrap_or_default())
     }
 
     /// Returns the default pool, and then the others by name.

@@ -88,7 +88,12 @@ impl OrquestaInstance {
     /// Returns `true` if items of an earlier run of a task haven't ended. They still count towards its concurrency.
     fn has_late_items(&self, request: &TaskRequest) -> bool {
         let is_late = |run: &ActiveExecution| run.is_late && *run.task == *request.id && run.route == request.route;
-        request.actions.first().is_some_and(|action| action.item == Some(0)) && self.running.values().any(is_late)
+        let first = request.actions.first().and_then(|action| action.item);
+        first.is_some_and(|item| item == 0 || self.begins_retry(request)) && self.running.values().any(is_late)
+    }
+
+    fn begins_retry(&self, request: &TaskRequest) -> bool {
+        self.conductor.find_task(&request.id, request.route).is_some_and(|(_, task)| task.status == Status::Retrying)
     }
 
     /// Ends a pause that has no reason any more. Items that wait don't keep other items from taking free slots.
@@ -119,6 +124,7 @@ impl OrquestaInstance {
     }
 
     fn launch(&mut self, request: TaskRequest, env: Env<'_>) {
+        let begins_retry = self.begins_retry(&request);
         let TaskRequest { id: task, route, actions, delay, concurrency, .. } = request;
         let written = self.conductor.program().definition.tasks.get(&*task).and_then(|task| task.input.as_object());
         let empty_literals = ChildExecutionRequest::empty_literals_of(written);
@@ -133,8 +139,8 @@ impl OrquestaInstance {
             let seq = self.conductor.find_task(&task, route).map_or(0, |(seq, _)| seq);
             let id = self.identity().derive("workflow-execution", &[self.effects.launches]);
             self.effects.launches += 1;
-            // With a concurrency limit, only items with an index below the limit are delayed.
-            let waits = item.is_none_or(|item| concurrency.is_none_or(|limit| i64::from(item) < limit));
+            // With a concurrency limit, only the first items of an attempt are delayed.
+            let waits = begins_retry || item.is_none_or(|item| concurrency.is_none_or(|limit| i64::from(item) < limit));
             let is_this = |below: &NestedRerun| *below.task == *task && below.route == route && below.item == item;
             let again = self.nested_reruns.iter().position(is_this);
             let order = ChildExecutionRequest {
@@ -152,7 +158,7 @@ impl OrquestaInstance {
                 delay: delay
                     .filter(|_| waits)
                     .and_then(|seconds| u64::try_from(seconds).ok())
-                    .map(|seconds| seconds * 1000),
+                    .map(|seconds| seconds.saturating_mul(1000)),
                 at: env.now,
                 pool: pool.map(Into::into),
                 chain: None,

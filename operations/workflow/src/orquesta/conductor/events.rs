@@ -1,16 +1,13 @@
 //! Events of tasks and items.
 
-use expr::workflow::{CurrentTask, evaluate};
 use model::{Json, Timestamp};
 use serde_json::Value;
 
 use super::super::machines::task::{self, Command, OtherItems};
 use super::super::machines::workflow::{self, TasksSummary};
 use super::base::{ConductError, Conductor, Env, Result};
-use super::data;
 use super::index::{self, TaskRoute};
-use crate::orquesta::spec::quantities;
-use crate::orquesta::{ErrorEntry, NodeId, RetryState, Status, TaskState};
+use crate::orquesta::{ErrorEntry, NodeId, Status, TaskState};
 
 /// `seq` of the instance that an event was about, and the engine commands that follow from it.
 type Outcome = (u32, Vec<(TaskRoute, Command)>);
@@ -136,6 +133,7 @@ impl Conductor {
             let is_met =
                 self.meets_until(place, seq, env).inspect_err(|_| self.set_task_status(seq, Status::Failed))?;
             if self.state.status.is_active() && !has_timed_out && self.wants_retry(seq, is_met, env)? {
+                self.update_retry_delay(place, seq, env).inspect_err(|_| self.set_task_status(seq, Status::Failed))?;
                 return self.one_event(place, TaskEvent::Command(Command::Retry), env);
             }
             if is_met == Some(false) {
@@ -253,85 +251,6 @@ impl Conductor {
         } else {
             self.unstage(place);
         }
-    }
-
-    /// Evaluates `retry.until` after an attempt that has succeeded.
-    fn meets_until(&self, place: TaskRoute, seq: u32, env: Env<'_>) -> Result<Option<bool>> {
-        let instance = &self.state.tasks[seq as usize];
-        let until = self.program.graph.get(place.0).retry.as_ref().and_then(|retry| retry.until.as_deref());
-        until.filter(|_| instance.status == Status::Succeeded).map(|until| self.holds(until, instance, env)).transpose()
-    }
-
-    fn fail_polling(&mut self, seq: u32) {
-        self.set_task_status(seq, Status::Failed);
-        let instance = &self.state.tasks[seq as usize];
-        let attempt = instance.retry.as_ref().map_or(0, |retry| retry.tally) + 1;
-        let entry = ErrorEntry::new(format!("retry.until was still false after attempt {attempt}."));
-        self.log(ErrorEntry { result: instance.result.clone(), ..entry.of_task(&instance.id, Some(instance.route)) });
-    }
-
-    /// Returns `true` if the instance must be retried. Without `when`, only failures are retried.
-    fn wants_retry(&self, seq: u32, meets_until: Option<bool>, env: Env<'_>) -> Result<bool> {
-        let instance = &self.state.tasks[seq as usize];
-        if !matches!(instance.status, Status::Succeeded | Status::Failed) {
-            return Ok(false);
-        }
-        let Some(retry) = instance.retry.as_ref().filter(|retry| retry.tally < retry.count) else { return Ok(false) };
-        match (meets_until, &retry.when) {
-            (Some(is_met), _) => Ok(!is_met),
-            (None, Some(when)) => self.holds(when, instance, env),
-            (None, None) => Ok(instance.status.is_abended()),
-        }
-    }
-
-    /// Evaluates a condition with the result of an instance.
-    fn holds(&self, condition: &str, instance: &TaskState, env: Env<'_>) -> Result<bool> {
-        let ctx = self.state.contexts.merged(instance.ctx_in);
-        let result = instance.result.as_ref();
-        let task = CurrentTask { id: &instance.id, route: instance.route, result };
-        Ok(data::is_true(condition, &self.scope(&ctx, Some(task), env))?)
-    }
-
-    /// Stages an instance again, with the same contexts.
-    fn run_again(&mut self, place: TaskRoute, seq: u32) {
-        self.unstage(place);
-        let instance = &mut self.state.tasks[seq as usize];
-        let mut delay = 0;
-        if let Some(retry) = &mut instance.retry {
-            retry.tally += 1;
-            delay = retry.delay.unwrap_or_default();
-        }
-        instance.ended = None;
-        let unstarted = std::mem::take(&mut instance.unstarted_items);
-        if instance.item_values.take().is_some() {
-            let launched = (0..).zip(instance.items.iter().flatten()).filter(|(_, status)| **status != Status::Unset);
-            instance
-                .attempted_items
-                .extend(launched.map(|(item, _)| item).filter(|item: &u32| !unstarted.contains(item)));
-        }
-        let (ctx_in, prev) = (instance.ctx_in, instance.prev.clone());
-        let number = self.stage(place, ctx_in, prev, true);
-        if let Some(staged) = self.state.staged.get_mut(&number) {
-            staged.retry_delay = Some(delay);
-        }
-    }
-
-    /// Evaluates a task's `retry` for a new instance.
-    fn retry_of(&self, place: TaskRoute, ctx_in: u32, env: Env<'_>) -> Result<Option<RetryState>> {
-        let node = self.program.graph.get(place.0);
-        let Some(retry) = &node.retry else { return Ok(None) };
-        let ctx = self.state.contexts.merged(ctx_in);
-        let scope = self.scope(&ctx, Some(CurrentTask { id: &node.name, route: place.1, result: None }), env);
-        let whole = |what: &'static str, value: &Value, read: fn(&Value) -> Option<i64>| -> Result<i64> {
-            let value = evaluate(value, &scope)?;
-            read(&value).ok_or_else(|| ConductError::RetryNotAnInteger { what, task: node.name.to_string() })
-        };
-        Ok(Some(RetryState {
-            when: retry.when.clone(),
-            count: whole("count", &retry.count, Value::as_i64)?,
-            delay: retry.delay.as_ref().map(|delay| whole("delay", delay, quantities::delay)).transpose()?,
-            tally: 0,
-        }))
     }
 
     /// Applies the status of a task instance to the workflow.

@@ -13,6 +13,7 @@ mod events;
 mod index;
 mod outcome;
 mod rerun;
+mod retries;
 mod schedule;
 #[cfg(test)]
 mod tests;

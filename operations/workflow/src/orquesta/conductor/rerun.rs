@@ -185,13 +185,15 @@ impl Conductor {
         sources
     }
 
-    /// Stages a with-items task that was canceled, or has tolerated failures, with the items as they ended.
-    fn restore_items(&mut self, place: TaskRoute, task: &TaskState, statuses: &[Status]) {
+    /// Stages a with-items task with these statuses. Items that are unset will run, and the others keep their results.
+    pub(super) fn restore_items(&mut self, place: TaskRoute, task: &TaskState, statuses: &[Status]) {
         let number = self.stage(place, task.ctx_in, task.prev.clone(), true);
         let mut items = Items::new(statuses.len());
         for (item, status) in (0..).zip(statuses) {
             items.set(item as usize, *status);
-            if let Some(result) = task.result.as_ref().and_then(|results| results.item(item as usize)) {
+            if *status != Status::Unset
+                && let Some(result) = task.result.as_ref().and_then(|results| results.item(item as usize))
+            {
                 items.set_result(item as usize, result);
             }
             self.index.unstored.items.insert((number, item));

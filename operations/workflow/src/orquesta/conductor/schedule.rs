@@ -192,13 +192,16 @@ impl Conductor {
         if list.is_untrusted {
             self.distrust_task(&id);
         }
-        if self.is_cleanup_pending()
+        let graph = &self.program.graph;
+        let may_keep_items =
+            with.retries_only_failed && graph.node_of(&id).is_some_and(|node| graph.get(node).retry.is_some());
+        if (may_keep_items || self.is_cleanup_pending())
             && let Some(staged) = self.state.staged.get_mut(&number).filter(|staged| staged.item_values.is_none())
         {
             staged.item_values = Some(list.value.as_slice().into());
             self.index.unstored.staged.insert(number);
         }
-        // The items that run must be those that `outcome()` names, even if the list has changed since.
+        // The items that run must be those that `outcome()` names or a retry keeps, even if the list has changed since.
         let values = self.state.staged[&number].item_values.as_deref().unwrap_or(&list.value);
         let scope = self.scope(&ctx, current, env);
         let concurrency = concurrency_of(with, &scope)?;

@@ -31,9 +31,14 @@ impl Conductor {
         }
     }
 
-    /// Records the outcome of an item that was waiting when its task ended, so that a re-run knows whether to repeat it.
+    /// Records the outcome of an item that was waiting when its task ended, so that a re-run or retry knows whether to
+    /// repeat it.
     pub fn record_late_item(&mut self, task: &str, route: u32, item: u32, status: Status, result: Json) {
-        let Some((seq, _)) = self.find_task(task, route).filter(|(_, task)| task.status.is_completed()) else { return };
+        let Some((seq, of_task)) = self.find_task(task, route).map(|(seq, task)| (seq, task.status)) else { return };
+        let spares_retry = of_task == Status::Retrying && status == Status::Succeeded && self.kept_items(seq).is_some();
+        if !of_task.is_completed() && !spares_retry {
+            return;
+        }
         let instance = &mut self.state.tasks[seq as usize];
         if let Some(known) = instance.items.as_mut().and_then(|items| items.get_mut(item as usize)) {
             *known = status;
@@ -48,7 +53,7 @@ impl Conductor {
         }
         self.index.unstored.tasks.insert(seq);
         if let Some((number, _)) = self.items_of_instance(seq)
-            && let Some(staged) = self.state.staged.get_mut(&number).filter(|staged| staged.completed)
+            && let Some(staged) = self.state.staged.get_mut(&number).filter(|staged| staged.completed || spares_retry)
             && let Some(items) = &mut staged.items
         {
             items.set(item as usize, status);

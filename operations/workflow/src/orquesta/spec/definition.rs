@@ -6,7 +6,7 @@ use model::resource::Object;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::load::Document;
+use super::load::{Document, RETRIES_ONLY_FAILED};
 use super::quantities;
 
 /// Workflow definition. Malformed parts are left out, because the inspection reports them.
@@ -80,6 +80,8 @@ pub struct WithItems {
     pub concurrency: Option<Value>,
     pub batch: Option<Value>,
     pub max_failures: Option<Value>,
+    /// Set if a retry keeps the results of the items that have succeeded.
+    pub retries_only_failed: bool,
 }
 
 /// Number of preceding tasks that a task waits for.
@@ -193,6 +195,7 @@ impl WithItems {
             concurrency,
             batch: given(with, "batch"),
             max_failures: given(with, "max_failures"),
+            retries_only_failed: with.contains_key(RETRIES_ONLY_FAILED),
             items,
         })
     }

@@ -2,10 +2,14 @@
 
 use std::sync::{Arc, OnceLock};
 
+use model::PackBehavior;
 use model::resource::Object;
 use serde_json::Value;
 
 use super::inline::{split_action, split_pairs};
+
+/// Key of `with` that [`Document::with_behavior`] adds.
+pub(super) const RETRIES_ONLY_FAILED: &str = "retries_only_failed";
 
 /// Reason why a text can't even be inspected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -71,6 +75,27 @@ impl Document {
             }
         }
         Ok(Self { root: Arc::new(root), json: Arc::default() })
+    }
+
+    /// Writes the defaults of a pack into an inspected definition. They are stored with it, so a workflow keeps them
+    /// whatever happens to its pack.
+    #[must_use]
+    pub fn with_behavior(&self, behavior: PackBehavior) -> Self {
+        if !behavior.continues_only_on_success && !behavior.retries_only_failed_items {
+            return self.clone();
+        }
+        let mut root = self.root().clone();
+        for task in root.get_mut("tasks").and_then(Value::as_object_mut).into_iter().flat_map(Object::values_mut) {
+            if let Some(Value::Object(with)) = task.get_mut("with").filter(|_| behavior.retries_only_failed_items) {
+                with.insert(RETRIES_ONLY_FAILED.to_owned(), true.into());
+            }
+            if let Some(Value::Array(next)) = task.get_mut("next").filter(|_| behavior.continues_only_on_success) {
+                for transition in next.iter_mut().filter(|transition| transition["when"].is_null()) {
+                    transition["when"] = "<% succeeded() %>".into();
+                }
+            }
+        }
+        Self { root: Arc::new(root), json: Arc::default() }
     }
 
     pub fn root(&self) -> &Object {

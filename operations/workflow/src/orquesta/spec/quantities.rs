@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use model::ConfigDuration;
+use model::{ConfigDuration, Timestamp};
 use serde_json::Value;
 
 pub type Expected = &'static str;
@@ -24,6 +24,14 @@ pub fn timeout(value: &Value) -> Result<Duration, Expected> {
 /// Returns a delay in seconds, rounded up.
 pub fn delay(value: &Value) -> Option<i64> {
     value.as_i64().or_else(|| with_unit(value)?.as_millis().div_ceil(1_000).try_into().ok())
+}
+
+/// Like [`delay`], but also reads what servers send in `Retry-After`: a number as text, a fraction, or an HTTP date.
+pub fn retry_after(value: &Value, now: Timestamp) -> Option<i64> {
+    let number = || value.as_f64().or_else(|| value.as_str()?.trim().parse().ok()).filter(|number| number.is_finite());
+    let until = || chrono::DateTime::parse_from_rfc2822(value.as_str()?).ok();
+    let seconds = number().map(|seconds| seconds.ceil() as i64).or_else(|| delay(value));
+    Some(seconds.or_else(|| Some(until()?.timestamp() - now.to_datetime().timestamp()))?.max(0))
 }
 
 /// A number of items, or a share of all of them.
