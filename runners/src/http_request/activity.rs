@@ -94,7 +94,11 @@ impl<S: AsyncRead + Unpin> AsyncRead for MonitoredStream<S> {
         if polled.is_ready() {
             this.activity.heard(&buffer.filled()[before..]);
         }
-        polled
+        match polled {
+            // Many servers close TLS without `close_notify`. hyper still rejects a body that is shorter than announced.
+            Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
+            other => other,
+        }
     }
 }
 

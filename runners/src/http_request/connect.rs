@@ -7,24 +7,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderValue, Method, Request, Response, header};
+use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{self, SendRequest};
-use hyper_util::client::proxy::matcher::{Intercept, Matcher};
 use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
-use tokio::sync::OnceCell;
+use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use url::Url;
 
 use super::activity::{ActivityMonitor, MonitoredStream};
-use super::{CallError, chain};
+use super::proxy::{Protocol, ProxyServer};
+use super::{CallError, socks};
 use crate::tls;
 
 #[derive(Debug, Clone, Default)]
@@ -43,8 +43,8 @@ pub struct ConnectOptions {
 /// Opens connections, and caches the TLS configurations, whose root certificates are costly to read.
 #[derive(Debug, Default)]
 pub struct Connector {
-    trusting: OnceCell<Arc<ClientConfig>>,
-    checking: OnceCell<Arc<ClientConfig>>,
+    trusting: Mutex<Option<Arc<ClientConfig>>>,
+    checking: Mutex<Option<Arc<ClientConfig>>>,
 }
 
 /// Open connection, closed on drop.
@@ -80,11 +80,15 @@ impl Connector {
         let mut drivers = JoinSet::new();
         let (host, port) = (host_of(url), url.port_or_known_default().unwrap_or(80));
         let is_secure = url.scheme() == "https";
-        let (stream, proxy) = match options.proxy(url)? {
-            None => (tcp(&host, port, options.timeout).await?, None),
+        let (stream, proxy): (Stream, _) = match options.proxy(url)? {
+            None => (Box::new(tcp(&host, port, options.timeout).await?), None),
+            Some(proxy) if matches!(proxy.protocol, Protocol::Socks4 | Protocol::Socks5) => {
+                let stream = tcp(&proxy.host, proxy.port, options.timeout).await.map_err(blame_proxy)?;
+                (Box::new(socks::tunnel(stream, &proxy, url, port).await?), None)
+            }
             Some(proxy) => {
-                let stream = self.to_proxy(&proxy, options).await?;
-                let authorization = proxy.basic_auth().cloned();
+                let stream = self.to_proxy(&proxy, options).await.map_err(blame_proxy)?;
+                let authorization = proxy.authorization()?;
                 if is_secure {
                     (tunnel(stream, url, port, authorization, &mut drivers).await?, None)
                 } else {
@@ -102,30 +106,29 @@ impl Connector {
         Ok(Connection { sender, proxy, activity, certificate, _drivers: drivers })
     }
 
-    async fn to_proxy(&self, proxy: &Intercept, options: &ConnectOptions) -> Result<Stream, CallError> {
-        let uri = proxy.uri();
-        let host = uri.host().unwrap_or_default().trim_start_matches('[').trim_end_matches(']');
-        let (port, is_secure) = match uri.scheme_str() {
-            Some("http") => (80, false),
-            Some("https") => (443, true),
-            other => {
-                let kind = other.unwrap_or_default();
-                return Err(CallError::Failed(format!("proxies of type {kind} are not supported")));
-            }
-        };
-        let stream = tcp(host, uri.port_u16().unwrap_or(port), options.timeout).await?;
-        if is_secure { Ok(self.secure(stream, host, options.verify).await?.0) } else { Ok(stream) }
+    async fn to_proxy(&self, proxy: &ProxyServer, options: &ConnectOptions) -> Result<Stream, CallError> {
+        let stream: Stream = Box::new(tcp(&proxy.host, proxy.port, options.timeout).await?);
+        let is_secure = proxy.protocol == Protocol::Https;
+        if is_secure { Ok(self.secure(stream, &proxy.host, options.verify).await?.0) } else { Ok(stream) }
     }
 
     /// Returns the encrypted stream and the server's certificate.
     async fn secure(&self, stream: Stream, host: &str, verify: bool) -> Result<(Stream, Option<Vec<u8>>), CallError> {
         let kept = if verify { &self.checking } else { &self.trusting };
-        let config = kept.get_or_try_init(|| tls::client_config(verify)).await?;
+        let config = match &mut *kept.lock().await {
+            Some(config) => config.clone(),
+            empty => empty.insert(tls::client_config(verify).await?).clone(),
+        };
         let name = ServerName::try_from(host.to_owned());
         let name = name.map_err(|_| CallError::Failed(format!("\"{host}\" is not a valid host name")))?;
-        let secured = TlsConnector::from(config.clone()).connect(name, stream).await;
-        let secured = secured
-            .map_err(|error| CallError::Failed(format!("TLS with {host}: {}{}", chain(&error), tls::advice(&error))))?;
+        let secured = match TlsConnector::from(config).connect(name, stream).await {
+            Ok(secured) => secured,
+            Err(error) => {
+                // An authority that is added in response to the error applies to the next request.
+                *kept.lock().await = None;
+                return Err(CallError::Failed(format!("TLS with {host}: {}", tls::explain(&error))));
+            }
+        };
         let certificate = secured.get_ref().1.peer_certificates().and_then(<[_]>::first).map(|first| first.to_vec());
         Ok((Box::new(secured), certificate))
     }
@@ -145,24 +148,16 @@ impl Connection {
 }
 
 impl ConnectOptions {
-    fn proxy(&self, url: &Url) -> Result<Option<Intercept>, CallError> {
-        let uri: http::Uri = url.as_str().parse()?;
+    fn proxy(&self, url: &Url) -> Result<Option<ProxyServer>, CallError> {
         let given = if url.scheme() == "https" { &self.https_proxy } else { &self.http_proxy };
-        match given {
-            _ if self.is_direct => Ok(None),
-            None => {
-                let no_proxy = std::env::var("NO_PROXY").or_else(|_| std::env::var("no_proxy")).unwrap_or_default();
-                let port = url.port_or_known_default().unwrap_or(80);
-                let is_excluded = is_excluded(&no_proxy, &host_of(url), port);
-                Ok(if is_excluded { None } else { Matcher::from_env().intercept(&uri) })
-            }
-            // The URL may contain a password, so the error doesn't repeat it.
-            Some(text) => match Matcher::builder().all(text.as_str()).build().intercept(&uri) {
-                None => Err(CallError::Failed("the URL of the proxy is invalid".to_owned())),
-                proxy => Ok(proxy),
-            },
-        }
+        if self.is_direct { Ok(None) } else { ProxyServer::select(url, given.as_deref()) }
     }
+}
+
+fn blame_proxy(mut error: CallError) -> CallError {
+    let (CallError::Timeout(text) | CallError::Failed(text)) = &mut error;
+    text.insert_str(0, "Unable to connect to the proxy. ");
+    error
 }
 
 /// Returns the host of a URL, an IPv6 address without its brackets.
@@ -170,21 +165,8 @@ pub fn host_of(url: &Url) -> String {
     url.host_str().unwrap_or_default().trim_start_matches('[').trim_end_matches(']').to_owned()
 }
 
-/// Returns `true` if `no_proxy` names the host in a way that [`Matcher`] doesn't know: with a port, or by `*`.
-fn is_excluded(no_proxy: &str, host: &str, port: u16) -> bool {
-    no_proxy.split(',').map(str::trim).any(|entry| match entry.rsplit_once(':') {
-        // Without brackets, an IPv6 address has no port.
-        Some((name, entry_port)) if name.starts_with('[') || !name.contains(':') => {
-            let name = name.trim_start_matches(['.', '[']).trim_end_matches(']').to_lowercase();
-            let is_host = host == name || host.strip_suffix(&name).is_some_and(|rest| rest.ends_with('.'));
-            is_host && entry_port.parse::<u16>() == Ok(port)
-        }
-        _ => entry == "*",
-    })
-}
-
 /// Connects to the host's addresses in turn. They share the time, so that a silent one leaves some for the others.
-async fn tcp(host: &str, port: u16, limit: Duration) -> Result<Stream, CallError> {
+async fn tcp(host: &str, port: u16, limit: Duration) -> Result<TcpStream, CallError> {
     let text = |error: &std::io::Error| format!("Failed to establish a new connection to {host}:{port}: {error}");
     let found = lookup_host((host, port)).await.map_err(|error| CallError::Failed(text(&error)))?;
     let addresses: Vec<_> = found.collect();
@@ -194,7 +176,7 @@ async fn tcp(host: &str, port: u16, limit: Duration) -> Result<Stream, CallError
         match timeout(each, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => {
                 stream.set_nodelay(true).map_err(|error| CallError::Failed(text(&error)))?;
-                return Ok(Box::new(stream));
+                return Ok(stream);
             }
             Ok(Err(error)) => last = error,
             Err(late) => last = late.into(),
@@ -212,7 +194,8 @@ async fn tunnel(
     authorization: Option<HeaderValue>,
     drivers: &mut JoinSet<()>,
 ) -> Result<Stream, CallError> {
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    let (mut sender, connection) =
+        http1::Builder::new().title_case_headers(true).handshake(TokioIo::new(stream)).await?;
     drivers.spawn(async move { drop(connection.with_upgrades().await) });
     let target = format!("{}:{port}", url.host_str().unwrap_or_default());
     let mut request = Request::builder().method(Method::CONNECT).uri(&target).header(header::HOST, &target);
@@ -221,28 +204,9 @@ async fn tunnel(
     }
     let answer = sender.send_request(request.body(Full::<Bytes>::default())?).await?;
     if !answer.status().is_success() {
-        return Err(CallError::Failed(format!("Tunnel connection failed: {}", answer.status())));
+        let needs_login = answer.status() == StatusCode::PROXY_AUTHENTICATION_REQUIRED;
+        let advice = if needs_login { ". Check the user and password in the proxy's URL" } else { "" };
+        return Err(CallError::Failed(format!("Tunnel connection failed: {}{advice}", answer.status())));
     }
     Ok(Box::new(TokioIo::new(hyper::upgrade::on(answer).await?)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn no_proxy_may_name_ports() {
-        for (no_proxy, host, port, expected) in [
-            ("*", "10.0.0.1", 80, true),
-            ("a, b.example:8080", "b.example", 8080, true),
-            (".B.example:8080", "x.b.example", 8080, true),
-            ("b.example:8080", "b.example", 80, false),
-            ("b.example:80", "ab.example", 80, false),
-            ("[::1]:80", "::1", 80, true),
-            ("::1", "::", 1, false),
-            ("", "b.example", 80, false),
-        ] {
-            assert_eq!(is_excluded(no_proxy, host, port), expected, "{no_proxy} {host}:{port}");
-        }
-    }
 }

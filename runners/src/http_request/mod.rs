@@ -7,9 +7,11 @@ mod activity;
 mod body;
 mod connect;
 mod cookies;
+mod proxy;
 mod redirect;
 mod request;
 mod response;
+mod socks;
 
 use async_trait::async_trait;
 use model::Status;

@@ -147,16 +147,26 @@ fn authorization(runner: &Object, action: &Object, url: &Url) -> Result<Option<H
         (name.unwrap_or_default(), password.unwrap_or_default())
     } else if let Some(pair) = pair(action.get("auth"))? {
         pair
-    } else if !url.username().is_empty() || url.password().is_some() {
-        let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
-        (decoded(url.username()), decoded(url.password().unwrap_or_default()))
+    } else if let Some(pair) = credentials(url) {
+        pair
     } else {
         return Ok(None);
     };
+    basic_authorization(&name, &password).map(Some)
+}
+
+/// Returns the user name and password in a URL.
+pub fn credentials(url: &Url) -> Option<(String, String)> {
+    let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let has_any = !url.username().is_empty() || url.password().is_some();
+    has_any.then(|| (decoded(url.username()), decoded(url.password().unwrap_or_default())))
+}
+
+pub fn basic_authorization(name: &str, password: &str) -> Result<HeaderValue, AttemptError> {
     let credentials = STANDARD.encode(to_latin1(&format!("{name}:{password}")));
     let mut value = header_value("authorization", &format!("Basic {credentials}"))?;
     value.set_sensitive(true);
-    Ok(Some(value))
+    Ok(value)
 }
 
 /// Encodes credentials in Latin-1 like Python's `requests`, or in UTF-8 if a character doesn't fit.

@@ -1,5 +1,6 @@
 //! Tests of `http-request` with a real server.
 
+mod comparison;
 mod options;
 mod server;
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::common::Bed;
 use crate::http::server::{proxy, serve, serve_tls};
 
-async fn bed() -> Bed {
+pub async fn bed() -> Bed {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let bed = Bed::new().await;
     let parameters = json!({
