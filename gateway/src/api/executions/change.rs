@@ -100,7 +100,7 @@ pub(crate) async fn start(
         draft,
         ..Call::new(&user, &body.action, body.parameters.unwrap_or_default())
     };
-    let wait = prefer::wait_limit(ctx)?;
+    let wait = prefer::wait_limit(ctx);
     let execution = executions::request(ctx.services(), request).await?;
     tracing::debug!(execution = %execution.id, action = execution.action, "requested");
     prefer::respond(ctx, &execution, wait, secrets).await
@@ -164,7 +164,7 @@ impl Handler for RerunExecution {
         let delay = checked_millis("delay", body.delay)?;
         let options = RerunOptions { parameters, tasks, reset, input, delay, pool: body.pool, id: ctx.derived_id };
         let rerun = Rerun { original: &original, requester: requester(&ctx), context, options };
-        let wait = prefer::wait_limit(&ctx)?;
+        let wait = prefer::wait_limit(&ctx);
         let again = executions::request(ctx.services(), rerun).await?;
         tracing::debug!(execution = %again.id, original = %original.id, "re-run");
         prefer::respond(&ctx, &again, wait, secrets).await

@@ -8,22 +8,18 @@ use model::Execution;
 use store::StoreExt;
 
 use super::show;
-use crate::http::{ApiError, RequestContext, Response, Result};
+use crate::http::{RequestContext, Response, Result};
 
 const MAX_WAIT_SECONDS: u64 = 300;
 
-/// Returns how long the client is willing to wait. Other preferences are ignored.
-pub(super) fn wait_limit(ctx: &RequestContext) -> Result<Option<Duration>> {
+/// Returns how long the client is willing to wait. Other preferences, and malformed ones, are ignored.
+pub(super) fn wait_limit(ctx: &RequestContext) -> Option<Duration> {
     let lines = ctx.headers.get_all("prefer").into_iter().filter_map(|line| line.to_str().ok());
     let mut preferences =
         lines.flat_map(|line| line.split(',')).filter_map(|one| one.split(';').next()?.split_once('='));
-    let Some((_, seconds)) = preferences.find(|(name, _)| name.trim().eq_ignore_ascii_case("wait")) else {
-        return Ok(None);
-    };
-    let seconds: u64 = seconds.trim().trim_matches('"').parse().map_err(|_| {
-        ApiError::bad_request("\"wait\" in the header Prefer must be a whole number of seconds, such as wait=30.")
-    })?;
-    Ok(Some(Duration::from_secs(seconds.min(MAX_WAIT_SECONDS))))
+    let (_, seconds) = preferences.find(|(name, _)| name.trim().eq_ignore_ascii_case("wait"))?;
+    let seconds: u64 = seconds.trim().trim_matches('"').parse().ok()?;
+    Some(Duration::from_secs(seconds.min(MAX_WAIT_SECONDS)))
 }
 
 /// Answers with a new execution, after waiting for up to `limit` if the caller may see its result and there is room.
