@@ -8,7 +8,7 @@ from importlib.machinery import ModuleSpec, SourceFileLoader
 from types import CodeType, ModuleType
 from typing import TYPE_CHECKING, Any, Dict, List, Optional
 
-from squall_host import pending_packages, tracebacks
+from squall_host import pending_packages, plain_script, tracebacks
 from squall_host.action_files import ActionFile, ActionFiles, stamps
 from st2common.runners.base_action import Action
 from st2common.runners.utils import LazyLogger, PackConfig
@@ -122,8 +122,13 @@ def _find_class(path: str, files: Optional[ActionFiles]) -> type:
     module = import_file(path, "action", files)
     found = [name for name, member in vars(module).items() if _is_action(member, module)]
     if not found:
-        raise LoadError(load_text("action", path, 'Found no classes in plugin file "%s" matching requirements.' % path))
+        raise _no_class_error(path)
     return getattr(module, min(found))
+
+
+def _no_class_error(path: str) -> LoadError:
+    reason = 'Found no classes in plugin file "%s" matching requirements.' % path
+    return LoadError(load_text("action", path, reason) + plain_script.ADVICE)
 
 
 def _is_action(member: Any, module: ModuleType) -> bool:
@@ -156,6 +161,8 @@ def import_file(path: str, what: str, files: Optional[ActionFiles] = None) -> Mo
     sys.modules[name] = module
     try:
         code = kept.code if kept else _read_code(spec, files)
+        if what == "action" and code and not kept and plain_script.is_plain_script(code, path):
+            raise _no_class_error(path)
         if files:
             if code and not kept:
                 files.keep(path, known, ActionFile(name, spec.cached, code))
@@ -169,6 +176,8 @@ def import_file(path: str, what: str, files: Optional[ActionFiles] = None) -> Mo
         if files:
             # Tracebacks import modules, too.
             files.close()
+        if isinstance(error, LoadError):
+            raise
         trace = tracebacks.text(error, whole_if_ours=False)
         reason = str(error) + _common_lib_advice(error, path)
         raise LoadError(load_text(what, path, reason, trace, type(error).__name__)) from error

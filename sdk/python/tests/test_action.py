@@ -10,6 +10,10 @@ from squall_host import action
 from st2common.runners.utils import PackConfig
 
 
+def make_action(module):
+    return type("A", (), {"__module__": module, "__init__": lambda self, **_: None, "run": lambda self: 1})
+
+
 class Load(unittest.TestCase):
     def load(self, text, name="some", config=None):
         self.addCleanup(setattr, PackConfig, "pack_name", None)
@@ -108,6 +112,25 @@ class Load(unittest.TestCase):
             self.load("raise ImportError('no way')", name="four")
         with self.assertRaisesRegex(action.LoadError, "SyntaxError: Failed to load action class"):
             self.load("def", name="five")
+
+    def test_a_plain_script_is_refused_before_it_runs_unless_its_imports_may_bring_a_class(self):
+        for module, output in (("time", ""), ("st2common", "purged\n")):
+            with contextlib.redirect_stdout(io.StringIO()) as stdout:
+                with self.assertRaisesRegex(action.LoadError, "runner_type: local-shell-script"):
+                    self.load("import %s\ndef main(): print('purged')\nmain()" % module, name="purge")
+            self.assertEqual(stdout.getvalue(), output)
+
+    def test_a_script_that_exits_by_itself_runs(self):
+        with self.assertRaises(SystemExit):
+            self.load("import sys\nsys.exit(0)", name="exits")
+
+    def test_a_class_needs_no_statement_at_the_top_of_its_file(self):
+        for text in (
+            "A = type('A', (), {'__init__': lambda self, **_: None, 'run': lambda self: 1})",
+            "def make():\n class A:\n  def __init__(self, **_): pass\n  def run(self): return 1\n return A\nA = make()",
+            "from %s import make_action\nA = make_action(__name__)" % __name__,
+        ):
+            self.assertEqual(self.load(text, name="generated").run(), 1)
 
     def test_a_module_in_the_common_lib_is_named_with_its_setting(self):
         with tempfile.TemporaryDirectory() as pack:
