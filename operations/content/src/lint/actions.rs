@@ -19,6 +19,7 @@ pub fn check(file: &Metadata, known: &Known, findings: &mut Findings) {
     if file.content["parameters"].as_object() != Some(&action.parameters) {
         return;
     }
+    super::http_bodies::check_action(action, &file.place, findings);
     let signature = Signature { action: &action.reference, parameters: known.parameters(action) };
     // Defaults can read the event if a rule runs the action.
     let variables = signature.parameters.keys().map(String::as_str).chain(PARAMETER_VARIABLES).chain(EVENT_VARIABLES);

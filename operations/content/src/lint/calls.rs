@@ -43,6 +43,7 @@ impl Call {
             let message = format!("The action \"{}\" is disabled, so it can't run.", self.action);
             findings.warning(Code::DisabledAction, self.action_place.clone(), message);
         }
+        super::http_bodies::check_call(self, action, findings);
         let signature = Signature { action: &self.action, parameters: known.parameters(action) };
         let none = Object::new();
         let Some(input) = self.input.as_object().or(self.input.is_null().then_some(&none)) else { return };
@@ -52,7 +53,7 @@ impl Call {
         let input = &with_plain_durations(input, action, known);
         if action.runner_type == approval::RUNNER {
             let literal = |name: &str| input.get(name).filter(|value| !code::any_tag(value, |_| true))?.as_str();
-            if let Err(error) = approval_settings::check_texts(literal("title"), literal("details")) {
+            if let Err(error) = approval_settings::check_title(literal("title")) {
                 findings.warning(
                     Code::InvalidParameter,
                     self.input_place.clone(),

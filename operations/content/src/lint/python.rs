@@ -62,9 +62,10 @@ pub fn files(source: &PackSource, paths: &[String]) -> Vec<PythonFile> {
     files.into_iter().filter_map(resolve).collect()
 }
 
-/// Checks that the classes of sensors exist, and the configuration keys that actions and sensors read. Blocks.
+/// Checks that the classes of actions and sensors exist, and the configuration keys that they read. Blocks.
 pub fn check_names(source: &PackSource, files: &[PythonFile], findings: &mut Findings) {
     static CLASS: LazyLock<Regex> = LazyLock::new(|| code::pattern(r"(?m)^class +(\w+)"));
+    check_action_classes(source, findings);
     for sensor in source.of_kind(FileKind::Sensor) {
         let Some(text) = layout::entry_point(sensor).and_then(|file| source.files.text(&file).ok()) else { continue };
         let name = sensor.text("/class_name");
@@ -80,6 +81,28 @@ pub fn check_names(source: &PackSource, files: &[PythonFile], findings: &mut Fin
         // The interpreter reports files that can't be read.
         let text = crate::pack_dir::read_text(&file.path).unwrap_or_default();
         Budget::within(|| check_config_keys(&text, &file.place, &source.files.dir.name, declared, findings));
+    }
+}
+
+/// Reports a plain script under `python-script`. It is a warning, because only running a file shows what it defines.
+fn check_action_classes(source: &PackSource, findings: &mut Findings) {
+    /// A class statement, the result of a call under the name of a class, or code that can make or adopt a class.
+    static CLASS_SOURCE: LazyLock<Regex> = LazyLock::new(|| {
+        code::pattern(concat!(
+            r"(?m)^\x{feff}?\s*class\s|^[A-Z]+[a-z][[:word:]]* *= *[[:word:].]+\(",
+            r#"|__module__|new_class|globals\(|exec\(|type\(\s*['"]"#
+        ))
+    });
+    for action in source.of_kind(FileKind::Action).filter(|action| layout::runner(action) == "python-script") {
+        let Some(text) = layout::entry_point(action).and_then(|file| source.files.text(&file).ok()) else { continue };
+        if !CLASS_SOURCE.is_match(&text) {
+            let message = format!(
+                "{} defines no class, but python-script needs one with a run method. To run a plain script, set \
+                 \"runner_type: local-shell-script\".",
+                action.text("/entry_point")
+            );
+            findings.warning(Code::MissingClass, action.place.at("runner_type"), message);
+        }
     }
 }
 

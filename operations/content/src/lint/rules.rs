@@ -14,8 +14,8 @@ use super::templates::{self, PARAMETER_VARIABLES, Scope};
 use super::{code, criteria, fields, pools};
 use crate::checks::suggest;
 
-const WEBHOOK: &str = "core.st2.webhook";
-const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];
+pub const WEBHOOK: &str = "core.st2.webhook";
+pub const WEBHOOK_FIELDS: [&str; 5] = ["body", "headers", "headers_lower", "cloudevent", "query"];
 
 /// Returns `None` if the rule names no action.
 pub fn call(rule: &Metadata) -> Option<Call> {
@@ -45,6 +45,11 @@ pub fn check(rule: &Metadata, known: &Known, findings: &mut Findings) {
     {
         check_trigger_parameters(rule, trigger, findings);
         check_payload_fields(rule, trigger, findings);
+        if let Some(call) = call(rule)
+            && let Some(action) = known.action(&call.action)
+        {
+            super::http_bodies::check_rule(&call, action, trigger, findings);
+        }
     }
     let Some(call) = call(rule) else { return };
     call.check(false, known, findings);
