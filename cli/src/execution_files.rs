@@ -9,7 +9,7 @@ use api::files::{
 };
 use api_client::IntoRequest;
 use model::Object;
-use model::execution::file::{check_limits, file_values, safe_name};
+use model::execution::file::{NameMatch, check_limits, file_values, safe_name};
 use serde_json::json;
 
 use crate::args::{argument, option, resource_name};
@@ -80,7 +80,11 @@ async fn list(context: &Context) -> Result<()> {
 async fn download(context: &Context) -> Result<()> {
     let (id, wanted) = (context.argument("id")?, context.argument("file")?);
     let mut found = read_list(context, id).await?;
-    found.retain(|entry| entry.file.name == safe_name(wanted) || entry.file.id.to_string() == wanted);
+    let rank = |ExecutionFile { file, .. }: &ExecutionFile| {
+        if file.id.to_string() == wanted { Some(NameMatch::Exact) } else { NameMatch::between(&file.name, wanted) }
+    };
+    let best = found.iter().filter_map(rank).min();
+    found.retain(|entry| best.is_some() && rank(entry) == best);
     let [ExecutionFile { file, .. }] = &found[..] else {
         let count = if found.is_empty() { "no file" } else { "several files" };
         return Err(Error::failed(format!(

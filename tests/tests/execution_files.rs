@@ -104,6 +104,7 @@ async fn files_pass_through_actions_and_workflows() -> Result<()> {
     continued_workflow_has_earlier_files(&api, &file, &dir.path().join("gate")).await?;
     retries_get_files_and_rules_do_not(&api, &file).await?;
     only_regular_files_within_the_limits_are_stored(&api).await?;
+    names_keep_their_marks(&api).await?;
 
     let own = std::fs::read_dir(dir.path().join("action-files"))?.next().context("the node's directory")??.path();
     eventually("no copies are left", TIMEOUT, || async { (own.read_dir().ok()?.count() == 0).then_some(()) }).await;
@@ -159,5 +160,20 @@ async fn only_regular_files_within_the_limits_are_stored(api: &Api) -> Result<()
         let done = run(command).await?;
         assert!(done["status"] == "failed" && done["result"]["error"].to_string().contains(error), "{done}");
     }
+    Ok(())
+}
+
+async fn names_keep_their_marks(api: &Api) -> Result<()> {
+    let (home, name) = (tempfile::tempdir()?, "U\u{308}ber-हिन्दी-ข้อมูล.csv");
+    let st2 = |arguments: &[&str]| {
+        let output = api.st2(home.path()).current_dir(home.path()).args(arguments).output()?;
+        anyhow::ensure!(output.status.success(), "{output:?}");
+        anyhow::Ok(())
+    };
+    write(home.path(), name, "a")?;
+    st2(&["run", "f.upper", &format!("data={name}")])?;
+    // Keyboards produce the composed letter.
+    st2(&["execution", "download", "last", "upper-Über-हिन्दी-ข้อมูล.csv"])?;
+    assert_eq!(std::fs::read_to_string(home.path().join(format!("upper-{name}")))?, "A");
     Ok(())
 }

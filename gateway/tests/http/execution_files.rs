@@ -56,6 +56,9 @@ async fn files_come_back_unchanged_and_never_as_pages() {
         let disposition = "attachment; filename=\"_._________.html\"; filename*=UTF-8''_.____%C3%BC____.html";
         assert_eq!(got.header("content-disposition"), Some(disposition));
     }
+    let file = upload(&server, "ana", "U\u{308}.csv", b"a").await.json();
+    let got = download(&server, "ana", id_of(&run(&server, "ana", "acme.read", &file).await), &file).await;
+    assert!(got.header("content-disposition").unwrap().ends_with("filename*=UTF-8''U%CC%88.csv"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
 
 use crate::resource::id::Id;
 use crate::resource::names::named_enum;
@@ -17,6 +19,8 @@ pub const MAX_TOTAL_BYTES: u64 = 1 << 30;
 /// Size of each blob of a file, except the last. It is part of the stored format.
 pub const PIECE_BYTES: usize = 1 << 20;
 const MAX_NAME_BYTES: usize = 200;
+/// The zero-width non-joiner and joiner, which are part of the spelling in Persian and in Indic scripts.
+const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
 
 /// The value that stands for a file in parameters and results.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -47,8 +51,38 @@ impl FileRef {
 /// Returns a name that has no special meaning in paths, command lines, templates or headers. A long one keeps its end.
 pub fn safe_name(given: &str) -> String {
     let start = given.char_indices().map(|(at, _)| at).find(|at| given.len() - at <= MAX_NAME_BYTES).unwrap_or(0);
-    let keep = |(at, c): (usize, char)| if c.is_alphanumeric() || (at > 0 && ".-".contains(c)) { c } else { '_' };
+    let mut previous = '_';
+    let keep = |(at, c): (usize, char)| {
+        let continues_word = (is_combining_mark(c) && !previous.is_ascii_punctuation())
+            || (JOINERS.contains(&c) && !previous.is_ascii());
+        previous = if c.is_alphanumeric() || continues_word || (at > 0 && ".-".contains(c)) { c } else { '_' };
+        previous
+    };
     if given.is_empty() { "_".to_owned() } else { given[start..].char_indices().map(keep).collect() }
+}
+
+/// The ways in which a stored name can match one that a user typed, best first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum NameMatch {
+    Exact,
+    /// One has an accent as part of its letter, the other as a combining mark.
+    Equivalent,
+    /// Release 0.3.0 stored `_` for marks and joiners.
+    WithoutMarks,
+}
+
+impl NameMatch {
+    pub fn between(stored: &str, typed: &str) -> Option<Self> {
+        let typed = safe_name(typed);
+        if stored == typed {
+            Some(Self::Exact)
+        } else if stored.nfc().eq(typed.nfc()) {
+            Some(Self::Equivalent)
+        } else {
+            let without_marks = typed.replace(|c: char| !c.is_ascii() && !c.is_alphanumeric(), "_");
+            (stored == without_marks).then_some(Self::WithoutMarks)
+        }
+    }
 }
 
 /// Files that exceed a limit.
@@ -155,3 +189,21 @@ resource!(FileLink: "file_links", |link| {
     execution: Text,
     "file": Text = link.file.id,
 }, [index(&["execution", "file"]), index(&["file", "execution"])]);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_names_keep_the_marks_of_words_only() {
+        for name in ["U\u{308}bersicht.csv", "हिन्दी.txt", "ข้อมูล.csv", "Vie\u{323}\u{302}t", "نامه\u{200c}ها"]
+        {
+            assert_eq!(safe_name(name), name);
+        }
+        for (given, safe) in [("\u{308}a/\u{338}", "_a__"), ("a\u{200d}b", "a_b"), ("ü\u{202e}txt.sh", "ü_txt.sh")] {
+            assert_eq!(safe_name(given), safe);
+        }
+        let matches = ["U\u{308}_1", "Ü_1", "U__1", "U_1"].map(|stored| NameMatch::between(stored, "U\u{308} 1"));
+        assert_eq!(matches, [Some(NameMatch::Exact), Some(NameMatch::Equivalent), Some(NameMatch::WithoutMarks), None]);
+    }
+}
