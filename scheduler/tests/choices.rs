@@ -19,6 +19,10 @@ use crate::common::{Bench, Role, eventually, holder, object};
 
 const REFUSAL: &str = "The value of parameter \"customer\" is not one of its choices.";
 
+fn refusal(value: &str) -> String {
+    format!("{REFUSAL} '{value}' isn't listed.")
+}
+
 async fn bench(rbac: Rbac, source: Value) -> (Bench, TestClock) {
     let bench = Bench::new().await;
     let clock = TestClock::new(bench.services.now());
@@ -73,11 +77,49 @@ fn definitions_and_lists_are_checked() {
     assert_eq!(json!(list.typed_for(&json!({"type": "integer"}))), json!([{"value": 1}, {"value": 2}]));
     assert!(list.permits(&json!([2.0, "1"])) && !list.permits(&json!([[1]])));
     for (data, error) in [
-        (json!("[1,"), InvalidChoices::NoList),
+        (json!("{\"items\": []}"), InvalidChoices::NoList),
+        (json!("[1,]"), InvalidChoices::Syntax("trailing comma at line 1 column 4".to_owned())),
+        (json!("# customers\n[\n\"a\"\n]"), InvalidChoices::TextBeforeJson(2)),
+        (json!("Warning\r\n\r\n[1, 2]"), InvalidChoices::TextBeforeJson(3)),
+        (json!("a\0\n\0"), InvalidChoices::Encoding),
         (json!({"choices": [1, {"id": 2}]}), InvalidChoices::Entry(1)),
         (json!(Vec::from_iter(0..=10_000)), InvalidChoices::TooLarge),
     ] {
         assert_eq!(ChoiceList::parse(&data).unwrap_err(), error);
+    }
+}
+
+#[test]
+fn listed_values_are_offered_and_permitted() {
+    for (source, kind, expected) in [
+        ("\u{feff}a\r\n\u{feff}b\rc", "string", json!(["a", "b", "c"])),
+        ("\u{feff}[\"a\"]", "string", json!(["a"])),
+        ("#ops\n[::1]:80\n{{ a }}", "string", json!(["#ops", "[::1]:80", "{{ a }}"])),
+        (r#"{"choices": [3.1, 3.10, {"value": 4.0}]}"#, "string", json!(["3.1", "3.10", "4.0"])),
+        ("[123456789012345678901234]", "string", json!(["123456789012345678901234"])),
+        ("1.50\n2.0", "number", json!([1.5, 2.0])),
+        ("08\n1234567890123456789", "integer", json!([8, 1_234_567_890_123_456_789_i64])),
+        ("True", "boolean", json!([true])),
+    ] {
+        let list = ChoiceList::parse(&json!(source)).unwrap();
+        let offered = Value::from_iter(list.typed_for(&json!({ "type": kind })).into_iter().map(|one| one.value));
+        assert_eq!(offered, expected);
+        assert!(list.permits(&offered), "{source}");
+        assert!(!list.permits(&json!("8")) && !list.permits(&json!(1_234_567_890_123_456_788_i64)), "{source}");
+    }
+}
+
+#[tokio::test]
+async fn refusal_names_no_secret() {
+    let (bench, _) = bench(Rbac::Off, json!({"key": "customers"})).await;
+    set_key(&bench, "customers", "a").await;
+    let (choices, secret) = (json!({"key": "customers"}), json!({"type": "string", "secret": true}));
+    bench.add_action("p.own", json!({"customer": {"type": "string", "secret": true, "choices": choices}})).await;
+    bench.add_action("p.copy", json!({"token": secret, "customer": {"choices": choices}})).await;
+    for (action, given) in
+        [("p.own", json!({"customer": "A"})), ("p.copy", json!({"token": "correct-horse", "customer": "{{ token }}"}))]
+    {
+        assert_eq!(request(&bench.services, Bench::asking(action, given)).await.unwrap_err().to_string(), REFUSAL);
     }
 }
 
@@ -88,14 +130,16 @@ async fn a_key_limits_calls_tasks_and_reruns() {
     call(&bench, Value::Null).await.unwrap();
     set_key(&bench, "customers", r#"[{"value": "a", "label": "Acme"}, "b"]"#).await;
     let original = call(&bench, json!(["a", "b"])).await.unwrap();
-    for wrong in [json!("Acme"), json!(["a", "c"]), json!("{{ 'c' }}")] {
-        assert_eq!(call(&bench, wrong).await.unwrap_err(), REFUSAL);
+    assert_eq!(call(&bench, json!("acme ")).await.unwrap_err(), refusal("acme ") + " Did you mean 'a'?");
+    assert!(call(&bench, json!("Acme")).await.unwrap_err().starts_with(REFUSAL));
+    for wrong in [json!(["a", "c"]), json!("{{ 'c' }}")] {
+        assert_eq!(call(&bench, wrong).await.unwrap_err(), refusal("c"));
     }
-    assert_eq!(task(&bench, &original, "c").await.unwrap_err(), REFUSAL);
+    assert_eq!(task(&bench, &original, "c").await.unwrap_err(), refusal("c"));
     let options = RerunOptions { parameters: object(json!({"customer": "c"})), ..RerunOptions::default() };
     let context = ExecutionContext::of_user("ana");
     let rerun = Rerun { original: &original, requester: Requester::Administrator, context, options };
-    assert_eq!(request(&bench.services, rerun).await.unwrap_err().to_string(), REFUSAL);
+    assert_eq!(request(&bench.services, rerun).await.unwrap_err().to_string(), refusal("c"));
 }
 
 #[tokio::test]
@@ -105,7 +149,7 @@ async fn a_cached_list_accepts_but_only_a_new_one_rejects() {
         clock.advance(Duration::from_secs(1));
         tokio::join!(Box::pin(call(&bench, json!(customer))), Box::pin(end_listing(&bench, status, list))).0
     };
-    assert_eq!(with_list("b", Status::Succeeded, json!(["a"])).await.unwrap_err(), REFUSAL);
+    assert_eq!(with_list("b", Status::Succeeded, json!(["a"])).await.unwrap_err(), refusal("b"));
     assert!(!with_list("b", Status::Succeeded, json!(["a", "b"])).await.unwrap().awaits_choices);
     clock.advance(Duration::from_secs(29));
     assert!(!call(&bench, json!("a")).await.unwrap().awaits_choices);
@@ -142,7 +186,7 @@ async fn rules_and_retries_wait_in_the_scheduler_for_one_run() {
     })
     .await;
     assert_eq!(bench.read(ids[0]).await.status, Status::Requested);
-    assert_eq!(error_of(&bench, ids[1]).await, REFUSAL);
+    assert_eq!(error_of(&bench, ids[1]).await, refusal("b"));
     assert!(retry.awaits_choices);
 }
 

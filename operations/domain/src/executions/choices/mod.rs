@@ -7,6 +7,7 @@
 //! A cached list can accept a value. It rejects none: the action runs again first.
 
 mod listings;
+mod refusal;
 mod source;
 
 use std::time::Duration;
@@ -18,6 +19,7 @@ use serde_json::Value;
 pub use self::listings::Listings;
 use self::listings::{Listing, Second};
 use self::source::Source;
+use super::mask::ExecutionMask;
 use super::update::{advance, update};
 use super::{StoredExecution, secrets, set_error, unfinished};
 use crate::services::catalog::Plan;
@@ -75,7 +77,7 @@ pub(super) async fn admit(services: &Services, plan: &Plan, execution: &mut Exec
         execution.context.server.choices_for = parent.server.choices_for.clone();
     }
     if plan.action.parameters.values().any(|schema| ChoiceSource::of(schema).is_some()) {
-        execution.awaits_choices = !Box::pin(check(services, &plan.action, execution, on_miss)).await?;
+        execution.awaits_choices = !Box::pin(check(services, plan, execution, on_miss)).await?;
     }
     Ok(())
 }
@@ -90,7 +92,8 @@ fn chosen<'a>(action: &'a Action, parameters: &'a Object) -> Vec<(&'a str, Choic
 }
 
 /// Fails if a value isn't among its choices, or if these can't be listed. Returns `false` if that isn't known yet.
-async fn check(services: &Services, action: &Action, execution: &Execution, mut on_miss: OnMiss) -> Result<bool> {
+async fn check(services: &Services, plan: &Plan, execution: &Execution, mut on_miss: OnMiss) -> Result<bool> {
+    let action = &plan.action;
     let (parameters, mut is_complete) = (secrets::parameters(services, execution)?, true);
     for (parameter, from, value) in chosen(action, &parameters) {
         let source = Source::new(services, action, parameter, from).await?;
@@ -112,10 +115,10 @@ async fn check(services: &Services, action: &Action, execution: &Execution, mut 
         };
         match list {
             Some(list) if list.permits(value) => {}
-            Some(_) => {
-                // The value may be a secret.
-                let text = format!("The value of parameter \"{parameter}\" is not one of its choices.");
-                return Err(DomainError::InvalidField { field: parameter.to_owned(), text });
+            Some(list) => {
+                let (action, runner) = (plan.action_snapshot.clone(), plan.runner_snapshot.clone());
+                let shown = ExecutionMask::new(services, execution, action, runner, true).parameters_by_name();
+                return Err(refusal::error(parameter, shown.get(parameter).filter(|shown| *shown == value), &list));
             }
             None if matches!(on_miss, OnMiss::Wait) => (is_complete, on_miss) = (false, OnMiss::Defer),
             None => is_complete = false,
@@ -135,7 +138,7 @@ pub enum Review {
 pub async fn review(services: &Services, execution: &Execution) -> Result<Review> {
     let checked = async {
         let plan = Plan::of_execution(services, execution).await?;
-        check(services, &plan.action, execution, OnMiss::Poll).await
+        check(services, &plan, execution, OnMiss::Poll).await
     };
     let refusal = match checked.await {
         Ok(true) => None,
