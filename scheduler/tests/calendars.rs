@@ -84,6 +84,10 @@ fn crontab_lines_mean_what_they_do_in_cron() {
     for (line, ticks) in [
         ("30 8 * * 1-5", ["01-01 08:30", "01-04 08:30"]),
         ("*/20 * * * *", ["01-01 00:20", "01-01 00:40"]),
+        ("*/60 * * * *", ["01-01 01:00", "01-01 02:00"]),
+        ("0 */24 * * *", ["01-02 00:00", "01-03 00:00"]),
+        ("5-10/30,50/15 * * */12 *", ["01-01 00:05", "01-01 00:50"]),
+        ("0 0 */31 * mon-fri/9", ["02-01 00:00", "03-01 00:00"]),
         ("0 0 * * 7", ["01-03 00:00", "01-10 00:00"]),
         ("@weekly", ["01-03 00:00", "01-10 00:00"]),
         ("0 0 * * SAT-SUN", ["01-02 00:00", "01-03 00:00"]),
@@ -98,8 +102,14 @@ fn crontab_lines_mean_what_they_do_in_cron() {
             assert_eq!(time, utc(&format!("2027-{tick}")), "{line}");
         }
     }
-    let lines = ["0 0 * *", "@reboot", "60 * * * *", "0 0 * * 8"].map(|line| json!({"crontab": line}));
+    let lines = ["0 0 * *", "@reboot", "*/0 * * * *", "60 * * * *", "0 0 * * 8"].map(|line| json!({"crontab": line}));
     for parameters in lines.into_iter().chain([json!({"crontab": "@daily", "hour": 3})]) {
         assert!(check(CRON, &object(parameters)).unwrap_err().to_string().starts_with("crontab"));
     }
+    for (line, day) in [("0 0 L * *", "last"), ("0 0 * * 2#2", "2nd tue"), ("0 0 ? * FRIL", "last fri")] {
+        let error = check(CRON, &object(json!({"crontab": line}))).unwrap_err().to_string();
+        assert!(error.ends_with(&format!("day: \"{day}\"")), "{error}");
+        check(CRON, &object(json!({"day": day}))).unwrap();
+    }
+    assert_eq!(["*/59 * * * *", "*/60 * * * *"].map(model::trigger::timer::has_long_step), [false, true]);
 }

@@ -209,8 +209,11 @@ pub fn check_parameters(services: &Services, trigger_type: &TriggerType, paramet
     if system && parameters.contains_key(model::trigger::timer::CatchUp::PARAMETER) {
         services.require(Feature::TIMER_CATCH_UP)?;
     }
-    if system && parameters.contains_key(model::trigger::timer::CRONTAB) {
+    if system && let Some(line) = parameters.get(model::trigger::timer::CRONTAB) {
         services.require(Feature::CRONTAB)?;
+        if line.as_str().is_some_and(model::trigger::timer::has_long_step) {
+            services.require(Feature::LONG_CRONTAB_STEPS)?;
+        }
     }
     Ok(())
 }

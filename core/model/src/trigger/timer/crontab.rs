@@ -4,7 +4,7 @@ use chrono_tz::Tz;
 
 use super::cron::Cron;
 use super::error::{CronError, TimerError};
-use super::field::{CronField, Field, KINDS, MONTHS};
+use super::field::{CronField, Field, KINDS, POSITIONS};
 use crate::resource::Object;
 
 /// Name of the cron timer's parameter.
@@ -14,27 +14,68 @@ pub const CRONTAB: &str = "crontab";
 const WEEKDAY: CronField =
     CronField { name: "weekday", min: 0, max: 7, names: &["sun", "mon", "tue", "wed", "thu", "fri", "sat"] };
 
+/// The fields of a line, in order.
+const COLUMNS: [CronField; 5] = {
+    let [_, month, day, _, _, hour, minute, _] = KINDS;
+    [minute, hour, day, month, WEEKDAY]
+};
+
 /// Compiles a line. `parameters` must not have cron fields of their own.
 pub(super) fn parse(line: &str, parameters: &Object, zone: Tz) -> Result<Cron, TimerError> {
     if let Some(kind) = KINDS.iter().find(|kind| parameters.get(kind.name).is_some_and(|value| !value.is_null())) {
         return Err(TimerError::CrontabWithField(kind.name));
     }
-    let lower = line.trim().to_ascii_lowercase();
-    let [minute, hour, day, month, weekday] = expand(&lower).split_whitespace().collect::<Vec<_>>()[..] else {
-        return Err(TimerError::CrontabFields(line.to_owned()));
-    };
-    let (months, weekdays) = (numbered(month, MONTHS, 1), weekdays(weekday).map_err(TimerError::Crontab)?);
-    let fields = [
-        ("minute", minute),
-        ("hour", hour),
-        ("day", day),
-        ("month", months.as_str()),
-        ("day_of_week", weekdays.as_str()),
-    ];
-    let fields: Object = fields.into_iter().map(|(name, text)| (name.to_owned(), text.into())).collect();
+    let columns = split(line).ok_or_else(|| TimerError::CrontabFields(line.to_owned()))?;
+    let [_, _, day, _, weekday] = &columns;
+    reject_extensions(day, weekday)?;
+    let mut fields = Object::new();
+    for (kind, column) in COLUMNS.into_iter().zip(&columns) {
+        let shorten = |expression: &str| only_value(kind, expression).unwrap_or_else(|| expression.to_owned());
+        let text = Vec::from_iter(numbered(kind, column).split(',').map(shorten)).join(",");
+        if kind == WEEKDAY {
+            fields.insert("day_of_week".to_owned(), weekdays(&text).map_err(TimerError::Crontab)?.into());
+        } else {
+            fields.insert(kind.name.to_owned(), text.into());
+        }
+    }
     let mut cron = Cron::parse(&fields, zone).map_err(TimerError::Crontab)?;
     cron.matches_either_day = !day.starts_with('*') && !weekday.starts_with('*');
     Ok(cron)
+}
+
+/// Returns `true` if a line has a step that exceeds its range, such as `*/60` for minutes.
+pub fn has_long_step(line: &str) -> bool {
+    let mut columns = COLUMNS.into_iter().zip(split(line).into_iter().flatten());
+    columns.any(|(kind, column)| numbered(kind, &column).split(',').any(|part| only_value(kind, part).is_some()))
+}
+
+fn split(line: &str) -> Option<[String; 5]> {
+    let lower = line.trim().to_ascii_lowercase();
+    Vec::from_iter(expand(&lower).split_whitespace().take(COLUMNS.len() + 1).map(str::to_owned)).try_into().ok()
+}
+
+/// Returns the start of a range whose step exceeds it. Cron matches only that value, while a cron timer rejects the step.
+fn only_value(kind: CronField, expression: &str) -> Option<String> {
+    let Err(CronError::StepTooLarge { .. }) = Field::parse(kind, expression) else { return None };
+    let (range, _) = expression.split_once('/')?;
+    Some(Field::parse(kind, range).ok()?.next(kind.min)?.to_string())
+}
+
+/// Rejects `L`, `5L` and `2#2` of other schedulers, and names the value of `day` that replaces them.
+fn reject_extensions(day: &str, weekday: &str) -> Result<(), TimerError> {
+    let nth_weekday = |expression: &str| {
+        let (weekday, position) = match expression.split_once('#') {
+            Some((weekday, nth)) => (weekday, *POSITIONS[..5].get(nth.parse::<usize>().ok()?.checked_sub(1)?)?),
+            None => (expression.strip_suffix('l')?, "last"),
+        };
+        let name = weekdays(&numbered(WEEKDAY, weekday)).ok().filter(|names| !names.contains(','))?;
+        Some(format!("{position} {name}"))
+    };
+    let last_day = day.split(',').find(|part| *part == "l").map(|part| (part, "last".to_owned()));
+    match last_day.or_else(|| weekday.split(',').find_map(|part| Some((part, nth_weekday(part)?)))) {
+        Some((part, day)) => Err(TimerError::CrontabExtension { expression: part.to_ascii_uppercase(), day }),
+        None => Ok(()),
+    }
 }
 
 fn expand(line: &str) -> &str {
@@ -49,19 +90,20 @@ fn expand(line: &str) -> &str {
 }
 
 /// Replaces names by numbers, because a cron timer ignores a step after names.
-fn numbered(field: &str, names: &[&str], first: usize) -> String {
+fn numbered(kind: CronField, field: &str) -> String {
     const SEPARATORS: [char; 3] = [',', '-', '/'];
     let number = |part: &str| {
         let (word, separator) = part.split_at(part.trim_end_matches(SEPARATORS).len());
-        let index = names.iter().position(|name| *name == word);
-        index.map_or_else(|| part.to_owned(), |index| format!("{}{separator}", first + index))
+        let index = kind.names.iter().position(|name| *name == word);
+        index.map_or_else(|| part.to_owned(), |index| format!("{}{separator}", kind.min as usize + index))
     };
+    let field = if kind == WEEKDAY { field.replace("-sun", "-7") } else { field.to_owned() };
     field.split_inclusive(SEPARATORS).map(number).collect()
 }
 
-/// Returns the names of the weekdays that a field matches.
+/// Returns the names of the weekdays that a numbered field matches.
 fn weekdays(field: &str) -> Result<String, CronError> {
-    let days = Field::parse(WEEKDAY, &numbered(&field.replace("-sun", "-7"), WEEKDAY.names, 0))?;
+    let days = Field::parse(WEEKDAY, field)?;
     let matching = (0..=WEEKDAY.max).zip(WEEKDAY.names.iter().cycle()).filter(|(number, _)| days.contains(*number));
     Ok(matching.map(|(_, name)| *name).collect::<Vec<_>>().join(","))
 }

@@ -29,6 +29,8 @@ pub enum TimerError {
     CrontabFields(String),
     #[error("crontab can't be combined with \"{0}\"")]
     CrontabWithField(&'static str),
+    #[error("crontab doesn't support \"{expression}\": use separate fields instead, with day: \"{day}\"")]
+    CrontabExtension { expression: String, day: String },
     #[error("crontab: {0}")]
     Crontab(CronError),
     #[error(transparent)]

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 pub use catch_up::CatchUp;
 pub use cron::Cron;
-pub use crontab::CRONTAB;
+pub use crontab::{CRONTAB, has_long_step};
 pub use cursor::TimerCursor;
 pub use error::{CronError, TimerError};
 pub use zone::local as local_zone;
