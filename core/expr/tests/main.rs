@@ -4,8 +4,8 @@
 
 mod changing;
 mod expressions;
+mod function_names;
 mod jinja2;
 mod limits;
 mod placeholders;
-mod recorded;
 mod unparsed;

@@ -28,13 +28,29 @@ struct Frame<'t> {
 struct Finder<'t> {
     frames: Vec<Frame<'t>>,
     found: BTreeSet<&'t str>,
+    called: BTreeSet<&'t str>,
+    /// Variables and parameters of the template in any frame, without its macros.
+    variables: BTreeSet<&'t str>,
 }
 
-/// Returns the names in sorted order, including those of global functions.
-pub(super) fn context_names(template: &Stmt<'_>) -> Vec<String> {
+/// Names that a template takes from its context, in sorted order.
+pub(super) struct ContextNames {
+    /// Includes those of global functions.
+    pub all: Vec<String>,
+    /// Those that it may call, directly or through a variable.
+    pub callable: Vec<String>,
+}
+
+pub(super) fn context_names(template: &Stmt<'_>) -> ContextNames {
     let mut finder = Finder::default();
     finder.frame(&["self"], &[], statements(template));
-    finder.found.into_iter().map(str::to_owned).collect()
+    let Finder { found, called, variables, .. } = finder;
+    let calls_variable = !called.is_disjoint(&variables);
+    let is_callable = |name: &&str| called.contains(*name) || (calls_variable && !variables.contains(*name));
+    ContextNames {
+        callable: found.iter().copied().filter(is_callable).map(str::to_owned).collect(),
+        all: found.into_iter().map(str::to_owned).collect(),
+    }
 }
 
 impl<'t> Finder<'t> {
@@ -42,6 +58,7 @@ impl<'t> Finder<'t> {
     fn frame(&mut self, parameters: &[&'t str], values: &[&Expr<'t>], body: &[Stmt<'t>]) {
         let names = parameters.iter().map(|name| (*name, Origin::Template)).collect();
         self.frames.push(Frame { names, assigned: parameters.iter().copied().collect() });
+        self.variables.extend(parameters);
         values.iter().for_each(|value| self.read(value));
         body.iter().for_each(|statement| self.visit(statement));
         if let Some(frame) = self.frames.last() {
@@ -59,13 +76,23 @@ impl<'t> Finder<'t> {
                 frame.names.insert(variable.id, Origin::Context);
             }
         }
+        if let Expr::Call(call) = expr {
+            self.note_call(&call.expr);
+        }
         operands(expr).into_iter().for_each(|operand| self.read(operand));
+    }
+
+    fn note_call(&mut self, function: &Expr<'t>) {
+        if let Expr::Var(variable) = function {
+            self.called.insert(variable.id);
+        }
     }
 
     fn assign(&mut self, target: &Expr<'t>) {
         if let Expr::GetAttr(attribute) = target {
             self.read(&attribute.expr);
         }
+        self.variables.extend(targets(target));
         targets(target).into_iter().for_each(|name| self.assign_name(name));
     }
 
@@ -92,6 +119,7 @@ impl<'t> Finder<'t> {
             Stmt::Set(assignment) => self.assign(&assignment.target),
             Stmt::SetBlock(block) => self.assign(&block.target),
             Stmt::Macro(definition) => self.assign_name(definition.name),
+            Stmt::Do(action) => self.note_call(&action.call.expr),
             _ => {}
         }
     }

@@ -166,6 +166,9 @@ pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, looku
             let [task, at] = bind(["task_id", "route"], args.0)?;
             find(&lookups, Lookup::TaskRecord(optional_text(task.as_ref()), route(at)))
         }),
+        "st2kv" => Jinja::from_function(move |args: Args| key(&lookups, args)),
+        // StackStorm lacks the functions below, so templates may use their names for variables that aren't always set.
+        _ if !template.can_call(name) => return None,
         "outcome" => Jinja::from_function(move || find(&lookups, Lookup::Outcome)),
         "callback_url" => Jinja::from_function(move |args: Args| {
             let [name] = bind(["name"], args.0)?;
@@ -178,7 +181,6 @@ pub(super) fn function(name: &str, scope: &Scope<'_>, template: &Template, looku
             key.as_ref().map(defined).transpose()?;
             find(&lookups, Lookup::Config(key.as_ref().map(text)))
         }),
-        "st2kv" => Jinja::from_function(move |args: Args| key(&lookups, args)),
         _ => return None,
     })
 }

@@ -74,6 +74,11 @@ impl Template {
             .evaluate(&|name, lookups| functions::function(name, scope, self, lookups), &|lookup| scope.answer(lookup))
     }
 
+    /// Returns `true` if the template may use this name as a function.
+    pub(super) fn can_call(&self, name: &str) -> bool {
+        self.compiled.callable.iter().any(|callable| callable == name)
+    }
+
     /// Prepares a value of the scope for the template, which may modify it.
     pub(super) fn variable(&self, value: Jinja) -> Jinja {
         if self.compiled.changes { modifiable(value) } else { value }
