@@ -1,9 +1,11 @@
 //! `approval`: dispatches the inquiry trigger and leaves the execution pending until a person approves or rejects it.
 
+mod details;
+
 use api::inquiries::Approval;
 use async_trait::async_trait;
 use domain::executions::approval::is_requester;
-use domain::executions::approval_settings::{Deciders, check_texts};
+use domain::executions::approval_settings::{Deciders, check_title};
 use domain::secrets::masking::Masker;
 use expr::params::has_template;
 use model::Status;
@@ -40,7 +42,7 @@ impl Parameters {
             roles: Some(self.roles.as_slice()).filter(|roles| restricts("roles", roles)),
             allow_requester: self.allow_requester,
         };
-        check_texts(Some(&self.title), self.details.as_deref())
+        check_title(Some(&self.title))
             .and_then(|()| deciders.check(|user| is_requester(run.execution, user)))
             .map_err(|error| AttemptError(error.to_string()))?;
         if !self.roles.is_empty() && !run.services.rbac.is_on() {
@@ -66,17 +68,15 @@ impl Runner for ApprovalRunner {
         }
         // These texts reach chats, and people who may not see the execution.
         let masker = Masker::new(&run.secrets.lock());
-        let approval = Approval {
-            title: masker.mask_text(title.trim()),
-            details: masker.mask_text(&details),
-            allow_requester,
-            ..Approval::default()
-        };
+        let (details, file) = details::shorten(run, masker.mask_text(&details)).await?;
+        let approval =
+            Approval { title: masker.mask_text(title.trim()), details, allow_requester, ..Approval::default() };
         let (id, route) = (run.execution.id, route.unwrap_or_default());
         let web_url = format!("{}/inquiries/{id}", run.services.settings.webui_base_url);
         dispatch_trigger(run, json!({"id": id, "route": route, "title": approval.title, "web_url": web_url})).await?;
         let mut result = to_object(&approval);
         result.extend(to_object(&json!({"users": users, "roles": roles, "route": route, "ttl": ttl(run)})));
+        result.extend(file.map(|file| ("files".to_owned(), json!({ details::FILE_NAME: file }))));
         Ok(AttemptOutcome::new(Status::Pending, result))
     }
 }

@@ -15,7 +15,7 @@ use model::{Execution, Object};
 use self::directory::Directory;
 pub use self::directory::FileOwner;
 use self::inputs::Inputs;
-pub(crate) use self::outputs::collect;
+pub(crate) use self::outputs::{collect, store_text};
 use crate::host::Host;
 use crate::runner::{Attempt, AttemptError};
 use crate::stop::StopReceiver;

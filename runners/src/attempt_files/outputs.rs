@@ -1,4 +1,4 @@
-//! Stores the files that an action has left in its output directory.
+//! Stores the output files of an action: those in its output directory, and those of its runner.
 
 use std::collections::BTreeMap;
 use std::fs::{self, DirEntry, File};
@@ -8,7 +8,7 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use domain::DomainError;
 use domain::executions::files::{content, links};
 use model::execution::file::{FileLimitError, MAX_FILES, check_limits, safe_name};
-use model::{Object, Status};
+use model::{FileRef, Object, Status};
 use serde_json::{Value, json};
 use tokio::io::AsyncSeekExt;
 
@@ -69,6 +69,16 @@ async fn store(
         result.entry("files").or_insert(Value::Null)[&name] = json!(stored);
     }
     Ok(())
+}
+
+/// Stores a text as an output file of the execution.
+pub async fn store_text(run: &Attempt<'_>, name: &str, text: &str) -> Result<FileRef, AttemptError> {
+    let size = text.len() as u64;
+    check_limits([(name, size)])?;
+    let write = || async { content::write(run.services, name, size, None, &mut text.as_bytes()).await };
+    let stored = with_retries(&run.stop, write).await?;
+    with_retries(&run.stop, || links::add_output(run.services, run.execution, &stored)).await?;
+    Ok(stored)
 }
 
 fn scan(mut directory: Directory, owner: FileOwner) -> Result<Entries, AttemptError> {

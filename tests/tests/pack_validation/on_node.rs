@@ -25,9 +25,8 @@ action: {ref: core.echo, parameters: {message: "host {{ trigger.body.host | trim
 
 #[track_caller]
 fn st2(api: &Api, directory: &Path, arguments: &str, succeeds: bool, parts: &[&str]) -> String {
-    let mut command = Command::new(binary("st2"));
-    command.env_clear().env("HOME", directory).env("ST2_AUTH_TOKEN", &api.token).current_dir(directory);
-    let (has_succeeded, text) = run(command.args(["--url", &api.base]).args(arguments.split(' ')));
+    let mut command = api.st2(directory);
+    let (has_succeeded, text) = run(command.current_dir(directory).args(arguments.split(' ')));
     assert!(has_succeeded == succeeds && parts.iter().all(|part| text.contains(part)), "{arguments}: {text}");
     text
 }
@@ -123,7 +122,7 @@ async fn yaml_test_fails_with_the_error_of_the_node() -> Result<()> {
     let cases = [
         ("core.echo", json!({"message": "{{ ctx().token | upper }}"}), "applied to an external secret"),
         ("core.approve", json!({"title": " "}), "is empty."),
-        ("core.approve", json!({"title": "Go", "details": "{{ 'x' * 10001 }}"}), "limit of 10000 characters"),
+        ("core.approve", json!({"title": "{{ 'x' * 301 }}"}), "limit of 300 characters"),
         ("core.approve", json!({"title": "Go", "users": "<% list() %>"}), "Nobody can decide"),
         ("core.approve", json!({"title": "Go", "users": "<% null %>"}), "Nobody can decide"),
         (

@@ -115,7 +115,7 @@ async fn next_task_runs_only_after_approval() -> Result<()> {
     assert_not_approvable(&bed.api, &ask, 400, "is not an approval").await?;
     for (parameters, reason) in [
         (json!({"title": " "}), "is empty"),
-        (json!({"title": "Go?", "details": "x".repeat(10_001)}), "longer than the limit"),
+        (json!({"title": "x".repeat(301)}), "longer than the limit"),
         (json!({"title": "Go?", "roles": ["ops"]}), "needs role-based access control"),
         (json!({"title": "Go?", "users": ["st2admin"], "allow_requester": false}), "Nobody can decide"),
     ] {
@@ -215,5 +215,56 @@ async fn only_the_named_people_decide() -> Result<()> {
         let shown = bed.api.get(path).await?.to_string();
         assert!(shown.contains("Use ********?") && !shown.contains("correct-horse"), "{shown}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn empty_list_is_accepted_only_while_the_other_restricts() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    let input =
+        json!({"title": "Go?", "users": "<% ctx(users) %>", "roles": "<% ctx(roles) %>", "allow_requester": false});
+    let tasks = json!({"gate": {"action": "core.approve", "input": input}});
+    let definition = json!({"version": 1.0, "input": ["users", "roles"], "tasks": tasks}).to_string();
+    let list = json!({"type": "array", "default": []});
+    bed.workflow("gate", "orquesta", json!({"users": list, "roles": list}), &definition).await?;
+    for (list, hers, other) in [("users", "ana", "zoe"), ("roles", "author", "admin")] {
+        let root = bed.api.run("default.gate", json!({ list: [hers] })).await?;
+        let [id] = pending(&bed).await;
+        ana.post(&format!("/v1/inquiries/{id}/approve"), &json!({})).await?;
+        bed.becomes(&root, "succeeded").await;
+
+        let root = bed.api.run("default.gate", json!({ list: [other] })).await?;
+        let [id] = pending(&bed).await;
+        assert_not_approvable(&ana, &id, 403, "does not have permission").await?;
+        bed.set(&root, "canceling").await?;
+        pending::<0>(&bed).await;
+    }
+    for nobody in [json!({}), json!({"users": [""]}), json!({"users": ["ana"], "roles": [" "]})] {
+        let ended = bed.ends("default.gate", nobody).await?;
+        assert!(ended["status"] == "failed" && ended["result"].to_string().contains("Nobody can decide"), "{ended}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn long_details_become_a_masked_file() -> Result<()> {
+    let (bed, ana) = with_ana().await?;
+    let start = "ü".repeat(9_995);
+    let gate =
+        json!({"action": "core.approve", "input": {"title": "Go?", "details": format!("{start} <% ctx(key) %> end")}});
+    let definition = json!({"version": 1.0, "input": ["key"], "tasks": {"gate": gate}}).to_string();
+    bed.workflow("long", "orquesta", json!({"key": {"type": "string", "secret": true}}), &definition).await?;
+    let root = bed.api.run("default.long", json!({"key": "correct-horse"})).await?;
+    let [id] = pending(&bed).await;
+    let file = text(&bed.get(&id).await["result"]["files"]["details.txt"]["$file"]);
+    let shown = text(&ana.get(&format!("/v1/inquiries/{id}")).await?["approval"]["details"]);
+    assert!(shown.starts_with("Only the first 10000 of 10008 characters"), "{shown}");
+    assert!(shown.ends_with(&format!("download {id} {file}\n\n{start} ****\n\n[Continued in details.txt]")), "{shown}");
+    for holder in [&id, &root] {
+        let whole = ana.get_raw(&format!("/v1/executions/{holder}/files/{file}")).await?.text;
+        assert_eq!(whole, format!("{start} ******** end"));
+    }
+    ana.post(&format!("/v1/inquiries/{id}/approve"), &json!({})).await?;
+    bed.becomes(&root, "succeeded").await;
     Ok(())
 }

@@ -12,7 +12,7 @@ pub(super) const LISTS: [&str; 2] = ["users", "roles"];
 const TTL: &str = "ttl";
 
 /// Removes the lists of deciders that an author has left empty on purpose. An empty list that reaches the runner then
-/// comes from an expression, and fails the approval.
+/// comes from an expression, and fails the approval unless the other list names someone.
 pub(super) fn remove_empty_literals(plan: &Plan, request: &mut ExecutionRequest) {
     if plan.runner.name != approval::RUNNER {
         return;
