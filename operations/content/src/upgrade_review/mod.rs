@@ -1,27 +1,28 @@
-//! Finds the rules, workflows and packs that behave differently than in an earlier release.
+//! Finds the content that behaves differently than in an earlier release.
 
+mod access;
+mod call_graph;
+mod calls;
 mod changes;
+mod rules;
+mod sensors;
+mod workflows;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
 use api::upgrade_review::UpgradeReview;
 use budget::Budget;
-use domain::datastore::DatastoreCaller;
-use domain::executions::rights;
 use domain::rendering::pack_config;
-use domain::rules::matching;
-use domain::{DomainError, Result, Services, rendering};
+use domain::{DomainError, Result, Services};
 use expr::workflow::each_text;
-use expr::{KeyLookup, KeyRequest};
 use futures::future::BoxFuture;
-use model::{Action, ActionAlias, Pack, Rule, Scope, WorkflowLanguage};
-use regex::Regex;
+use model::{Action, ActionAlias, Pack, Rule};
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
 
+use self::call_graph::CallGraph;
+use self::calls::has_computed_mention;
 use self::changes::Change;
-use crate::lint::{code, workflows};
 use crate::pack_dir::SYSTEM_PACKS;
 use crate::registration::resource_origins;
 
@@ -29,7 +30,7 @@ use crate::registration::resource_origins;
 pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
     // Boxed, so that its code is compiled in this crate only.
     Box::pin(async move {
-        let mut review = Review { services, affected: BTreeMap::new() };
+        let mut review = Review { services, affected: BTreeMap::new(), graph: CallGraph::default() };
         let is_own = |pack: &str| !SYSTEM_PACKS.contains(&pack);
         // Rules and aliases may name a pack that doesn't exist.
         for rule in services.store.find_all::<Rule>(&Query::all()).await? {
@@ -51,6 +52,8 @@ pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
                 before.refund();
             }
         }
+        review.waiting_workflows();
+        review.access().await?;
         let changes = review.affected.into_iter().map(|(change, names)| change.describe(Vec::from_iter(names)));
         Ok(UpgradeReview { changes: changes.collect() })
     })
@@ -59,6 +62,7 @@ pub fn review(services: &Services) -> BoxFuture<'_, Result<UpgradeReview>> {
 struct Review<'a> {
     services: &'a Services,
     affected: BTreeMap<Change, BTreeSet<String>>,
+    graph: CallGraph,
 }
 
 impl Review<'_> {
@@ -82,20 +86,10 @@ impl Review<'_> {
             self.add("pack", pack, [Change::ShortSecret]);
         }
         for action in services.store.find_all::<Action>(&Query::eq("pack", pack)).await? {
-            let Some(workflow) = workflows::of_action(services, &action).await? else { continue };
-            let is_mixed =
-                |(_, value): &(String, Value)| contains(value, &["endraw"]) && code::any_tag(value, |_| true);
-            let own = match WorkflowLanguage::from_runner_type(&action.runner_type) {
-                Some(WorkflowLanguage::Mistral) => Some(Change::MistralResult),
-                Some(WorkflowLanguage::Orquesta) => {
-                    workflow.assignments.iter().any(is_mixed).then_some(Change::MixedTemplate)
-                }
-                _ => None,
-            };
-            let calls = workflow.calls.iter().filter_map(|call| of_call(&call.action, &call.input));
-            self.add("workflow", &action.reference, calls.chain(own));
+            self.action(&action).await?;
+            self.workflow(&action).await?;
         }
-        Ok(())
+        self.sensors(pack).await
     }
 
     fn alias(&mut self, alias: &ActionAlias) {
@@ -103,51 +97,6 @@ impl Review<'_> {
             self.add("alias", &alias.reference, [Change::ComputedMention]);
         }
     }
-
-    async fn rule(&mut self, rule: &Rule) -> Result<()> {
-        let (criteria, parameters) = (json!(rule.criteria), json!(rule.action.parameters));
-        let is_workflow =
-            self.services.catalog.plan(&rule.action.reference).await?.is_some_and(|plan| plan.is_workflow());
-        let is_mixed =
-            |value: &Value| contains(value, &["<%", "endraw"]) && code::any_tag(value, |tag| tag.contains("trigger"));
-        let changes = [
-            of_call(&rule.action.reference, &parameters),
-            (is_workflow && rule.action.parameters.values().any(is_mixed)).then_some(Change::MixedTemplate),
-            contains(&criteria, &["timediff_", "td_lt", "td_gt"]).then_some(Change::DateFormats),
-            contains(&criteria, &["headers.Authorization", "headers_lower.authorization"])
-                .then_some(Change::AuthorizationHeader),
-        ];
-        self.add("rule", &rule.reference, changes.into_iter().flatten());
-        let owners = rights::limited(self.services, matching::owner(self.services, rule).as_slice()).await?;
-        let Some(owner) = owners.first() else { return Ok(()) };
-        let reader = DatastoreCaller { user: &self.services.settings.system_user, trusted: true };
-        for key in named_keys(&json!([criteria, parameters])) {
-            if matches!(rendering::lookup(self.services, reader, &owners, &key).await?, KeyLookup::Refused(_)) {
-                self.add(
-                    "rule",
-                    &format!("{} (owner {owner}, key {})", rule.reference, key.name),
-                    [Change::ForbiddenKey],
-                );
-            }
-        }
-        Ok(())
-    }
-}
-
-fn of_call(action: &str, input: &Value) -> Option<Change> {
-    match action {
-        "core.ask" if !input["ttl"].is_null() && input["ttl"] != 0 => Some(Change::InquiryTtl),
-        "core.error" if contains(&input["message"], &["$", "`"]) => Some(Change::ErrorMessage),
-        "core.sendmail" => Some(Change::MailFooter),
-        "linux.wait_for_ssh" if !input["timeout"].is_null() => Some(Change::SshTimeout),
-        "chatops.post_message" if has_computed_mention(input) => Some(Change::ComputedMention),
-        _ => None,
-    }
-}
-
-fn has_computed_mention(message: &Value) -> bool {
-    let is_allowed = message["extra"].as_object().into_iter().flatten().any(|(_, fields)| fields["mentions"] == true);
-    !is_allowed && contains(message, &["@{{", "@<%", "<!{{", "<!<%", "subteam^{{", "subteam^<%"])
 }
 
 /// Returns `true` if a string or a key in the value contains one of the parts.
@@ -155,20 +104,4 @@ fn contains(value: &Value, parts: &[&str]) -> bool {
     let mut is_found = false;
     each_text(value, &mut |text| is_found |= parts.iter().any(|part| text.contains(part)));
     is_found
-}
-
-/// Returns the datastore keys that templates read by a constant name.
-fn named_keys(value: &Value) -> Vec<KeyRequest> {
-    static KEY: LazyLock<Regex> =
-        LazyLock::new(|| code::pattern(r#"st2kv\.(system|user)(?:\.([[:word:].]+)|\[['"]([^'"]+))"#));
-    let mut keys = Vec::new();
-    each_text(value, &mut |text| {
-        for (_, [scope, name]) in KEY.captures_iter(text).map(|found| found.extract()) {
-            keys.push(KeyRequest {
-                scope: if scope == "user" { Scope::User } else { Scope::System },
-                name: name.to_owned(),
-            });
-        }
-    });
-    keys
 }

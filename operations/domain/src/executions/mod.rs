@@ -68,6 +68,7 @@ pub use external::{hand_over, is_external, next_check};
 pub use finish::{Outcome, adopt, finish, finish_masking};
 pub use output::{OutputPosition, append_output};
 pub use pause::{apply_requested_status, pause, require_resumable, resume};
+pub use retry_policy::RETRY_POLICY;
 pub use running_claims::RunningClaims;
 pub use schedule::{NextStep, delay, enqueue_for_run, next_step};
 pub use update::{change_stored, set_error, update};

@@ -8,7 +8,7 @@ use super::admission::{AdmittedExecution, Retry, admit};
 use super::completion_triggers::follower_id;
 use crate::{DomainError, Result, Services};
 
-const RETRY_POLICY: &str = "action.retry";
+pub const RETRY_POLICY: &str = "action.retry";
 
 /// Prepares the new executions that retry this one. The delay is stored with them, so it survives restarts.
 pub(super) async fn retries(services: &Services, execution: &Execution) -> Result<Vec<AdmittedExecution>> {
