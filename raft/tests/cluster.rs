@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::common::{Cluster, TEST_TIMEOUT, count, eventually, leader, read, status, wait_until_replicas_match, write};
+use crate::common::{Cluster, TEST_TIMEOUT, count, leader, read, status, wait_until_replicas_match, write};
 use model::Duty;
 use raft::{Options, RaftError, RaftGroup, admin};
+use test_support::{eventually, quick_or_full, until};
 
 async fn stop_all(groups: &[RaftGroup]) {
     futures::future::join_all(groups.iter().map(RaftGroup::shutdown)).await;
@@ -13,7 +14,7 @@ async fn stop_all(groups: &[RaftGroup]) {
 
 /// Waits until all nodes can read commands that refuse certificates.
 async fn wait_for_version_4(groups: &[RaftGroup]) {
-    eventually("version 4", || groups.iter().all(|group| group.agreed_version() >= 4).then_some(())).await;
+    until("version 4", TEST_TIMEOUT, async || groups.iter().all(|group| group.agreed_version() >= 4)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -28,7 +29,7 @@ async fn three_nodes_elect_replicate_and_forward() {
         assert_eq!(read(group), Some(text), "its own write is not seen");
     }
     // The newest duties have no holder until the members have agreed on a version that knows them.
-    eventually("all duties are held", || {
+    eventually("all duties are held", || async {
         let duties = groups[first].status().duties;
         let is_held = |duty: &Duty| duties.iter().any(|held| held.duty == *duty && held.holder.is_some());
         Duty::ALL.iter().all(is_held).then_some(())
@@ -122,7 +123,7 @@ async fn leadership_is_transferred_to_the_given_node() {
             () = sent => {}
             () = written => {}
         }
-        let arrived = eventually("the new leader", || groups[to].status().is_leader.then_some(to)).await;
+        let arrived = eventually("the new leader", || async { groups[to].status().is_leader.then_some(to) }).await;
         assert_eq!(arrived, to, "round {round}");
     }
     let seen = admin::status(&cluster.address(1).to_string(), &cluster.tls(2)).await.unwrap();
@@ -202,13 +203,14 @@ async fn removed_node_loses_its_leases_and_cannot_return() {
     wait_for_version_4(&groups).await;
     // Certificates of the second in which their node is removed stay valid.
     let issued = SystemTime::now();
-    eventually("a second has passed", || (issued.elapsed().ok()? >= Duration::from_secs(1)).then_some(())).await;
+    eventually("a second has passed", || async { (issued.elapsed().ok()? >= Duration::from_secs(1)).then_some(()) })
+        .await;
     let gone = leader(&groups).await;
     let name = Cluster::name(gone);
     // The leader itself is removed, by a call to another node.
     groups[(gone + 1) % 3].remove_node(&name).await.unwrap();
     let removed = groups.remove(gone);
-    eventually("the node knows", || matches!(removed.health_check(), Err(RaftError::Removed)).then_some(())).await;
+    until("the node knows", TEST_TIMEOUT, async || matches!(removed.health_check(), Err(RaftError::Removed))).await;
     assert!(removed.session().borrow().is_none());
     assert!(Duty::ALL.iter().all(|duty| removed.duty(*duty).borrow().is_none()));
     let refused = write(&removed, "x").await;
@@ -228,7 +230,7 @@ async fn removed_node_loses_its_leases_and_cannot_return() {
     for _ in 0..5 {
         let term = groups[0].status().term;
         let again = cluster.start(gone).await;
-        eventually("the node knows again", || matches!(again.health_check(), Err(RaftError::Removed)).then_some(()))
+        until("the node knows again", TEST_TIMEOUT, async || matches!(again.health_check(), Err(RaftError::Removed)))
             .await;
         is_calm = groups[0].status().term == term;
         again.shutdown().await;
@@ -322,7 +324,7 @@ async fn minority_commits_nothing_and_catches_up_later() {
         println!("the majority serves after {:?}", cut.elapsed());
     });
     assert!(!matches!(hopeless, Ok(Ok(_))), "a minority committed");
-    eventually("the minority's rights end", || groups[alone].session().borrow().is_none().then_some(())).await;
+    until("the minority's rights end", TEST_TIMEOUT, async || groups[alone].session().borrow().is_none()).await;
     assert_eq!(read(&groups[alone]), None);
     for other in &others {
         groups[alone].block_peer(&Cluster::name(*other), false);
@@ -356,7 +358,7 @@ async fn leader_that_rejects_connections_is_replaced_without_a_random_wait() {
         groups[*other].block_peer(&Cluster::name(lost), true);
     }
     let is_replaced = || others.iter().any(|other| groups[*other].status().is_leader);
-    eventually("another leader", || is_replaced().then_some(())).await;
+    until("another leader", TEST_TIMEOUT, async || is_replaced()).await;
     // The last heartbeat may have been a moment before.
     let shortest_random_wait = election_max + election_min - Duration::from_millis(500);
     assert!(cut.elapsed() < shortest_random_wait, "after {:?}", cut.elapsed());
@@ -383,7 +385,7 @@ async fn leader_whose_heartbeats_are_answered_late_is_replaced() {
         relay.set_delay(cluster.options(0).heartbeat * 4 / 3);
     }
     let successor = || (0..3).find(|node| *node != slow && groups[*node].status().is_leader);
-    let successor = eventually("another leader", successor).await;
+    let successor = eventually("another leader", || async { successor() }).await;
     for relay in &relays {
         relay.set_delay(Duration::ZERO);
     }
@@ -409,7 +411,7 @@ async fn node_far_behind_gets_a_snapshot() {
     let counts = (0..16).map(|number| async move { count(writer, &format!("c{number}"), 40).await });
     futures::future::join_all(counts).await;
     println!("656 writes in {:?}", began.elapsed());
-    let purged = eventually("a purge", || groups[0].status().purged.filter(|purged| *purged > 300)).await;
+    let purged = eventually("a purge", || async { groups[0].status().purged.filter(|purged| *purged > 300) }).await;
     let back = RaftGroup::open(small(behind)).await.unwrap();
     back.wait_ready(TEST_TIMEOUT).await.unwrap();
     let caught_up = status(&back, "the snapshot", |status| status.applied.is_some_and(|at| at > purged)).await;
@@ -462,19 +464,20 @@ async fn status_is_available_under_load() {
     for group in &groups {
         group.wait_ready(TEST_TIMEOUT).await.unwrap();
     }
+    let (calls, writes) = quick_or_full((600, 5), (3_000, 25));
     let asked: Vec<_> = (0..6)
         .map(|number| {
             let group = groups[number % 3].clone();
-            tokio::task::spawn_blocking(move || (0..3_000).map(|_| group.status().members.len()).sum::<usize>())
+            tokio::task::spawn_blocking(move || (0..calls).map(|_| group.status().members.len()).sum::<usize>())
         })
         .collect();
     let counts = (0..16).map(|number| {
         let group = groups[number % 3].clone();
-        async move { count(&group, &format!("c{number}"), 25).await }
+        async move { count(&group, &format!("c{number}"), writes).await }
     });
     futures::future::join_all(counts).await;
     for asked in asked {
-        assert_eq!(tokio::time::timeout(TEST_TIMEOUT, asked).await.unwrap().unwrap(), 9_000);
+        assert_eq!(tokio::time::timeout(TEST_TIMEOUT, asked).await.unwrap().unwrap(), 3 * calls);
     }
     for group in groups {
         group.shutdown().await;

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use raft::{Options, RaftGroup, Status, admin, pki};
+use test_support::until;
 
-use crate::common::{Cluster, TEST_TIMEOUT, eventually, leader, status, write};
+use crate::common::{Cluster, TEST_TIMEOUT, leader, status, write};
 
 const VOTERS: usize = 2;
 
@@ -59,7 +60,7 @@ async fn ephemeral_members_leave_expire_and_return_under_a_new_authority() {
     let former = certificate();
     std::fs::remove_dir_all(cluster.ca()).unwrap();
     pki::init_ca(&cluster.ca(), "next").unwrap();
-    eventually("a new certificate", || (certificate() != former).then_some(())).await;
+    until("a new certificate", TEST_TIMEOUT, async || certificate() != former).await;
     let runner = start(options(&cluster, 2, long)).await;
     write(&runner, "joined").await.unwrap();
     assert_eq!(admin::status(&cluster.address(2).to_string(), &cluster.tls(0)).await.unwrap().cluster_id, "test");

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::common::{Cluster, TEST_TIMEOUT, eventually, leader, wait_until_replicas_match};
+use crate::common::{Cluster, TEST_TIMEOUT, leader, wait_until_replicas_match};
 use model::Secret;
 use raft::{RaftError, RaftGroup, TlsFiles, admin, pki};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
+use test_support::until;
 use tokio::io::AsyncReadExt;
 
 async fn stop_all(groups: &[RaftGroup]) {
@@ -140,7 +141,7 @@ async fn node_joins_with_only_a_token() {
     group.wait_ready(TEST_TIMEOUT).await.unwrap();
     assert_eq!(std::fs::read(dir.join("ca.pem")).unwrap(), std::fs::read(cluster.ca().join("ca.pem")).unwrap());
     groups.push(group);
-    eventually("four members", || (groups[0].status().voters.len() == 4).then_some(())).await;
+    until("four members", TEST_TIMEOUT, async || groups[0].status().voters.len() == 4).await;
     stop_all(&groups).await;
 }
 

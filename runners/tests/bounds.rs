@@ -11,6 +11,7 @@ use model::Status;
 use runners::RunnerOptions;
 use runners::process::{CgroupParent, GroupLimits, SystemUser};
 use serde_json::json;
+use test_support::is_alive;
 
 /// A user that exists on every machine.
 const USER: &str = "nobody";
@@ -30,11 +31,6 @@ async fn bed_of(user: &str, adjust: impl FnOnce(&mut RunnerOptions)) -> Option<B
 /// Returns `false` in containers that map only some groups.
 fn can_isolate() -> bool {
     SystemUser::find(USER, true).unwrap().is_isolating()
-}
-
-fn is_alive(pid: &str) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
 }
 
 async fn written(file: &Path) -> String {

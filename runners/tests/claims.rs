@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use crate::common::Bed;
-use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use domain::Settings;
 use domain::datastore::{self, KeyValueInput};
@@ -14,6 +13,7 @@ use model::{Claim, Collection, Execution, Id, KeyValue, Resource, Scope, Status}
 use runners::Registry;
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, Write, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 
 /// Store that drops the responses to the first `left` claims, after applying them.
 #[derive(Debug)]

@@ -9,10 +9,10 @@ use model::{Collection, Id, Status};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use store::{Batch, Document, Query, Result, Store, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 use workflow_state::WorkflowState;
 
 use crate::common::Bed;
-use crate::intercept::{Intercept, Intercepted};
 
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Calls {

@@ -9,10 +9,10 @@ use model::{Execution, Id, Object, Resource, Status};
 use parking_lot::Mutex;
 use serde_json::json;
 use store::{Batch, Result, Store, StoreError, Write, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 use tokio::sync::oneshot;
 
 use crate::common::{Bed, object};
-use crate::intercept::{Intercept, Intercepted};
 
 /// The fault of the next direct start of `core.local`.
 #[derive(Debug)]

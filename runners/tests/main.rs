@@ -10,8 +10,6 @@ mod costs;
 mod direct_starts;
 mod golden;
 mod http;
-#[path = "../../ports/store/tests/intercept/mod.rs"]
-mod intercept;
 mod old_kernels;
 mod outside_system;
 mod own_runner;

@@ -13,12 +13,8 @@ use runners::Registry;
 use runners::runner::{Attempt, AttemptError, AttemptOutcome, Runner};
 use serde_json::{Value, json};
 use store::StoreExt;
+use test_support::is_alive;
 use tokio::sync::Notify;
-
-fn is_alive(pid: i32) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
-}
 
 #[tokio::test]
 async fn noop_succeeds_with_every_status_in_the_log() {

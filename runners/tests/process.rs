@@ -7,7 +7,10 @@ use runners::live_output::LiveOutput;
 use runners::process::spawn::own_environment;
 use runners::process::{Child, Command, Exit, Limits, Pipes, Process, ProcessOutcome, supervise};
 use runners::stop::{StopReason, StopReceiver};
+use test_support::{is_alive, until};
 use tokio::sync::watch;
+
+use crate::common::PROCESS_TIMEOUT;
 
 const LIMITS: Limits =
     Limits { timeout: Some(Duration::from_secs(20)), grace: Duration::from_millis(300), output: 1 << 20 };
@@ -35,20 +38,6 @@ async fn run(script: &str, limits: Limits) -> ProcessOutcome {
     let (mut child, pipes) = start(script);
     let (_stopper, mut stop) = StopReceiver::new();
     supervise(&mut child, pipes, limits, &mut stop, &LiveOutput::none(), never_waits()).await.unwrap()
-}
-
-async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(10);
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-}
-
-/// Returns `true` if the process exists and is not a zombie.
-fn is_alive(pid: i32) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
 }
 
 fn read_pid(path: &Path) -> Option<i32> {
@@ -96,7 +85,7 @@ async fn a_time_out_ends_the_whole_session() {
         pids[2].display()
     );
     let (mut child, pipes) = start(&script);
-    eventually("all have begun", || pids.iter().all(|path| read_pid(path).is_some())).await;
+    until("all have begun", PROCESS_TIMEOUT, async || pids.iter().all(|path| read_pid(path).is_some())).await;
     let limits = Limits { timeout: Some(Duration::from_millis(200)), ..LIMITS };
     let (_stopper, mut stop) = StopReceiver::new();
     let begun = Instant::now();
@@ -106,7 +95,7 @@ async fn a_time_out_ends_the_whole_session() {
     assert_eq!(done.stdout.into_text(), "started\n");
     for path in &pids {
         let pid = read_pid(path).unwrap();
-        eventually("all descendants end", || !is_alive(pid)).await;
+        until("all descendants end", PROCESS_TIMEOUT, async || !is_alive(pid)).await;
     }
 }
 
@@ -158,7 +147,7 @@ async fn a_dropped_run_leaves_nothing_behind() {
     let live = LiveOutput::none();
     {
         let watch = supervise(&mut child, pipes, LIMITS, &mut stop, &live, never_waits());
-        let written = eventually("the pid is written", || read_pid(&path).is_some());
+        let written = until("the pid is written", PROCESS_TIMEOUT, async || read_pid(&path).is_some());
         tokio::select! {
             _ = watch => panic!("it does not end by itself"),
             () = written => {}
@@ -166,7 +155,7 @@ async fn a_dropped_run_leaves_nothing_behind() {
     }
     drop(child);
     let pid = read_pid(&path).unwrap();
-    eventually("both end", || !is_alive(pid) && !is_alive(leader)).await;
+    until("both end", PROCESS_TIMEOUT, async || !is_alive(pid) && !is_alive(leader)).await;
 }
 
 #[tokio::test]
@@ -177,7 +166,7 @@ async fn dropped_process_is_reaped() {
         dropped.push(child.pid());
     }
     let is_there = |pid: &i32| Path::new(&format!("/proc/{pid}")).exists();
-    eventually("all end", || !dropped.iter().any(|pid| is_alive(*pid))).await;
+    until("all end", PROCESS_TIMEOUT, async || !dropped.iter().any(|pid| is_alive(*pid))).await;
     run("true", LIMITS).await;
     assert_eq!(dropped.iter().filter(|pid| is_there(pid)).count(), 0, "they stay as zombies");
 }

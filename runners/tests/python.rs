@@ -12,7 +12,10 @@ use runners::python_script::interpreter::Interpreter;
 use runners::python_script::{PythonHost, interpreter};
 use runners::stop::{StopReason, StopReceiver, StopSender};
 use serde_json::{Value, json};
+use test_support::{is_alive, until};
 use tokio::sync::watch;
+
+use crate::common::PROCESS_TIMEOUT;
 
 const LIMITS: Limits =
     Limits { timeout: Some(Duration::from_secs(20)), grace: Duration::from_millis(300), output: 1 << 20 };
@@ -99,19 +102,6 @@ impl Bed {
         assert_eq!((finished.exit, stderr.as_str()), (Exit::Code(0), ""));
         answer.unwrap().result.into_value()
     }
-}
-
-async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(10);
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-}
-
-fn is_alive(pid: i32) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
 }
 
 fn kill(pid: i32) {
@@ -282,9 +272,9 @@ async fn a_killed_zygote_is_not_seen() {
     let zygote = bed.host.pids()[0];
     let going = bed.run(&slow, json!({"flag": flag, "go": go}));
     let crash = async {
-        eventually("the run has begun", || flag.exists()).await;
+        until("the run has begun", PROCESS_TIMEOUT, async || flag.exists()).await;
         kill(zygote);
-        eventually("the zygote ends", || !is_alive(zygote)).await;
+        until("the zygote ends", PROCESS_TIMEOUT, async || !is_alive(zygote)).await;
         std::fs::write(&go, "").unwrap();
         // This may be forked by a successor that has not yet noticed the crash, and that doesn't report the exit
         // status.
@@ -315,7 +305,7 @@ async fn idle_zygotes_end() {
     let zygote = bed.host.pids()[0];
     tokio::time::sleep(Duration::from_millis(5)).await;
     bed.host.retire_idle();
-    eventually("it ends", || !is_alive(zygote)).await;
+    until("it ends", PROCESS_TIMEOUT, async || !is_alive(zygote)).await;
     assert_eq!(bed.value(&file, json!({"n": 3})).await, json!({"n": 3}));
 }
 
@@ -331,7 +321,7 @@ async fn stopped(bed: &Bed, limits: Limits, stop: impl FnOnce(&StopSender)) -> (
     let (stopper, on_stop) = StopReceiver::new();
     let going = bed.run_until(&file, json!({"path": path}), limits, on_stop);
     let stopping = async {
-        eventually("it has begun", || path.exists()).await;
+        until("it has begun", PROCESS_TIMEOUT, async || path.exists()).await;
         stop(&stopper);
     };
     let ((finished, answer), ()) = tokio::join!(going, stopping);
@@ -346,11 +336,11 @@ async fn cancel_and_time_out_end_the_fork_and_its_children() {
     let Some(bed) = Bed::new(|_| {}).await else { return };
     let (finished, own, child) = stopped(&bed, LIMITS, |stopper| stopper.stop(StopReason::Cancel)).await;
     assert_eq!((finished.exit, finished.stopped), (Exit::Signal(9), Some(StopReason::Cancel)));
-    eventually("both end", || !is_alive(own) && !is_alive(child)).await;
+    until("both end", PROCESS_TIMEOUT, async || !is_alive(own) && !is_alive(child)).await;
     let limits = Limits { timeout: Some(Duration::from_secs(1)), ..LIMITS };
     let (finished, own, child) = stopped(&bed, limits, |_| {}).await;
     assert!(finished.timed_out);
-    eventually("both end", || !is_alive(own) && !is_alive(child)).await;
+    until("both end", PROCESS_TIMEOUT, async || !is_alive(own) && !is_alive(child)).await;
 }
 
 #[tokio::test]

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
 use store::{Batch, Store, StoreError, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 
 use crate::common::eventually;
-use crate::intercept::{Intercept, Intercepted};
 
 #[derive(Debug, Clone)]
 pub struct FenceObserver {

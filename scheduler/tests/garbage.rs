@@ -8,7 +8,6 @@ use std::time::Duration;
 use crate::clock::TestClock;
 use crate::common::{Bench, Role, eventually, lease};
 use crate::fence_observer::FenceObserver;
-use crate::intercept::{Intercept, Intercepted};
 use domain::{DomainError, Parts, Rbac, Services, Settings};
 use model::rule::key::{EventRef, Firing};
 use model::{
@@ -20,6 +19,7 @@ use parking_lot::Mutex;
 use scheduler::{GarbageSettings, run_garbage_collector};
 use serde_json::json;
 use store::{Batch, Condition, Document, Order, Query, Store, StoreError, StoreExt, Write};
+use test_support::intercept::{Intercept, Intercepted};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 

@@ -14,8 +14,6 @@ mod flow_control;
 mod garbage;
 mod handovers;
 mod inquiries;
-#[path = "../../ports/store/tests/intercept/mod.rs"]
-mod intercept;
 mod permit_costs;
 mod permits;
 mod postrun;

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{Bench, Role, Seen, eventually, object, run_actions};
-use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use coordinator::{
     AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant, GrantStream, LocalCoordinator, PermitHolder,
@@ -16,6 +15,7 @@ use parking_lot::Mutex;
 use scheduler::{ScheduleSettings, run_scheduler};
 use serde_json::json;
 use store::{Batch, Document, Query, SqliteStore, Store, StoreExt, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 
 #[derive(Debug, Default)]
 struct Counts {

@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use crate::common;
-use crate::common::{Bench, PATIENCE, Role, eventually, fast_forward, holder, lease, recovery, run_actions, statuses};
-use crate::intercept::{Intercept, Intercepted};
+use crate::common::{
+    Bench, Role, TEST_TIMEOUT, eventually, fast_forward, holder, lease, recovery, run_actions, statuses,
+};
 use bus::Queue;
 use domain::Settings;
 use domain::executions::permits::mark_waiting;
@@ -21,6 +22,7 @@ use scheduler::{
 };
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, Write};
+use test_support::intercept::{Intercept, Intercepted};
 use tokio::sync::watch;
 
 type Live = Arc<Mutex<Option<Vec<Session>>>>;
@@ -143,7 +145,7 @@ async fn executions_that_cannot_be_read_hold_up_no_others() {
     let role = backup(&after, session("n1", 2), &live(&[("n1", 2)]));
     after.becomes(lost.id, Status::Abandoned).await;
     after.becomes(canceling.id, Status::Canceled).await;
-    let job = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+    let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
     assert_eq!(job.job.id(), waiting.id);
     job.ack();
     role.stop().await;
@@ -157,11 +159,11 @@ async fn execution_waiting_for_a_policy_is_scheduled_again_when_a_node_is_lost()
     let role = settled_backup(&bench, session("n1", 1), &live).await;
     let mut jobs = bench.services.bus.consume(Queue::Schedule, 1).await.unwrap();
     let waiting = bench.request("p.noop", json!({})).await;
-    tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap().ack();
+    tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap().ack();
     let check_at = bench.services.now().saturating_add(Duration::from_secs(600));
     mark_waiting(&bench.services, waiting.id, None, &["key".to_owned()], check_at).await.unwrap();
     *live.lock() = Some(vec![session("n1", 1)]);
-    let job = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+    let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
     assert_eq!(job.job.id(), waiting.id);
     job.ack();
     role.stop().await;
@@ -177,9 +179,9 @@ async fn event_is_matched_again_when_a_node_is_lost() {
     let role = settled_backup(&bench, session("n1", 1), &live).await;
     let mut jobs = bench.services.bus.consume(Queue::Rules, 1).await.unwrap();
     let event = bench.event(json!({})).await;
-    tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap().ack();
+    tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap().ack();
     *live.lock() = Some(vec![session("n1", 1)]);
-    let job = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+    let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
     assert_eq!(job.job.id(), event.id);
     job.ack();
     role.stop().await;
@@ -201,7 +203,7 @@ async fn work_in_an_outside_system_is_asked_about_again_and_again() {
         })
         .await
         .unwrap();
-        let job = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+        let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
         assert_eq!(job.job.id(), left.id);
         job.ack();
         let due = bench.services.store.read::<model::Execution>(left.id).await.unwrap().unwrap();
@@ -210,7 +212,7 @@ async fn work_in_an_outside_system_is_asked_about_again_and_again() {
         assert!(next_check(&bench.services, &due).await.is_err(), "another runner has asked");
     }
     cancel(&bench.services, left.id, None, "ana").await.unwrap();
-    let job = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+    let job = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
     job.ack();
     assert_eq!(bench.read(left.id).await.status, Status::Canceling, "the outside system can still end it");
     update(&bench.services, left.id, |execution, _| {
@@ -451,7 +453,7 @@ async fn job_lost_again_is_found_before_end_of_backlog() {
     let _recovery = recovery(&after.services);
     let mut seen = HashSet::new();
     loop {
-        let delivery = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+        let delivery = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
         let is_new = seen.insert(delivery.job.id());
         // The job is lost: nothing is done about its execution.
         delivery.ack();
@@ -482,7 +484,7 @@ async fn pages_skip_no_execution_with_the_same_check_at() {
             delivery.ack();
         }
     };
-    tokio::time::timeout(PATIENCE, all).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, all).await.unwrap();
 }
 
 /// A flood keeps the queue long, and a node is lost with the job of another user.
@@ -502,7 +504,7 @@ async fn job_of_a_lost_node_passes_a_flood() {
     let mut jobs = bench.services.bus.consume(Queue::Schedule, 1).await.unwrap();
     let mut seen = HashSet::new();
     while !seen.contains(&lost.id) {
-        let delivery = tokio::time::timeout(PATIENCE, jobs.next()).await.unwrap().unwrap();
+        let delivery = tokio::time::timeout(TEST_TIMEOUT, jobs.next()).await.unwrap().unwrap();
         seen.insert(delivery.job.id());
         delivery.ack();
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::common;
-use crate::common::{Bench, PATIENCE, Role, eventually, recovery};
+use crate::common::{Bench, Role, TEST_TIMEOUT, eventually, recovery};
 use bus::{Event, Job, Queue, SubscriptionItem, Topic};
 use model::{
     EnforcementStatus, Execution, InstanceStatus, Invocation, KeyValue, Object, RuleEnforcement, Status,
@@ -59,7 +59,7 @@ async fn event_without_a_rule_is_published_when_it_is_processed() {
     // The second one comes during the pause after the first message.
     for _ in 0..2 {
         let instance = bench.event(json!({})).await;
-        let change = tokio::time::timeout(PATIENCE, changes.next()).await.unwrap();
+        let change = tokio::time::timeout(TEST_TIMEOUT, changes.next()).await.unwrap();
         let Some(SubscriptionItem::Event(change)) = change else { panic!("no event") };
         assert!(matches!(&*change, Event::Content { collection, .. } if collection == "trigger_instances"));
         let stored = bench.store.read::<TriggerInstance>(instance.id).await.unwrap().unwrap();

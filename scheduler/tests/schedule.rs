@@ -52,7 +52,7 @@ async fn execution_without_policy_needs_no_extra_write() {
     let role = scheduler(&bench);
     let mut run = bench.services.bus.consume(Queue::Run, 1).await.unwrap();
     let requested = bench.request("p.noop", json!({})).await;
-    let delivery = tokio::time::timeout(common::PATIENCE, run.next()).await.unwrap().unwrap();
+    let delivery = tokio::time::timeout(common::TEST_TIMEOUT, run.next()).await.unwrap().unwrap();
     assert_eq!(delivery.job.id(), requested.id);
     assert_eq!(statuses(&bench.read(requested.id).await), ["requested"]);
     delivery.ack();
@@ -83,7 +83,7 @@ async fn jobs_that_fail_hold_up_no_others() {
     let role = scheduler(&bench);
     let mut run = bench.services.bus.consume(Queue::Run, 1).await.unwrap();
     for id in [valid.id, last.id] {
-        let delivery = tokio::time::timeout(common::PATIENCE, run.next()).await.unwrap().unwrap();
+        let delivery = tokio::time::timeout(common::TEST_TIMEOUT, run.next()).await.unwrap().unwrap();
         assert_eq!(delivery.job.id(), id);
         delivery.ack();
     }

@@ -1,6 +1,8 @@
 //! A client of the node's API.
 
 use std::io::Read;
+use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -8,7 +10,7 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
 
-use crate::wait::eventually;
+use crate::eventually;
 
 /// Client with base address and credentials.
 #[derive(Debug, Clone)]
@@ -33,7 +35,8 @@ impl Api {
     pub fn anonymous(base: &str) -> Self {
         // A second installation in the same process fails, which is harmless.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(30)).no_proxy().build();
+        // Nodes are reached without TLS, and loading the machine's authorities is slow.
+        let http = reqwest::Client::builder().tls_certs_only([]).timeout(Duration::from_secs(30)).no_proxy().build();
         Self { http: http.expect("a plain client can be built"), base: base.to_owned(), token: String::new() }
     }
 
@@ -152,6 +155,13 @@ impl Api {
             bail!("POST {path}: {} {}", reply.status, reply.text);
         }
         Ok(reply.json)
+    }
+
+    /// Returns a command that runs `st2` with this client's address and token, and without the machine's settings.
+    pub fn st2(&self, home: &Path) -> Command {
+        let mut command = Command::new(crate::binary("st2"));
+        command.env_clear().env("HOME", home).env("ST2_AUTH_TOKEN", &self.token).args(["--url", &self.base]);
+        command
     }
 
     /// Registers the pack `examples`, which is part of the binary.

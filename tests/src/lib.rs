@@ -17,19 +17,10 @@ pub mod npm;
 pub mod oversized;
 pub mod recorded;
 pub mod repo;
-mod wait;
 pub mod wheels;
 
 pub use api::{Api, Reply};
 pub use node::{Node, NodeOptions, binary};
 pub use pypi::{programs, stackstorms_client};
 pub use reference::folder as shared;
-pub use wait::eventually;
-
-/// Returns the seed of this run's random choices, `SQUALL_TEST_SEED` or a new one, and prints it so that a failure can
-/// be replayed.
-pub fn seed() -> u64 {
-    let seed = std::env::var("SQUALL_TEST_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or_else(rand::random);
-    println!("SQUALL_TEST_SEED={seed}");
-    seed
-}
+pub use test_support::{eventually_within as eventually, quick_or_full, seed};

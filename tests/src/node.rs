@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
@@ -111,6 +111,24 @@ impl Node {
     /// Logs in as administrator.
     pub async fn admin(&self) -> Result<Api> {
         Api::login(&self.base, "st2admin", PASSWORD).await
+    }
+
+    /// Replaces the password file with one in which these users have the administrator's password.
+    pub fn set_users(&self, users: &[&str]) -> Result<()> {
+        let path = self.data_dir.join("htpasswd");
+        let text = std::fs::read_to_string(&path)?;
+        let hash = text.lines().find_map(|line| line.strip_prefix("st2admin:")).context("no administrator")?;
+        let lines: String = users.iter().map(|user| format!("{user}:{hash}\n")).collect();
+        Ok(std::fs::write(path, lines)?)
+    }
+
+    /// Applies the roles and assignments in the folder `rbac` of the data directory.
+    pub fn apply_rbac(&self) -> Result<()> {
+        let mut command = Command::new(binary("squall"));
+        command.args(["rbac", "apply", "--data-dir"]).arg(&self.data_dir).env_remove("ST2_API_URL");
+        let applied = command.output()?;
+        ensure!(applied.status.success(), "{}", String::from_utf8_lossy(&applied.stderr));
+        Ok(())
     }
 
     pub fn password(&self) -> &'static str {

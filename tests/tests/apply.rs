@@ -29,9 +29,8 @@ impl Project {
     #[track_caller]
     fn apply(&self, manifest: &str, options: &[&str], code: i32, expected: &[&str]) {
         write(self.dir.path(), "squall.yaml", manifest).unwrap();
-        let mut command = Command::new(binary("st2"));
-        command.env_clear().env("HOME", self.dir.path()).env("ST2_AUTH_TOKEN", &self.api.token);
-        command.args(["--url", &self.api.base, "apply", "-f"]).arg(self.dir.path().join("squall.yaml"));
+        let mut command = self.api.st2(self.dir.path());
+        command.args(["apply", "-f"]).arg(self.dir.path().join("squall.yaml"));
         let output = command.args(options).output().unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert_eq!(output.status.code(), Some(code), "{text}");

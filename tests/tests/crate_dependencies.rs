@@ -1,7 +1,7 @@
 //! Checks that dependencies between the workspace's crates point in one direction (ARCHITECTURE.md).
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Result;
@@ -118,7 +118,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("safeguards", &[]),
     ("differential", &["model", "pycompat", "expr", "pypi"]),
     ("fuzz", &["budget", "model", "pycompat", "expr", "workflow", "domain", "content", "sensors", "gateway"]),
-    ("e2e", &["model", "pypi", "reference"]),
+    ("test-support", &["model", "expr", "store", "workflow-state", "domain", "reference", "servers"]),
+    ("e2e", &["model", "pypi", "reference", "test-support"]),
     ("jepsen", &["model", "e2e", "reference", "servers"]),
     ("benches", &["model", "store", "e2e", "jepsen"]),
 ];
@@ -190,15 +191,24 @@ fn every_test_file_is_compiled() -> Result<()> {
     Ok(())
 }
 
+/// Returns a target's root file, and the files and folders of its modules. A program may share its folder with a library.
+fn sources(root: &Path) -> Result<Vec<PathBuf>> {
+    let text = std::fs::read_to_string(root)?;
+    let modules = text.lines().filter_map(|line| line.split_once("mod ")?.1.strip_suffix(';'));
+    let paths = modules.flat_map(|name| [root.with_file_name(name), root.with_file_name(format!("{name}.rs"))]);
+    Ok(paths.filter(|path| path.exists()).chain([root.to_owned()]).collect())
+}
+
 /// `test = false` saves compiling a target twice, but its unit tests would never run.
 #[test]
 fn targets_that_are_not_tested_have_no_tests() -> Result<()> {
     for package in packages()? {
         for target in package["targets"].as_array().unwrap() {
-            let folder = Path::new(target["src_path"].as_str().unwrap()).parent().unwrap();
-            if target["test"] == false && folder.ends_with("src") {
-                let found = Command::new("grep").args(["-rlE", r"#\[(tokio::)?test\b"]).arg(folder).output()?;
-                assert_eq!(found.status.code(), Some(1), "{found:?}");
+            let root = Path::new(target["src_path"].as_str().unwrap());
+            if target["test"] == false && !root.ends_with("build.rs") {
+                let found =
+                    Command::new("grep").args(["-rlE", r"#\[(tokio::)?test\b"]).args(sources(root)?).output()?;
+                assert_eq!(found.status.code(), Some(1), "move these tests to `tests/`: {found:?}");
             }
         }
     }

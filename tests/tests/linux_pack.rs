@@ -4,10 +4,10 @@
 use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
 
-use crate::sshd::Sshd;
 use anyhow::{Context, Result};
 use e2e::{Api, Node, NodeOptions};
 use serde_json::{Value, json};
+use test_support::sshd::Sshd;
 
 async fn run(api: &Api, action: &str, parameters: Value) -> Result<Value> {
     let id = api.run(action, parameters).await?;

@@ -46,13 +46,11 @@ mod schemathesis;
 mod secrets;
 mod sensors;
 mod sign_on;
-#[path = "../../runners/tests/remote/sshd.rs"]
-#[expect(dead_code, reason = "the tests of the runners use the rest")]
-mod sshd;
 mod stopping;
 mod team_identity;
 mod teams;
 mod telemetry;
+mod values;
 mod web_ui;
 mod webhooks;
 mod workflows;

@@ -58,9 +58,8 @@ impl Site {
     /// Runs `st2`, checks its exit code, and returns its output.
     #[track_caller]
     fn st2(&self, words: &str, code: i32) -> String {
-        let mut command = Command::new(binary("st2"));
-        command.env_clear().env("HOME", self.dir.path()).env("ST2_AUTH_TOKEN", &self.api.token);
-        command.current_dir(self.dir.path()).args(["--url", &self.api.base]).args(words.split(' '));
+        let mut command = self.api.st2(self.dir.path());
+        command.current_dir(self.dir.path()).args(words.split(' '));
         let output = command.output().unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert_eq!(output.status.code(), Some(code), "{text}");

@@ -2,7 +2,6 @@
 
 /// The SSH server that the tests of the remote runners use, too.
 #[allow(dead_code, clippy::unwrap_used)]
-use crate::sshd;
 use std::collections::BTreeSet;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
@@ -13,6 +12,7 @@ use e2e::file_server::{serve, serve_tls};
 use e2e::repo::{Repo, echo_action, manifest, write};
 use e2e::{Api, Node, NodeOptions};
 use serde_json::{Value, json};
+use test_support::{quick_or_full, sshd};
 
 /// Creating a virtualenv is slow on a busy machine.
 const TEST_TIMEOUT: Duration = Duration::from_secs(400);
@@ -370,7 +370,9 @@ async fn rejected_install_changes_nothing() -> Result<()> {
         ("requirements that aren't there", |p| write(p, "requirements.txt", "./no-such-package\n"), "requirements"),
     ];
     let dir = tempfile::tempdir()?;
-    let node = Node::start().await?;
+    // uv rejects the requirements at once, and pip after many seconds.
+    let with_uv = e2e::wheels::offline_pip_variables(&dir.path().join("wheels")).await?;
+    let node = Node::start_with(NodeOptions { env: quick_or_full(with_uv, Vec::new()) }).await?;
     let api = node.admin().await?;
     let good = Repo::pack(dir.path().join("good"), "bad", "0.1.0", "kept")?;
     for is_there in [false, true] {

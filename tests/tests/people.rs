@@ -42,7 +42,7 @@ impl Person<'_> {
 async fn node() -> Result<Node> {
     let options = NodeOptions { env: vec![("SQUALL_RBAC__ENABLE".to_owned(), "true".to_owned())] };
     let node = Node::start_with(options).await?;
-    write_users(&node, &["st2admin", "ana"])?;
+    node.set_users(&["st2admin", "ana"])?;
     for (file, text) in [
         (
             "roles/core.yaml",
@@ -55,18 +55,8 @@ async fn node() -> Result<Node> {
         std::fs::create_dir_all(path.parent().context("a folder")?)?;
         std::fs::write(path, text)?;
     }
-    let applied = Command::new(binary("squall")).args(["rbac", "apply", "--data-dir"]).arg(&node.data_dir).output()?;
-    ensure!(applied.status.success(), "{}", String::from_utf8_lossy(&applied.stderr));
+    node.apply_rbac()?;
     Ok(node)
-}
-
-/// Writes a password file in which all users have the administrator's password.
-fn write_users(node: &Node, users: &[&str]) -> Result<()> {
-    let path = node.data_dir.join("htpasswd");
-    let text = std::fs::read_to_string(&path)?;
-    let hash = text.lines().find_map(|line| line.strip_prefix("st2admin:")).context("no administrator")?.to_owned();
-    let lines: String = users.iter().map(|user| format!("{user}:{hash}\n")).collect();
-    Ok(std::fs::write(path, lines)?)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -125,7 +115,7 @@ async fn removed_user_is_out_within_a_minute() -> Result<()> {
     let key = made.json["key"].as_str().context("a key")?.to_owned();
     let status = async || ana.call(Method::GET, "/v1/user", None).await.map(|reply| reply.status);
     ensure!(status().await? == 200);
-    write_users(&node, &["st2admin"])?;
+    node.set_users(&["st2admin"])?;
     let removed = Instant::now();
     eventually("her session has ended", Duration::from_secs(60), || async {
         (status().await.ok()? == 401).then_some(())

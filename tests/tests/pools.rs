@@ -1,12 +1,11 @@
 //! Pools on a single node: how they are chosen, who may use them, and what happens without a runner.
 
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use e2e::repo::{manifest, write};
-use e2e::{Api, Node, NodeOptions, binary, eventually};
+use e2e::{Api, Node, NodeOptions, eventually};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -162,13 +161,11 @@ async fn users_and_authors_need_the_permission_for_a_pool() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let data = folder.path();
     let (node, admin) = start(data, &[("RUNNERS__POOLS", "[default,a,b]"), ("RBAC__ENABLE", "true")]).await?;
-    let users = std::fs::read_to_string(data.join("htpasswd"))?;
-    write(data, "htpasswd", &format!("{users}{}", users.replace("st2admin:", "ana:")))?;
+    node.set_users(&["st2admin", "ana"])?;
     write(data, "rbac/roles/team.yaml", ROLE)?;
     write(data, "rbac/assignments/ana.yaml", "username: ana\nroles: [team]\n")?;
     write(data, "rbac/assignments/st2admin.yaml", "username: st2admin\nroles: [admin]\n")?;
-    let applied = Command::new(binary("squall")).args(["rbac", "apply", "--data-dir"]).arg(data).output()?;
-    ensure!(applied.status.success(), "{}", String::from_utf8_lossy(&applied.stderr));
+    node.apply_rbac()?;
     add_pack(data, &admin).await?;
     let ana = Api::login(&node.base, "ana", node.password()).await?;
     let denied = "User \"ana\" doesn't have required permission \"pool_use\" on resource \"pool:b\"";

@@ -83,9 +83,8 @@ async fn definitions_are_applied_while_the_node_runs_and_while_it_does_not() -> 
     node.restart().await?;
     let (operator, home) = (node.admin().await?, tempfile::tempdir()?);
     assert_eq!(status(&operator, Method::GET, "/v1/runnertypes", None).await?, 403);
-    let mut st2 = Command::new(binary("st2"));
-    st2.env_clear().env("HOME", home.path()).env("ST2_AUTH_TOKEN", &operator.token);
-    let output = st2.args(["--url", &operator.base, "run", "-a", "core.local", "cmd=true", "env=A=1"]).output()?;
+    let mut st2 = operator.st2(home.path());
+    let output = st2.args(["run", "-a", "core.local", "cmd=true", "env=A=1"]).output()?;
     assert!(output.status.success(), "{output:?}");
     Ok(())
 }

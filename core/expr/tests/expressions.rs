@@ -1,6 +1,5 @@
 //! Recorded expressions, arbitrary texts, and bounds.
 
-use crate::recorded;
 use expr::workflow::{EvalError, NoTasks, Scope, evaluate, validate, variables};
 use expr::{EmptyKeySource, workflow};
 use proptest::prelude::*;
@@ -12,7 +11,8 @@ const DIFFERENT: usize = 6;
 #[test]
 fn recorded_expressions_give_what_the_reference_gives() {
     let Some(shared) = reference::folder() else { return };
-    let (passed, failures) = recorded::run(&shared.join("data/orquesta/expressions"));
+    let (passed, failures) = test_support::expressions::run(&shared.join("data/orquesta/expressions"));
+    assert!(passed > 0, "the recordings have no expressions");
     assert!(failures.len() <= DIFFERENT, "{passed} passed, these failed:\n{}", failures.join("\n"));
 }
 

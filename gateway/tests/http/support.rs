@@ -16,7 +16,6 @@ use gateway::{
 use model::{Action, Id, Resource, RunnerType, Timestamp, Token, User};
 use reqwest::{Client, Method, Response};
 use serde_json::{Value, json};
-use store::StoreExt;
 use store::sqlite::SqliteStore;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -211,7 +210,8 @@ impl Server {
         let serving = (gateway, cancel.clone());
         let task = tokio::spawn(async move { serving.0.serve(listeners, serving.1).await });
         let [auth, api, stream, combined] = urls.try_into().unwrap();
-        let client = Client::builder().build().unwrap();
+        // Loading the machine's authorities is slow.
+        let client = Client::builder().tls_certs_only([]).build().unwrap();
         let token = "0123456789abcdef0123456789abcdef".to_owned();
         let server = Self {
             services,
@@ -238,8 +238,7 @@ impl Server {
     }
 
     pub async fn insert<T: Resource>(&self, doc: &T) {
-        self.services.store.insert_fixture(doc).await.unwrap();
-        self.services.catalog.forget::<T>();
+        test_support::services::insert(&self.services, doc).await;
     }
 
     pub async fn user(&self, name: &str) {

@@ -84,9 +84,7 @@ pub(super) async fn payloads(server: &Server) -> Vec<Value> {
 }
 
 fn seeded() -> StdRng {
-    let seed = std::env::var("SQUALL_TEST_SEED").map_or_else(|_| rand::random(), |text| text.parse().unwrap());
-    println!("SQUALL_TEST_SEED={seed}");
-    StdRng::seed_from_u64(seed)
+    StdRng::seed_from_u64(test_support::seed())
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,7 +3,6 @@
 #[path = "apply/crashes.rs"]
 mod crashes;
 
-use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -13,16 +12,18 @@ use content::apply::{NewRun, enqueue, run_worker};
 use content::install::nodes::sync;
 use content::install::{InstallContext, Progress};
 use content::{RegisterRequest, register};
-use domain::{Parts, Rbac, Services, Settings};
 use model::pack::apply::ApplyStatus;
 use model::{Action, ApplyRun, Config, Id, KeyValue, Pack, PackOverrides, Resource, Role, Rule};
 use serde_json::{Value, json};
-use store::sqlite::{SqliteOptions, SqliteStore};
+use store::sqlite::SqliteStore;
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
+use test_support::services::open_store;
+use test_support::write;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use crate::intercept::{Intercept, Intercepted};
+use crate::common::pack_services;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -75,7 +76,7 @@ struct Node {
 impl Node {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let inner = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
+        let inner = open_store(dir.path()).await;
         let faulty = Faulty { inner, remaining: (-1).into(), fault: OnceLock::new(), stopped: Notify::new() };
         let node = Self::with_store(dir, Arc::new(Intercepted(faulty)));
         content::registration::register::register_trigger_types(&node.context.services).await.unwrap();
@@ -84,14 +85,7 @@ impl Node {
     }
 
     fn with_store(dir: tempfile::TempDir, store: Arc<Intercepted<Faulty>>) -> Self {
-        std::fs::create_dir(dir.path().join("packs")).unwrap();
-        let settings = Settings {
-            pack_dirs: vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../packs"), dir.path().join("packs")],
-            base_path: dir.path().to_owned(),
-            runner_types: runners::registry::declarations().into_iter().collect(),
-            ..Settings::default()
-        };
-        let services = Services::new(Parts::single_node(store.clone(), settings, Rbac::Off));
+        let services = pack_services(dir.path(), store.clone());
         let context = InstallContext {
             services,
             python: None,
@@ -194,11 +188,6 @@ impl Node {
     async fn is_echo_enabled(&self) -> bool {
         self.store.find_first::<Action>(&Query::eq("ref", "core.echo")).await.unwrap().unwrap().enabled
     }
-}
-
-fn write(path: &Path, text: &str) {
-    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-    std::fs::write(path, text).unwrap();
 }
 
 #[tokio::test]

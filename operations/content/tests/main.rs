@@ -3,9 +3,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 mod apply;
+mod common;
 mod install;
-#[path = "../../../ports/store/tests/intercept/mod.rs"]
-mod intercept;
 mod layers;
 mod recorded;
 mod system_packs;

@@ -2,44 +2,24 @@
 //! time that it takes.
 
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::packs::RegisteredCounts;
 use content::{BootstrapOptions, RegisterRequest, bootstrap, builtin, register};
-use domain::{Parts, Rbac, Services, Settings};
+use domain::Services;
 use model::resource::to_object;
 use model::{Action, ActionAlias, ConfigSchema, Object, Policy, Resource, Rule, RunnerType, SensorType, TriggerType};
 use reference::without_descriptions;
 use serde_json::Value;
-use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Query, StoreExt};
+use test_support::services::open_store;
 
-fn workspace() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
-
-/// Returns the runner types that a node registers.
-fn runner_types() -> Vec<&'static str> {
-    let workflows = [
-        include_str!("../../../runners/src/workflows/orquesta.json"),
-        include_str!("../../../runners/src/workflows/action_chain.json"),
-        include_str!("../../../runners/src/workflows/mistral.json"),
-    ];
-    runners::registry::declarations().into_iter().chain(workflows).collect()
-}
+use crate::common::{pack_services, workspace};
 
 async fn services(dir: &Path) -> Arc<Services> {
-    std::fs::create_dir(dir.join("packs")).unwrap();
-    let store = SqliteStore::open(SqliteOptions::new(dir.join("store.db"))).await.unwrap();
-    let settings = Settings {
-        pack_dirs: vec![workspace().join("packs"), dir.join("packs")],
-        base_path: dir.to_owned(),
-        runner_types: runner_types(),
-        ..Settings::default()
-    };
-    let services = Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off));
+    let services = pack_services(dir, Arc::new(open_store(dir).await));
     let options = BootstrapOptions { system_packs_dir: workspace().join("packs"), data_dir: dir.to_owned() };
     bootstrap(&services, &options).await.unwrap();
     register_pack(&services, "examples").await;

@@ -5,52 +5,32 @@ mod removal;
 #[path = "system_packs/shell_injection.rs"]
 mod shell_injection;
 
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use content::{BootstrapOptions, Kind, RegisterRequest, bootstrap, register};
-use domain::{ClusterNodes, DomainError, Feature, Parts, Rbac, Services, Settings};
+use domain::{ClusterNodes, DomainError, Feature, Parts, Rbac, Services};
 use model::resource::to_object;
 use model::{Action, Object, Resource, Rule, Trigger};
 use reference::without_descriptions;
 use serde_json::{Value, json};
-use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Batch, Query, Store, StoreError, StoreExt, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
+use test_support::services::open_store;
+use test_support::write;
+
+use crate::common::{pack_services, workspace};
 
 struct Bench {
     services: Arc<Services>,
     dir: tempfile::TempDir,
 }
 
-fn workspace() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
-
-/// Returns the runner types that a node registers.
-fn runner_types() -> Vec<&'static str> {
-    let workflows = [
-        include_str!("../../../runners/src/workflows/orquesta.json"),
-        include_str!("../../../runners/src/workflows/action_chain.json"),
-        include_str!("../../../runners/src/workflows/mistral.json"),
-    ];
-    runners::registry::declarations().into_iter().chain(workflows).collect()
-}
-
 impl Bench {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        std::fs::create_dir(dir.path().join("packs")).unwrap();
-        let store = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let settings = Settings {
-            pack_dirs: vec![workspace().join("packs"), dir.path().join("packs")],
-            base_path: dir.path().to_owned(),
-            runner_types: runner_types(),
-            ..Settings::default()
-        };
-        Self { services: Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off)), dir }
+        Self { services: pack_services(dir.path(), Arc::new(open_store(dir.path()).await)), dir }
     }
 
     async fn bootstrapped() -> Self {
@@ -78,11 +58,6 @@ impl Bench {
         let request = RegisterRequest { packs, kinds: None, fail_on_failure: true };
         register(&self.services, &request).await.map(|counts| to_object(&counts.processed))
     }
-}
-
-fn write(path: &Path, text: &str) {
-    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-    std::fs::write(path, text).unwrap();
 }
 
 #[tokio::test]

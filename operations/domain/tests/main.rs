@@ -6,8 +6,6 @@ mod common;
 mod crash_guard;
 mod executions;
 mod flow_control;
-#[path = "../../../ports/store/tests/intercept/mod.rs"]
-mod intercept;
 mod jobs;
 mod leases;
 mod resources;

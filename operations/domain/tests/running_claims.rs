@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::common::Bench;
-use crate::intercept::{Intercept, Intercepted};
 use async_trait::async_trait;
 use domain::Settings;
 use domain::executions::{Outcome, RunningClaims, claim, detach_from_runner, finish, invalidate_claim};
 use model::{Claim, Collection, Execution, Object, Resource, RunnerInfo, Status, Versioned};
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, Write};
+use test_support::intercept::{Intercept, Intercepted};
 
 /// Store that counts the executions that are read from it.
 #[derive(Debug)]

@@ -8,15 +8,15 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::support::contract::{Factory as _, id};
-use crate::support::open;
-use crate::support::postgres::Schema;
 use async_trait::async_trait;
 use expr::{DecryptError, KeyRequest};
 use model::{Clock as _, Id, Object, SystemClock};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
+use test_support::workflows::open;
+use test_support::workflows::postgres::Schema;
+use test_support::workflows::{Factory as _, id};
 use workflow::engine::{
     Begin, ChildExecutionRequest, ControlRequest, DatastoreValues, Engine, HostError, LaunchOutcome, Options,
     StatusReport, WorkflowHost, message,

@@ -5,11 +5,7 @@
 mod conformance;
 mod engine;
 mod engine_crashes;
-#[path = "../../../core/expr/tests/recorded/mod.rs"]
-mod expressions;
 mod inspection;
 mod mistral;
 mod round_trips;
-#[path = "../../../ports/workflow-state/tests/support/mod.rs"]
-mod support;
 mod waits;

@@ -9,15 +9,14 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use serde_json::{Value, json};
+use test_support::workflows::postgres::Schema;
+use test_support::workflows::sqlite::Database;
+use test_support::workflows::{Factory, HOLD, at, id};
 use workflow::engine::{
     Begin, ChildExecutionRequest, ControlRequest, DatastoreValues, Engine, HostError, LaunchOutcome, Options,
     StatusReport, WorkflowHost, message,
 };
 use workflow::orquesta::{Document, Status};
-
-use crate::support::contract::{Factory, HOLD, at, id};
-use crate::support::postgres::Schema;
-use crate::support::sqlite::Database;
 
 /// The result of `a` becomes part of the context, of a task, and of the output.
 const DEFINITION: &str = "

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::contract::test_engine::{self, Whole};
-use crate::support::contract::{Factory as _, at, id};
-use crate::support::open;
-use crate::support::postgres::Schema;
+use crate::contract::test_engine::{self, Whole};
+use crate::contract::{Factory as _, at, id};
 use model::Id;
+use test_support::workflows::open;
+use test_support::workflows::postgres::Schema;
 use workflow_state::failpoint::{BEFORE_COMMIT, COMMITTED, DRAIN_LOADED, INBOX_INSERTED, LAUNCHED};
 use workflow_state::{OutboxEntry, WorkflowState};
 

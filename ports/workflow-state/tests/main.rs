@@ -2,10 +2,10 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod contract;
 mod crash_points;
 mod postgres_contract;
 mod postgres_failover;
 mod postgres_faults;
 mod sqlite_contract;
 mod sqlite_faults;
-mod support;

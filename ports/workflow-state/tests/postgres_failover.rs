@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use servers::{Postgres, private_dir};
+use test_support::workflows::postgres::Schema;
+use test_support::{eventually_within, until};
 use workflow_state::postgres::{Durability, PostgresOptions, PostgresState};
 use workflow_state::{NewWorkflow, Reader as _, StateError, WorkflowState};
 
-use crate::postgres_faults::{Load, eventually, private, stop_or_go};
-use crate::support::contract::{Factory as _, HOLD, begin, changes, drain_of, id, message, using_all};
-use crate::support::postgres::Schema;
+use crate::contract::{Factory as _, HOLD, begin, changes, drain_of, id, message, using_all};
+use crate::postgres_faults::{Load, TEST_TIMEOUT, private, stop_or_go};
 
 const STANDBY_NAMES: &str = "synchronous_standby_names";
 
@@ -26,13 +27,19 @@ fn make_synchronous(primary: &Postgres) {
 }
 
 async fn durability(schema: &Schema) -> Durability {
-    eventually("no primary", async || Durability::of(&schema.options()).await.ok()).await
+    eventually_within("there is a primary", TEST_TIMEOUT, || async { Durability::of(&schema.options()).await.ok() })
+        .await
 }
 
 async fn open(schema: &Schema, timeout: Duration) -> Arc<dyn WorkflowState> {
     let mut options = schema.options();
     options.timeout = timeout;
-    Arc::new(eventually("no primary", async || PostgresState::open(options.clone()).await.ok()).await)
+    Arc::new(
+        eventually_within("there is a primary", TEST_TIMEOUT, || async {
+            PostgresState::open(options.clone()).await.ok()
+        })
+        .await,
+    )
 }
 
 #[tokio::test]
@@ -72,8 +79,8 @@ async fn synchronous_failover_from_a_silent_primary_loses_nothing() {
 
     // The former primary still takes itself for one.
     new.stop_fast().unwrap();
-    let refusal = async || state.head(id(1)).await.unwrap_err().to_string().contains("a former primary").then_some(());
-    eventually("the former primary isn't named", refusal).await;
+    let refusal = async || state.head(id(1)).await.unwrap_err().to_string().contains("a former primary");
+    until("the former primary is named", TEST_TIMEOUT, refusal).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -83,7 +90,10 @@ async fn asynchronous_failover_repeats_a_commit_and_is_reported() {
     let schema = Schema::on(&Postgres::url_of([&old, &new]));
     let mut options = schema.options();
     options.username = Some("plain&user".to_owned());
-    let state = eventually("no primary", async || PostgresState::open(options.clone()).await.ok()).await;
+    let state = eventually_within("there is a primary", TEST_TIMEOUT, || async {
+        PostgresState::open(options.clone()).await.ok()
+    })
+    .await;
     let unprivileged = Schema::on(&format!("{}?user=plain%26user", old.url()));
     assert_eq!(durability(&unprivileged).await, Durability::Asynchronous);
     begin(&state, id(1)).await;
@@ -126,10 +136,11 @@ async fn commit_that_is_canceled_while_it_waits_for_a_standby_fails() {
         [created, delivered, repeated, drain.commit(change, HOLD).await]
     };
     let mut operator = schema.connect().await;
-    let cancel = eventually("the writes don't end", async || sqlx::query(CANCEL).execute(&mut operator).await.err());
+    let cancel =
+        until("the writes end", TEST_TIMEOUT, async || sqlx::query(CANCEL).execute(&mut operator).await.is_err());
     let outcomes = tokio::select! {
         outcomes = writes => outcomes,
-        error = cancel => panic!("{error}"),
+        () = cancel => panic!("the operator has lost its connection"),
     };
     for outcome in &outcomes {
         assert!(matches!(outcome, Err(StateError::Unavailable(text)) if text.contains("canceling")), "{outcomes:?}");

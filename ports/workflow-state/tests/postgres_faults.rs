@@ -5,24 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::support::contract::{self, Factory as _, HOLD, begin, drain_of, id, message, using_all};
-use crate::support::postgres::Schema;
+use crate::contract::{self, Factory as _, HOLD, begin, drain_of, id, message, using_all};
 use servers::{PgBouncer, Postgres, pgbouncer};
 use sqlx::{Connection as _, Row as _};
+use test_support::workflows::postgres::Schema;
+use test_support::{Deadline, eventually_within, until};
 use workflow_state::postgres::{FORMAT, PostgresOptions, PostgresState};
 use workflow_state::{OpenError, StateError, WorkflowState};
 
-/// Polls until `look` returns a value.
-pub async fn eventually<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        if let Some(found) = look().await {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "{what}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test]
 async fn a_killed_session_loses_its_lock_and_commits_nothing() {
@@ -31,7 +22,8 @@ async fn a_killed_session_loses_its_lock_and_commits_nothing() {
     begin(&*here, id(1)).await;
     here.deliver(id(1), &message(1)).await.unwrap();
     let drain = drain_of(&*here, Some(id(1))).await;
-    eventually("no session to kill", async || (schema.kill(1.0).await > 0).then_some(())).await;
+    eventually_within("a session is killed", TEST_TIMEOUT, || async { (schema.kill(1.0).await > 0).then_some(()) })
+        .await;
     // Another node continues at once, and the one that lost its lock can't commit.
     let other = drain_of(&*there, Some(id(1))).await;
     let mut change = using_all(&*drain);
@@ -72,7 +64,7 @@ async fn nodes_that_start_together_make_the_tables_once() {
     let opened = futures::future::join_all((0..6).map(|_| PostgresState::open(schema.options()))).await;
     for state in &opened {
         let state = state.as_ref().unwrap();
-        eventually("it doesn't answer", async || state.health_check().await.ok()).await;
+        eventually_within("it answers", TEST_TIMEOUT, || async { state.health_check().await.ok() }).await;
     }
     let mut connection = schema.connect().await;
     let row = sqlx::query("SELECT format, (SELECT count(*) FROM workflow_format) FROM workflow_format");
@@ -222,7 +214,7 @@ impl Load {
     /// Waits until new messages have been delivered and applied.
     pub async fn goes_on(&self) {
         let (acknowledged, used) = (self.acknowledged.load(Ordering::Relaxed), self.used.load(Ordering::Relaxed));
-        eventually("work doesn't go on", async || {
+        eventually_within("work goes on", TEST_TIMEOUT, || async {
             let more = self.acknowledged.load(Ordering::Relaxed) > acknowledged + 20;
             (more && self.used.load(Ordering::Relaxed) > used + 20).then_some(())
         })
@@ -278,7 +270,8 @@ async fn restarts_delay_and_lose_nothing() {
         }
         let began = Instant::now();
         // The server's processes may respond for another moment.
-        let down = eventually("checks succeed", async || patient.health_check().await.err()).await;
+        let down =
+            eventually_within("a check fails", TEST_TIMEOUT, || async { patient.health_check().await.err() }).await;
         assert!(down.is_retryable() && began.elapsed() < Duration::from_secs(15), "{kind}: {down:?}");
         if kind == "pause" {
             stop_or_go(&server, "CONT");
@@ -288,7 +281,7 @@ async fn restarts_delay_and_lose_nothing() {
             assert!(matches!(error, StateError::Unavailable(_)), "{kind}: {error:?}");
             server.start().unwrap();
         }
-        eventually(kind, async || patient.health_check().await.ok()).await;
+        eventually_within(kind, TEST_TIMEOUT, || async { patient.health_check().await.ok() }).await;
         load.goes_on().await;
     }
     load.finish(&*patient).await;
@@ -304,21 +297,24 @@ async fn a_server_without_free_connections_is_waited_for() {
     let state: Arc<dyn WorkflowState> = Arc::new(PostgresState::open(options).await.unwrap());
     begin(&*state, id(1)).await;
     let mut others = vec![schema.connect().await];
-    let error = eventually("connections are left", async || {
+    let mut deadline = Deadline::after(TEST_TIMEOUT);
+    let error = loop {
         // Uses up all connections, including those that the state had.
         let sql = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'squall %'";
         sqlx::query(sql).execute(&mut others[0]).await.unwrap();
         while let Ok(connection) = sqlx::PgConnection::connect(&server.url()).await {
             others.push(connection);
         }
-        state.head(id(1)).await.err()
-    })
-    .await;
+        if let Err(error) = state.head(id(1)).await {
+            break error;
+        }
+        deadline.pause("no connection is left").await;
+    };
     assert!(others.len() > 50);
     assert!(matches!(&error, StateError::Unavailable(text) if text.contains("53300")), "{error:?}");
     assert!(state.health_check().await.is_err_and(|error| error.is_retryable()));
     drop(others);
-    eventually("it doesn't recover", async || state.health_check().await.ok()).await;
+    eventually_within("it recovers", TEST_TIMEOUT, || async { state.health_check().await.ok() }).await;
     assert_eq!(state.deliver(id(1), &message(1)).await, Ok(true));
     state.close().await;
 }
@@ -339,10 +335,10 @@ async fn slow_creations_leave_connections_to_other_calls() {
             tokio::spawn(async move { begin(&*state, id(n)).await })
         })
         .collect();
-    eventually("no creation waits", async || {
+    until("two creations wait", TEST_TIMEOUT, async || {
         let sql = "SELECT count(*) FROM pg_locks WHERE relation = 'workflows'::regclass AND NOT granted";
         let waiting: i64 = sqlx::query(sql).fetch_one(&mut beside).await.unwrap().get(0);
-        (waiting >= 2).then_some(())
+        waiting >= 2
     })
     .await;
     // Between the reads, the other creations could take more connections than they may.

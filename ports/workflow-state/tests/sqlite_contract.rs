@@ -1,5 +1,5 @@
 //! Contract tests of the SQLite adapter. Each test has its own database.
 
-use crate::support::sqlite::Database;
+use test_support::workflows::sqlite::Database;
 
 crate::workflow_contract!(async { Some(Database::new()) });

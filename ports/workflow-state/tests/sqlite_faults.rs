@@ -1,8 +1,8 @@
 //! Fault tests of the SQLite adapter: a second process, newer and invalid files, lost locks.
 
-use crate::support::contract::{Factory as _, HOLD, begin, drain_of, id, message, using_all};
-use crate::support::sqlite::Database;
+use crate::contract::{Factory as _, HOLD, begin, drain_of, id, message, using_all};
 use store::LockError;
+use test_support::workflows::sqlite::Database;
 use workflow_state::sqlite::{FORMAT, SqliteOptions, SqliteState};
 use workflow_state::{OpenError, Reader as _, StateError, WorkflowState as _};
 

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 use raft::{ClusterOptions, Options, RaftError, RaftGroup, Status, TlsFiles, pki};
+use test_support::eventually;
 
 /// Long enough for repeated elections on busy cores.
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -198,21 +199,9 @@ pub async fn count_up(group: RaftGroup, name: String, pause: Duration, on_ack: i
     }
 }
 
-/// Waits until the closure returns a value.
-pub async fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let began = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(began.elapsed() < TEST_TIMEOUT, "in vain: {what}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-}
-
 /// Waits for the leader; returns its index.
 pub async fn leader(groups: &[RaftGroup]) -> usize {
-    eventually("a leader", || groups.iter().position(|group| group.status().is_leader)).await
+    eventually("a leader", || async { groups.iter().position(|group| group.status().is_leader) }).await
 }
 
 /// Waits until a node's status matches the condition.

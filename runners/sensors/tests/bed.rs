@@ -8,17 +8,16 @@ use std::time::{Duration, Instant};
 use bus::{Change, Event};
 use domain::access::action_token::ActionTokens;
 use domain::triggers::register_type;
-use domain::{Parts, Rbac, Services, Settings};
-use model::{
-    Config, Id, Lease, Object, Resource, SensorReport, SensorState, SensorType, Trigger, TriggerInstance, TriggerType,
-    Versioned,
-};
+use domain::{Services, Settings};
+use model::{Config, Id, Lease, Resource, SensorReport, SensorState, SensorType, Trigger, TriggerInstance, Versioned};
 use parking_lot::Mutex;
 use runners::python_script::interpreter;
 use sensors::{Owned, RespawnOptions, SensorContainer, SensorOptions, SensorStates};
 use serde_json::{Value, json};
-use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Batch, Query, Store, StoreExt};
+use test_support::services::{open_store, single_node};
+use test_support::{Deadline, resources};
+pub use test_support::{is_alive, object};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -62,16 +61,6 @@ impl std::ops::Deref for Bed {
     }
 }
 
-pub fn object(value: Value) -> Object {
-    value.as_object().cloned().unwrap_or_default()
-}
-
-pub fn exists(pid: i32) -> bool {
-    // A zombie counts as gone.
-    std::fs::read_to_string(format!("/proc/{pid}/stat"))
-        .is_ok_and(|stat| stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with(['Z', 'X'])))
-}
-
 impl Bed {
     pub async fn new() -> Option<Self> {
         Self::with(|store| store, |_| {}).await
@@ -91,8 +80,8 @@ impl Bed {
             pack_dirs: vec![directory.path().join("packs")],
             ..Settings::default()
         };
-        let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
-        let services = Services::new(Parts::single_node(wrap(Arc::new(store)), settings, Rbac::Off));
+        let store = open_store(directory.path()).await;
+        let services = single_node(wrap(Arc::new(store)), settings);
         let mut options = SensorOptions {
             stop_grace: Duration::from_secs(2),
             respawn: RespawnOptions {
@@ -119,13 +108,7 @@ impl Bed {
 
     /// Registers a trigger type, and its trigger if it takes no parameters.
     pub async fn add_type(&self, reference: &str, parameters_schema: Value) {
-        let (pack, name) = reference.split_once('.').unwrap();
-        let trigger_type: TriggerType = serde_json::from_value(json!({
-            "id": Id::fresh(self.services.now()), "uid": format!("trigger_type:{pack}:{name}"), "ref": reference,
-            "pack": pack, "name": name, "parameters_schema": parameters_schema,
-        }))
-        .unwrap();
-        register_type(&self.services, None, trigger_type).await.unwrap();
+        register_type(&self.services, None, resources::trigger_type(reference, parameters_schema)).await.unwrap();
     }
 
     /// Adds a sensor `p.<name>` with the class `<name>` in `<name>.py`. `text` follows [`PRELUDE`].
@@ -209,13 +192,12 @@ impl Bed {
     }
 
     pub async fn until<T>(&self, what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
-        let deadline = Instant::now() + Duration::from_secs(120);
+        let mut deadline = Deadline::after(Duration::from_secs(120));
         loop {
             if let Some(found) = look().await {
                 return found;
             }
-            assert!(Instant::now() < deadline, "{what}: {:?}", self.states.all());
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            deadline.pause(format!("{what}: {:?}", self.states.all())).await;
         }
     }
 
@@ -259,7 +241,7 @@ impl Bed {
     }
 
     pub async fn gone(&self, pid: i32) {
-        self.until("the process is gone", async || (!exists(pid)).then_some(())).await;
+        self.until("the process is gone", async || (!is_alive(pid)).then_some(())).await;
     }
 
     /// Raises the fence, as the next owner does.

@@ -8,9 +8,9 @@ use bus::Change;
 use model::{Collection, Id, SensorState, SensorType, Trigger, TriggerInstance};
 use serde_json::json;
 use store::{Batch, Document, Query, Store, StoreError, StoreExt, WriteOutcome};
+use test_support::intercept::{Intercept, Intercepted};
 
 use crate::bed::{Bed, LONG, object};
-use crate::intercept::{Intercept, Intercepted};
 
 const POLLING: &str = "
 class Polling(Rest, PollingSensor):

@@ -7,7 +7,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use serde_json::json;
 
-use crate::bed::{Bed, LONG, Node, exists};
+use crate::bed::{Bed, LONG, Node, is_alive};
 
 /// Safety margin before the end of a lease, long enough for the tests to see that the process ended in time.
 const MARGIN: Duration = Duration::from_secs(10);
@@ -128,9 +128,9 @@ async fn a_sensor_given_up_ends_and_is_then_released() {
     let pid = bed.running("p.Stubborn").await.pid.unwrap();
     bed.disown("p.Stubborn");
     tokio::time::sleep(Duration::from_millis(200)).await;
-    assert!(exists(pid) && bed.released.lock().is_empty(), "it has its time to end");
+    assert!(is_alive(pid) && bed.released.lock().is_empty(), "it has its time to end");
     bed.until("released", async || (!bed.released.lock().is_empty()).then_some(())).await;
-    assert!(!exists(pid));
+    assert!(!is_alive(pid));
     assert_eq!(*bed.released.lock(), [("p.Stubborn".to_owned(), 4)]);
     assert_eq!(bed.states.get("p.Stubborn"), None);
 }
@@ -212,9 +212,7 @@ impl Dice {
 /// The events of a sensor are accepted from at most one node at a time, however two nodes get, lose and release it.
 #[tokio::test(flavor = "multi_thread")]
 async fn owners_follow_each_other_whatever_becomes_of_them() {
-    let seed = std::env::var("SQUALL_TEST_SEED").ok().and_then(|seed| seed.parse().ok());
-    let seed = seed.unwrap_or_else(|| u64::from(std::process::id()));
-    println!("SQUALL_TEST_SEED={seed}");
+    let seed = test_support::seed();
     let mut dice = Dice(seed);
     let adjust = |options: &mut sensors::SensorOptions| {
         (options.stop_grace, options.kill_margin) = (Duration::from_millis(200), MARGIN);

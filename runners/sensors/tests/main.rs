@@ -6,8 +6,6 @@ mod bed;
 mod changes;
 mod events;
 mod examples;
-#[path = "../../../ports/store/tests/intercept/mod.rs"]
-mod intercept;
 mod leases;
 mod many_sensors;
 mod packs;

@@ -7,7 +7,7 @@ use model::{SensorState, Trigger};
 use serde_json::json;
 use store::StoreExt;
 
-use crate::bed::{Bed, LONG, exists};
+use crate::bed::{Bed, LONG, is_alive};
 
 fn copy_sensors(bed: &Bed, pack: &str) -> bool {
     let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../packs").join(pack).join("sensors");
@@ -42,7 +42,7 @@ async fn the_sensors_of_the_examples_run() {
     })
     .await;
     bed.stop().await;
-    assert!(!pids.iter().any(|pid| exists(*pid)));
+    assert!(!pids.iter().any(|pid| is_alive(*pid)));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use sensors::RespawnOptions;
 use serde_json::json;
 
-use crate::bed::{Bed, LONG, exists};
+use crate::bed::{Bed, LONG, is_alive};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crash_loop_backs_off_and_says_why() {
@@ -108,5 +108,5 @@ async fn a_process_that_gives_no_sign_of_life_is_replaced() {
     });
     let status = status.await;
     assert!(status.last_error.unwrap().contains("was unresponsive"));
-    assert!(!exists(first));
+    assert!(!is_alive(first));
 }

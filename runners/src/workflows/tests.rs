@@ -9,11 +9,13 @@ use domain::executions::workflows::WorkflowService as _;
 use domain::executions::{self, Call};
 use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{
-    Action, Claim, Execution, Id, Object, Policy, RunnerInfo, RunnerType, Status, SystemClock, Timestamp,
-    TriggerInstance, Versioned,
+    Action, Claim, Execution, Id, Object, Policy, RunnerInfo, Status, SystemClock, Timestamp, TriggerInstance,
+    Versioned,
 };
 use serde_json::{Value, json};
-use store::{SqliteStore, StoreExt};
+use store::StoreExt;
+use test_support::resources::{self, runner_type};
+use test_support::services::{open_store, single_node};
 use tokio::runtime::Handle;
 use workflow::engine::{Begin, ChainLink, ChildExecutionRequest, HostError, LaunchOutcome, StatusReport, WorkflowHost};
 use workflow::orquesta::Document;
@@ -31,8 +33,8 @@ struct Bench {
 impl Bench {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let store = SqliteStore::open(store::SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let services = Services::new(Parts::single_node(Arc::new(store), Settings::default(), Rbac::Off));
+        let store = open_store(dir.path()).await;
+        let services = single_node(Arc::new(store), Settings::default());
         for (runner, action) in [("noop", "plain"), ("orquesta", "flow")] {
             services.store.insert(&runner_type(runner)).await.unwrap();
             services.store.insert(&an_action(runner, action)).await.unwrap();
@@ -94,57 +96,12 @@ fn id(name: &str) -> Id {
     Id::derive("test", Timestamp::default(), &[name])
 }
 
-fn runner_type(name: &str) -> RunnerType {
-    RunnerType {
-        id: Id::fresh(now()),
-        uid: format!("runner_type:{name}"),
-        name: name.to_owned(),
-        description: None,
-        enabled: true,
-        runner_package: None,
-        runner_module: name.to_owned(),
-        query_module: None,
-        runner_parameters: Object::new(),
-        output_key: None,
-        output_schema: Object::new(),
-    }
-}
-
 fn an_action(runner: &str, name: &str) -> Action {
-    Action {
-        id: Id::fresh(now()),
-        uid: Action::uid_of("p", name),
-        reference: format!("p.{name}"),
-        pack: "p".to_owned(),
-        name: name.to_owned(),
-        title: None,
-        description: None,
-        enabled: true,
-        runner_type: runner.to_owned(),
-        pool: None,
-        entry_point: String::new(),
-        parameters: Object::from_iter([("text".to_owned(), json!({"type": "string"}))]),
-        output_schema: Object::new(),
-        tags: Vec::new(),
-        notify: Object::new(),
-        metadata_file: String::new(),
-    }
+    resources::action(&format!("p.{name}"), runner, json!({"text": {"type": "string"}}))
 }
 
 fn concurrency_policy(action: &str) -> Policy {
-    Policy {
-        id: Id::fresh(now()),
-        uid: "policy:p:limit".to_owned(),
-        reference: "p.limit".to_owned(),
-        pack: "p".to_owned(),
-        name: "limit".to_owned(),
-        description: None,
-        enabled: true,
-        resource_ref: action.to_owned(),
-        policy_type: "action.concurrency".to_owned(),
-        parameters: Object::from_iter([("threshold".to_owned(), json!(1))]),
-        metadata_file: String::new(),
-    }
+    resources::policy("limit", action, "action.concurrency", json!({"threshold": 1}))
 }
 
 fn order(parent: Id, name: &str, action: &str) -> ChildExecutionRequest {

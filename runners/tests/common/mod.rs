@@ -13,12 +13,17 @@ use model::{Action, Execution, Id, Object, OutputChunk, Pack, ResultValue, Runne
 use runners::workflows::{ORQUESTA, WorkflowRunner, Workflows};
 use runners::{Registry, RunnerOptions, Worker};
 use serde_json::{Value, json};
-use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Order, Query, Store, StoreExt};
+pub use test_support::object;
+use test_support::resources;
+use test_support::services::{open_store, read_execution};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use workflow_state::{SqliteState, WorkflowState};
+
+/// Time for a process to begin or end. Commands that must be killed would run for longer.
+pub const PROCESS_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Bed {
     pub services: Arc<Services>,
@@ -29,10 +34,6 @@ pub struct Bed {
     pub pool: Option<JoinHandle<()>>,
     pub directory: tempfile::TempDir,
     scheduler: JoinHandle<()>,
-}
-
-pub fn object(value: Value) -> Object {
-    value.as_object().cloned().unwrap_or_default()
 }
 
 fn session(epoch: u64) -> Session {
@@ -106,7 +107,7 @@ impl Bed {
             settings.system_user = "no-such-user".to_owned();
         }
         settings.base_path = directory.path().join("base");
-        let store = SqliteStore::open(SqliteOptions::new(directory.path().join("store.db"))).await.unwrap();
+        let store = open_store(directory.path()).await;
         let bus = LocalBus::default();
         let (services, registry) = wire(Parts {
             bus: Arc::new(bus.clone()),
@@ -149,25 +150,7 @@ impl Bed {
     }
 
     pub async fn add_action(&self, reference: &str, runner: &str, entry_point: &str, parameters: Value) {
-        let (pack, name) = reference.split_once('.').unwrap();
-        let action = Action {
-            id: Id::fresh(self.services.now()),
-            uid: Action::uid_of(pack, name),
-            reference: reference.to_owned(),
-            pack: pack.to_owned(),
-            name: name.to_owned(),
-            title: None,
-            description: None,
-            enabled: true,
-            runner_type: runner.to_owned(),
-            pool: None,
-            entry_point: entry_point.to_owned(),
-            parameters: object(parameters),
-            output_schema: Object::new(),
-            tags: Vec::new(),
-            notify: Object::new(),
-            metadata_file: String::new(),
-        };
+        let action = Action { entry_point: entry_point.to_owned(), ..resources::action(reference, runner, parameters) };
         self.services.store.insert(&action).await.unwrap();
     }
 
@@ -233,7 +216,7 @@ impl Bed {
     }
 
     pub async fn read(&self, id: Id) -> Versioned<Execution> {
-        self.services.store.read::<Execution>(id).await.unwrap().unwrap()
+        read_execution(&self.services, id).await
     }
 
     pub async fn wait(&self, id: Id, what: &str, condition: impl Fn(&Execution) -> bool) -> Versioned<Execution> {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use model::{ConfigDuration, Status};
 use runners::remote::options::HostKeyPolicy;
 use serde_json::json;
+use test_support::sshd::{PASSWORD, Sshd, USER, keygen, output};
 
-use crate::remote::sshd::{PASSWORD, Sshd, USER, keygen, output};
 use crate::remote::{bed, here};
 
 /// SSH agent, stopped on drop.

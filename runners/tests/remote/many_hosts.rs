@@ -4,8 +4,7 @@ use std::time::Instant;
 
 use model::Status;
 use serde_json::json;
-
-use crate::remote::sshd::Sshd;
+use test_support::sshd::Sshd;
 
 /// Default number of hosts. `SQUALL_TEST_SSH_HOSTS` overrides it: use 200 and a release build to measure.
 const HOSTS: usize = 30;

@@ -4,7 +4,6 @@ mod access;
 mod many_hosts;
 mod scripts;
 mod secrets;
-mod sshd;
 mod waiting;
 
 use std::path::Path;
@@ -16,7 +15,7 @@ use domain::executions::cancel;
 use model::{ConfigDuration, Status};
 use runners::RunnerOptions;
 use serde_json::{Value, json};
-use sshd::{Sshd, keygen, output};
+use test_support::sshd::{Sshd, keygen, output};
 
 /// Starts a pool with the action `core.remote`. The file of known hosts is in the sshd's directory.
 pub async fn bed(sshd: &Sshd, adjust: impl FnOnce(&mut RunnerOptions)) -> Bed {
@@ -147,7 +146,7 @@ async fn background_process_keeps_running() {
     assert_eq!(status, Status::Succeeded, "{result}");
     let pid = result["127.0.0.1"]["stdout"].to_string();
     assert!(Path::new(&format!("/proc/{pid}/cwd")).read_link().is_ok(), "{result}");
-    sshd::output("kill", &[&pid]);
+    output("kill", &[&pid]);
     let file = sshd.at("background");
     let cmd = format!("echo \"A=$A\" > {} & wait", file.display());
     let (status, result) =

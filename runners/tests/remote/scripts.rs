@@ -2,8 +2,8 @@
 
 use model::Status;
 use serde_json::json;
+use test_support::sshd::Sshd;
 
-use crate::remote::sshd::Sshd;
 use crate::remote::{bed, here};
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use model::{Id, Status};
 use serde_json::{Value, json};
+use test_support::sshd::{PASSWORD, Sshd, USER};
 
-use crate::remote::sshd::{PASSWORD, Sshd, USER};
 use crate::remote::{bed, here};
 
 /// Prints the user, the variable, the number of secret values, the number of arguments of all processes that contain

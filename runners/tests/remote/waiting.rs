@@ -4,8 +4,8 @@ use std::path::Path;
 
 use model::Status;
 use serde_json::{Value, json};
+use test_support::sshd::{Sshd, keygen};
 
-use crate::remote::sshd::{Sshd, keygen};
 use crate::remote::{bed, here};
 
 #[tokio::test(flavor = "multi_thread")]

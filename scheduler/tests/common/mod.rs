@@ -13,27 +13,24 @@ use domain::rules::{RuleInput, create};
 use domain::triggers::{NewTriggerInstance, dispatch, register_type};
 use domain::{Parts, Rbac, Services, Settings};
 use model::{
-    Action, Claim, Execution, Id, Invocation, Lease, Object, Policy, Rule, RuleEnforcement, RunnerInfo, RunnerType,
-    Session, Status, TriggerInstance, TriggerType, Versioned,
+    Claim, Execution, Id, Invocation, Lease, Object, Rule, RuleEnforcement, RunnerInfo, Session, Status,
+    TriggerInstance, Versioned,
 };
 use parking_lot::Mutex;
 use scheduler::{RecoverySettings, run_backup_scheduler};
 use serde_json::{Value, json};
-use store::{Condition, Query, SqliteOptions, SqliteStore, StoreExt};
+use store::{Condition, Query, SqliteStore, StoreExt};
+use test_support::resources;
+use test_support::services::{insert, open_store, read_execution};
+pub use test_support::{TEST_TIMEOUT, eventually, object};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-
-pub const PATIENCE: Duration = Duration::from_secs(30);
 
 pub struct Bench {
     pub services: Arc<Services>,
     pub store: Arc<SqliteStore>,
     pub dir: Arc<tempfile::TempDir>,
-}
-
-pub fn object(value: Value) -> Object {
-    value.as_object().cloned().unwrap_or_default()
 }
 
 /// Awaits something that takes one of the scheduler's longer intervals, while tokio's clock skips up to ten seconds.
@@ -50,18 +47,6 @@ pub async fn fast_forward<T>(future: impl Future<Output = T>) -> T {
         tokio::time::resume();
     }
     future.await
-}
-
-/// Waits until `condition` returns a value.
-pub async fn eventually<T, F: Future<Output = Option<T>>>(what: &str, condition: impl Fn() -> F) -> T {
-    let end = Instant::now() + PATIENCE;
-    loop {
-        if let Some(value) = condition().await {
-            return value;
-        }
-        assert!(Instant::now() < end, "never: {what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
 }
 
 /// A running role; stopped and joined by [`Role::stop`], aborted when dropped.
@@ -113,9 +98,7 @@ impl Bench {
 
     pub async fn with(settings: Settings, bus: LocalBusOptions) -> Self {
         let dir = Arc::new(tempfile::tempdir().unwrap());
-        let mut options = SqliteOptions::new(dir.path().join("store.db"));
-        options.durable = false;
-        let store = Arc::new(SqliteStore::open(options).await.unwrap());
+        let store = Arc::new(open_store(dir.path()).await);
         let services = Services::new(Parts {
             bus: Arc::new(LocalBus::new(bus)),
             ..Parts::single_node(store.clone(), settings, Rbac::Off)
@@ -161,20 +144,7 @@ impl Bench {
     }
 
     async fn insert_resources(&self) {
-        let runner = RunnerType {
-            id: Id::fresh(self.services.now()),
-            uid: "runner_type:noop".to_owned(),
-            name: "noop".to_owned(),
-            description: None,
-            enabled: true,
-            runner_package: None,
-            runner_module: "noop_runner".to_owned(),
-            query_module: None,
-            runner_parameters: Object::new(),
-            output_key: None,
-            output_schema: Object::new(),
-        };
-        self.services.store.insert(&runner).await.unwrap();
+        insert(&self.services, &resources::runner_type("noop")).await;
         self.add_action("p.noop", json!({})).await;
         let greet = json!({
             "name": {"type": "string", "required": true},
@@ -193,62 +163,15 @@ impl Bench {
     }
 
     pub async fn add_type(&self, reference: &str, parameters: Value) {
-        let (pack, name) = reference.split_once('.').unwrap();
-        let trigger_type = TriggerType {
-            id: Id::fresh(self.services.now()),
-            uid: format!("trigger_type:{pack}:{name}"),
-            reference: reference.to_owned(),
-            pack: pack.to_owned(),
-            name: name.to_owned(),
-            description: None,
-            payload_schema: Object::new(),
-            parameters_schema: object(parameters),
-            tags: Vec::new(),
-            metadata_file: String::new(),
-        };
-        register_type(&self.services, None, trigger_type).await.unwrap();
+        register_type(&self.services, None, resources::trigger_type(reference, parameters)).await.unwrap();
     }
 
     pub async fn add_action(&self, reference: &str, parameters: Value) {
-        let (pack, name) = reference.split_once('.').unwrap();
-        let action = Action {
-            id: Id::fresh(self.services.now()),
-            uid: Action::uid_of(pack, name),
-            reference: reference.to_owned(),
-            pack: pack.to_owned(),
-            name: name.to_owned(),
-            title: None,
-            description: None,
-            enabled: true,
-            runner_type: "noop".to_owned(),
-            pool: None,
-            entry_point: String::new(),
-            parameters: object(parameters),
-            output_schema: Object::new(),
-            tags: Vec::new(),
-            notify: Object::new(),
-            metadata_file: String::new(),
-        };
-        self.services.store.insert(&action).await.unwrap();
-        self.services.catalog.forget::<Action>();
+        insert(&self.services, &resources::action(reference, "noop", parameters)).await;
     }
 
     pub async fn add_policy(&self, name: &str, action: &str, policy_type: &str, parameters: Value) {
-        let policy = Policy {
-            id: Id::fresh(self.services.now()),
-            uid: format!("policy:p:{name}"),
-            reference: format!("p.{name}"),
-            pack: "p".to_owned(),
-            name: name.to_owned(),
-            description: None,
-            enabled: true,
-            resource_ref: action.to_owned(),
-            policy_type: policy_type.to_owned(),
-            parameters: object(parameters),
-            metadata_file: String::new(),
-        };
-        self.services.store.insert(&policy).await.unwrap();
-        self.services.catalog.forget::<Policy>();
+        insert(&self.services, &resources::policy(name, action, policy_type, parameters)).await;
     }
 
     pub fn rule(name: &str, trigger: &str, criteria: Value, action: &str, parameters: Value) -> RuleInput {
@@ -336,7 +259,7 @@ impl Bench {
     }
 
     pub async fn read(&self, id: Id) -> Execution {
-        self.services.store.read::<Execution>(id).await.unwrap().unwrap().doc
+        read_execution(&self.services, id).await.doc
     }
 
     pub async fn becomes(&self, id: Id, status: Status) -> Execution {

@@ -38,9 +38,7 @@ impl Bed {
         ];
         env.extend(settings.map(|(name, value)| (format!("SQUALL_{name}"), value.to_owned())));
         let node = Node::start_in(data.path(), NodeOptions { env }).await?;
-        let users = std::fs::read_to_string(data.path().join("htpasswd"))?;
-        let users = ["st2admin", "ana", "bob", "wim"].map(|name| users.trim().replace("st2admin", name) + "\n");
-        write(data.path(), "htpasswd", &users.concat())?;
+        node.set_users(&["st2admin", "ana", "bob", "wim"])?;
         for (path, text) in include_str!("files.txt").split("=== ").filter_map(|file| file.split_once('\n')) {
             write(data.path(), path, text)?;
         }

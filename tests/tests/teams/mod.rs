@@ -52,10 +52,7 @@ impl Teams {
             apply.args(["rbac", "apply", "--data-dir"]).arg(&node.data_dir).env_remove("ST2_API_URL").output().await?;
         ensure!(String::from_utf8_lossy(&output.stdout).contains("teams: 2 changed"), "{output:?}");
 
-        let passwords = node.data_dir.join("htpasswd");
-        let line = std::fs::read_to_string(&passwords)?;
-        let lines = ["st2admin", "ana", "zoe", "db_operator"].map(|user| line.trim().replace("st2admin", user));
-        std::fs::write(passwords, lines.join("\n"))?;
+        node.set_users(&["st2admin", "ana", "zoe", "db_operator"])?;
         let login = |user| Api::login(&node.base, user, node.password());
         let (admin, ana, zoe) = (login("st2admin").await?, login("ana").await?, login("zoe").await?);
         Ok(Self { node, admin, ana, zoe })

@@ -1,9 +1,7 @@
 //! With RBAC, workflows and templates can do only what the users who wrote them may do.
 
-use std::process::Command;
-
-use anyhow::{Context, Result, ensure};
-use e2e::{Api, binary};
+use anyhow::{Result, ensure};
+use e2e::Api;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -24,10 +22,8 @@ permission_grants:
 pub(super) async fn with_ana() -> Result<(Bed, Api)> {
     let bed = Bed::with_settings(&[("SQUALL_RBAC__ENABLE", "true")]).await?;
     let data = &bed.node.data_dir;
-    let users = std::fs::read_to_string(data.join("htpasswd"))?;
-    let hash = users.lines().find_map(|line| line.strip_prefix("st2admin:")).context("no administrator")?;
+    bed.node.set_users(&["st2admin", "ana"])?;
     for (file, text) in [
-        ("htpasswd", format!("st2admin:{hash}\nana:{hash}\n").as_str()),
         ("rbac/roles/author.yaml", ROLE),
         ("rbac/assignments/ana.yaml", "username: ana\nroles: [author]\n"),
         ("rbac/assignments/st2admin.yaml", "username: st2admin\nroles: [admin]\n"),
@@ -35,8 +31,7 @@ pub(super) async fn with_ana() -> Result<(Bed, Api)> {
     ] {
         e2e::repo::write(data, file, text)?;
     }
-    let applied = Command::new(binary("squall")).args(["rbac", "apply", "--data-dir"]).arg(data).output()?;
-    ensure!(applied.status.success(), "{}", String::from_utf8_lossy(&applied.stderr));
+    bed.node.apply_rbac()?;
     let ana = Api::login(&bed.node.base, "ana", bed.node.password()).await?;
     Ok((bed, ana))
 }

@@ -15,9 +15,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn grant(node: &Node, role: &str) -> Result<()> {
     write(&node.data_dir, "rbac/assignments/st2admin.yaml", &format!("username: st2admin\nroles: [{role}]\n"))?;
-    let output = Command::new(binary("squall")).args(["rbac", "apply", "--data-dir"]).arg(&node.data_dir).output()?;
-    assert!(output.status.success(), "{output:?}");
-    Ok(())
+    node.apply_rbac()
 }
 
 /// Runs `shop.deploy`, and decides its approval.

@@ -11,6 +11,7 @@ use model::resource::to_object;
 use model::{ChatMessage, Clock, SystemClock, Timestamp, Versioned};
 use serde_json::{Value, json};
 use store::{Fence, Query, StoreExt};
+use test_support::until;
 
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -48,18 +49,11 @@ impl Bed {
 
     /// Runs a node until all messages are marked.
     pub async fn send_all(&self, epoch: u64) {
-        let is_done = async {
-            loop {
-                if self.stored().await.iter().all(|message| message.is_done) {
-                    break;
-                }
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
+        let is_done = async || self.stored().await.iter().all(|message| message.is_done);
         let node = self.node();
         tokio::select! {
             () = node.run(fence(epoch)) => panic!("the node has the duty"),
-            done = tokio::time::timeout(TEST_TIMEOUT, is_done) => done.unwrap(),
+            () = until("all messages are marked", TEST_TIMEOUT, is_done) => {}
         }
     }
 

@@ -4,12 +4,9 @@ pub mod bed;
 
 use std::sync::Arc;
 
-use domain::{Parts, Rbac, Services, Settings};
+use domain::{Services, Settings};
+use test_support::services::single_node;
 
 pub async fn services() -> Arc<Services> {
-    Services::new(Parts::single_node(
-        Arc::new(store::SqliteStore::temporary().await.unwrap()),
-        Settings::default(),
-        Rbac::Off,
-    ))
+    single_node(Arc::new(store::SqliteStore::temporary().await.unwrap()), Settings::default())
 }

@@ -1,5 +1,7 @@
 //! Every way to change a pack, with a fault at each of its writes in turn: all of it takes effect, or nothing.
 
+use std::path::Path;
+
 use content::install::{edit, history, install, mounted};
 use content::{InstallRequest, RegisterOptions};
 use model::{PackDeployment, PendingRegistration};

@@ -20,9 +20,12 @@ use model::{
     TriggerType,
 };
 use serde_json::{Value, json};
-use store::sqlite::{SqliteOptions, SqliteStore};
 use store::{Batch, Query, StoreError, StoreExt};
+use test_support::services::open_store;
+use test_support::write;
 use tokio_util::sync::CancellationToken;
+
+use crate::common::pack_services;
 
 struct Bench {
     context: InstallContext,
@@ -32,16 +35,7 @@ struct Bench {
 impl Bench {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let system_packs_dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../packs");
-        std::fs::create_dir(dir.path().join("packs")).unwrap();
-        let store = SqliteStore::open(SqliteOptions::new(dir.path().join("store.db"))).await.unwrap();
-        let settings = Settings {
-            pack_dirs: vec![system_packs_dir.clone(), dir.path().join("packs")],
-            base_path: dir.path().to_owned(),
-            runner_types: runners::registry::declarations().into_iter().collect(),
-            ..Settings::default()
-        };
-        let services = Services::new(Parts::single_node(Arc::new(store), settings, Rbac::Off));
+        let services = pack_services(dir.path(), Arc::new(open_store(dir.path()).await));
         // Packs that require a virtualenv can't get one.
         let python = Some(PathBuf::from("no-such-python"));
         let context =
@@ -153,11 +147,6 @@ const MORE: &[(&str, &str)] = &[
 fn request(source: &Path, force: bool) -> InstallRequest {
     let packs = vec![source.display().to_string()];
     InstallRequest { packs, force, timeout: Duration::from_secs(60), ..InstallRequest::default() }
-}
-
-fn write(path: &Path, text: &str) {
-    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-    std::fs::write(path, text).unwrap();
 }
 
 #[tokio::test]

@@ -7,12 +7,12 @@ mod compare;
 mod datastore;
 mod trace;
 
-use crate::expressions;
 use std::path::Path;
 
 use case::Case;
 use datastore::Datastore;
 use model::{Id, Timestamp};
+use test_support::expressions;
 use workflow::orquesta::{Document, Identity, inspect};
 
 /// Recordings contain no ids, so any identity will do.

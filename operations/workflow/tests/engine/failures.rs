@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use model::Id;
 use serde_json::json;
+use test_support::workflows;
 use workflow::engine::{ControlOperation, StatusReport, message};
 use workflow::orquesta::Status;
 use workflow_state::Message;
 
 use crate::engine::world::{World, begin, id, now, play, setup, told};
-use crate::support::contract;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_launch_fails_the_workflow() {
@@ -107,7 +107,7 @@ async fn messages_that_are_too_much_together_are_used_one_by_one() {
     let list: Vec<u32> = (0..7_000).collect();
     engine.begin(begin(&text, json!({"list": list}))).await.unwrap();
     let both = ["a", "b"].map(|task| told(&world, task, None, Status::Succeeded));
-    contract::deliver_all(&*state, id(1), &both).await;
+    workflows::deliver_all(&*state, id(1), &both).await;
     while engine.process_one().await.unwrap() {}
     assert_eq!(world.orders.lock().len(), 2 + 2 * list.len());
     assert!(world.end().is_none());

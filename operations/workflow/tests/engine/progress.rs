@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 use model::SystemClock;
 use parking_lot::Mutex;
 use serde_json::json;
+use test_support::workflows;
+use test_support::workflows::sqlite::Database;
 use tokio::sync::watch;
 use workflow::engine::{Begin, Engine, Options, message};
 use workflow::orquesta::Status;
 use workflow_state::WorkflowState;
 
 use crate::engine::world::{World, begin, engine, id, now, play, setup, told};
-use crate::support::contract;
-use crate::support::sqlite::Database;
 
 const DIAMOND: &str = "
 input: [list]
@@ -173,8 +173,8 @@ async fn workflows_of_unknown_engines_delay_no_others_and_cause_no_load() {
     engine.begin(begin("tasks:\n  a: {action: x.y}\n", json!({}))).await.unwrap();
     state.deliver(id(1), &told(&world, "a", None, Status::Succeeded)).await.unwrap();
     for n in [0, 5, 6] {
-        contract::begin(&*state, id(n)).await;
-        state.deliver(id(n), &contract::message(n)).await.unwrap();
+        workflows::begin(&*state, id(n)).await;
+        state.deliver(id(n), &workflows::message(n)).await.unwrap();
     }
     assert!(engine.process_one().await.unwrap());
     assert_eq!(world.end().unwrap().status, Status::Succeeded);

@@ -7,13 +7,13 @@ use std::time::Duration;
 use model::{Clock, Id, Timestamp};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use test_support::workflows::sqlite::Database;
 use workflow::engine::message::{self, Obstacle, Rerun, TaskRerun};
 use workflow::engine::{ChildExecutionRequest, ControlOperation, Engine, Options, view};
 use workflow::orquesta::{Status, inspect};
 use workflow_state::{Message, WorkflowState};
 
 use super::world::{World, begin, id, now};
-use crate::support::sqlite::Database;
 
 #[derive(Debug)]
 struct ManualClock(Mutex<Timestamp>);

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use model::SystemClock;
 use serde_json::json;
+use test_support::workflows::Factory as _;
+use test_support::workflows::postgres::Schema;
 use workflow::engine::{Engine, Options};
 use workflow::orquesta::Status;
 
 use crate::engine::world::{World, begin, id, told};
-use crate::support::contract::Factory as _;
-use crate::support::postgres::Schema;
 
 /// The worst case: no step finds the workflow cached, or leaves its acknowledgement to the next one. A notification of the
 /// other nodes would be a further statement.

@@ -10,15 +10,14 @@ use futures::future::BoxFuture;
 use model::{Clock, GuardOutcome, Id, Object, SystemClock, Timestamp};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+pub use test_support::workflows::id;
+use test_support::workflows::sqlite::Database;
 use workflow::engine::{
     Begin, ChildExecutionRequest, ControlRequest, DatastoreValues, Engine, HostError, LaunchOutcome, Options,
     StatusReport, WorkflowHost, message,
 };
 use workflow::orquesta::{Document, Status};
 use workflow_state::{Message, WorkflowState};
-
-pub use crate::support::contract::id;
-use crate::support::sqlite::Database;
 
 /// Host that keeps executions in memory. If `fail_every` is set, every n-th call fails.
 #[derive(Debug, Default)]

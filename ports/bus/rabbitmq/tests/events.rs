@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::common::{TEST_TIMEOUT, TestBus, cancel, eventually, fresh_cluster, number, options, received};
+use crate::common::{TEST_TIMEOUT, TestBus, cancel, fresh_cluster, number, options, received};
 use bus::{Bus, Event, Listener, Subscription, SubscriptionItem, Topic};
 use futures::StreamExt;
 use lapin::options::QueueDeclareOptions;
 use lapin::{BasicProperties, Connection};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use test_support::{quick_or_full, until};
 use tokio::time::timeout;
 
 fn event_number(event: &Event) -> u64 {
@@ -105,7 +106,7 @@ async fn activity_reaches_a_node_only_while_it_listens() {
             listener.ready().await;
             assert!(output_arrives().await);
         }
-        eventually("the output stops", async || !output_arrives().await).await;
+        until("the output stops", TEST_TIMEOUT, async || !output_arrives().await).await;
     }
 }
 
@@ -124,13 +125,13 @@ async fn replayed(listener: &dyn Listener) -> Result<Vec<Option<u64>>, bus::BusE
 async fn activity_of_a_stopped_node_is_replayed_for_every_reader() {
     let Some((one, two)) = pair().await else { return };
     let listener = two.listen().unwrap();
-    eventually("the broker keeps activity", async || {
+    until("the broker keeps activity", TEST_TIMEOUT, async || {
         one.publish(output(0));
         replayed(&*listener).await.is_ok_and(|numbers| numbers.contains(&Some(0)))
     })
     .await;
     (1..500).for_each(|n| one.publish(output(n)));
-    eventually("all is sent", async || replayed(&*listener).await.unwrap().contains(&Some(499))).await;
+    until("all is sent", TEST_TIMEOUT, async || replayed(&*listener).await.unwrap().contains(&Some(499))).await;
     drop(one);
     for mut numbers in futures::future::try_join_all([(); 3].map(|()| replayed(&*listener))).await.unwrap() {
         numbers.retain(|number| *number != Some(0));
@@ -250,7 +251,7 @@ async fn events_dropped_by_sender_are_reported_as_lost() {
     let mut total = 1;
     let mut received_count = 1;
     let mut lost = 0;
-    eventually("a loss is told", async || {
+    until("a loss is told", TEST_TIMEOUT, async || {
         for n in 0..500 {
             one.publish(cancel(n));
         }
@@ -283,7 +284,7 @@ async fn nodes_leave_in_a_flood_of_events() {
         }
     };
     let leaving = tokio::spawn(async move {
-        for _ in 0..20 {
+        for _ in 0..quick_or_full(5, 20) {
             let receiver = TestBus::open(options(vec![url.clone()], &cluster)).await;
             let mut events = receiver.subscribe(&[Topic::Cancel]);
             while !matches!(received(&mut events).await, SubscriptionItem::Event(_)) {}

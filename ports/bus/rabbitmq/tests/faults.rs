@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use crate::common;
 use crate::common::work::Work;
-use crate::common::{TEST_TIMEOUT, cancel, eventually, job, next, options, received};
+use crate::common::{TEST_TIMEOUT, cancel, job, next, options, received};
 use bus::{Bus, BusError, Queue, Subscription, SubscriptionItem, Topic};
 use bus_rabbitmq::{RabbitBus, RabbitOptions};
 use servers::Rabbit;
+use test_support::until;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -38,7 +39,7 @@ async fn open(options: RabbitOptions) -> RabbitBus {
 
 async fn wait_until_unavailable(bus: &RabbitBus) {
     let began = Instant::now();
-    eventually("the loss is seen", async || bus.health_check().await.is_err()).await;
+    until("the loss is seen", TEST_TIMEOUT, async || bus.health_check().await.is_err()).await;
     let asked = Instant::now();
     let error = bus.health_check().await.unwrap_err();
     assert!(asked.elapsed() < Duration::from_secs(10), "{:?}", asked.elapsed());
@@ -71,7 +72,7 @@ async fn assert_recovery(nodes: [&RabbitBus; 2], work: Work) {
     assert_eq!(sent.refused, 0);
     // Events reach the other node again.
     let mut there = nodes[1].subscribe(&[Topic::Cancel]);
-    eventually("events are heard", async || {
+    until("events are heard", TEST_TIMEOUT, async || {
         nodes[0].publish(cancel(1));
         matches!(timeout(Duration::from_millis(100), there.next()).await, Ok(Some(SubscriptionItem::Event(_))))
     })
@@ -150,7 +151,8 @@ async fn jobs_continue_while_broker_blocks_publishers() {
         one.enqueue(Queue::Run, job(1_000_000 + n)).await.unwrap();
     }
     broker.ctl(&["set_vm_memory_high_watermark", "0.00001"]).unwrap();
-    eventually("the alarm is raised", async || !broker.ctl(&["list_queues", "name"]).unwrap().is_empty()).await;
+    until("the alarm is raised", TEST_TIMEOUT, async || !broker.ctl(&["list_queues", "name"]).unwrap().is_empty())
+        .await;
     wait_until_unavailable(&one).await;
     // Jobs that wait on the broker are delivered.
     let mut consumer = two.consume(Queue::Run, 2).await.unwrap();

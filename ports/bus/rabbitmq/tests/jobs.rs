@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::common::{TEST_TIMEOUT, TestBus, eventually, fresh_cluster, id, job, next, number, options};
+use crate::common::{TEST_TIMEOUT, TestBus, fresh_cluster, id, job, next, number, options};
 use bus::{Bus, BusError, Change, Consumer, DeadLetter, Delivery, Job, Queue};
 use bus_rabbitmq::RabbitBus;
 use lapin::options::{
@@ -12,6 +12,7 @@ use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Connection, ConnectionProperties};
 use model::{Timestamp, TriggerInstance, Versioned};
 use serde_json::json;
+use test_support::until;
 use tokio::time::{sleep, timeout};
 
 fn shared() -> Option<String> {
@@ -169,14 +170,15 @@ async fn full_queue_rejects_jobs_until_one_is_taken() {
     assert!((10..20).contains(&accepted), "{accepted}");
     // Other queues are not affected.
     bus.enqueue(Queue::Run, job(0)).await.unwrap();
-    eventually("all are counted", async || bus.queue_len(Queue::PostRun).await.unwrap() == accepted as usize).await;
+    until("all are counted", TEST_TIMEOUT, async || bus.queue_len(Queue::PostRun).await.unwrap() == accepted as usize)
+        .await;
     let mut consumer = bus.consume(Queue::PostRun, 5).await.unwrap();
     for n in 0..accepted {
         let delivery = next(&mut consumer).await;
         assert_eq!(delivery.job.id(), id(n));
         delivery.ack();
     }
-    eventually("none is left", async || bus.queue_len(Queue::PostRun).await.unwrap() == 0).await;
+    until("none is left", TEST_TIMEOUT, async || bus.queue_len(Queue::PostRun).await.unwrap() == 0).await;
     bus.enqueue(Queue::PostRun, job(0)).await.unwrap();
 }
 
@@ -304,7 +306,7 @@ async fn rejected_health_check_opens_another_connection() {
     let bus = RabbitBus::open(options(vec![url], &cluster)).unwrap();
     for expected in ["the broker refused the message", "the connection ended"] {
         let is_told = async || bus.health_check().await.is_err_and(|error| error.to_string().contains(expected));
-        eventually(expected, is_told).await;
+        until(expected, TEST_TIMEOUT, is_told).await;
     }
     bus.close().await;
 }
@@ -413,7 +415,7 @@ async fn jobs_of_a_pool_reach_only_its_nodes() {
     for (n, pool) in (0..).zip(&options.pools) {
         let route = bus::Route { pool: pool.clone(), source: None };
         outside.enqueue(Queue::Run, Job::Execution { id: id(n), hint: None, route }).await.unwrap();
-        eventually("it waits", async || outside.handle().pool_queue_len(pool).await.unwrap() == 1).await;
+        until("it waits", TEST_TIMEOUT, async || outside.handle().pool_queue_len(pool).await.unwrap() == 1).await;
     }
     let inside = TestBus::open(options).await;
     let mut consumer = inside.consume(Queue::Run, 8).await.unwrap();
@@ -437,7 +439,8 @@ async fn floods_on_different_nodes_take_turns_and_are_counted() {
             sender.enqueue(Queue::Rules, Job::Execution { id: id(n), hint: None, route: route.clone() }).await.unwrap();
         }
     }
-    eventually("held jobs are counted", async || worker.queue_len(Queue::Rules).await.unwrap() == 10_040).await;
+    until("held jobs are counted", TEST_TIMEOUT, async || worker.queue_len(Queue::Rules).await.unwrap() == 10_040)
+        .await;
     let mut consumer = worker.consume(Queue::Rules, 1).await.unwrap();
     let (mut flood, mut other) = (0, 0);
     while other < 40 {
@@ -450,5 +453,5 @@ async fn floods_on_different_nodes_take_turns_and_are_counted() {
     // A node that stops hands over a last round. Recovery must not wait for the rest.
     senders[0].handle().close().await;
     let is_last_round = async || (200..1_000).contains(&worker.queue_len(Queue::Rules).await.unwrap());
-    eventually("only the broker's jobs are counted", is_last_round).await;
+    until("only the broker's jobs are counted", TEST_TIMEOUT, is_last_round).await;
 }

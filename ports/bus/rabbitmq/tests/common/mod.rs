@@ -14,7 +14,7 @@ use bus::{
 };
 use bus_rabbitmq::{RabbitBus, RabbitOptions};
 use model::Id;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::timeout;
 
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -60,15 +60,6 @@ pub async fn next(consumer: &mut Consumer) -> Delivery {
 
 pub async fn received(subscription: &mut Subscription) -> SubscriptionItem {
     timeout(TEST_TIMEOUT, subscription.next()).await.expect("an event").expect("the bus is open")
-}
-
-/// Waits until the condition holds; fails after `TEST_TIMEOUT`.
-pub async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + TEST_TIMEOUT;
-    while !holds().await {
-        assert!(Instant::now() < deadline, "{what}");
-        sleep(Duration::from_millis(20)).await;
-    }
 }
 
 /// A bus that is closed at the end of its test.

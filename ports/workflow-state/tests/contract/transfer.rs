@@ -1,9 +1,10 @@
 //! Tests of moving all workflows between databases.
 
+use test_support::workflows::sqlite::Database;
+use workflow_state::NewWorkflow;
 use workflow_state::rows::{Item, StateEntry, Task, TaskQuery};
 
 use super::*;
-use crate::support::sqlite::Database;
 
 /// Stores a workflow with rows in every table, and more items than fit a page.
 async fn fill(state: &dyn WorkflowState, workflow: Id) {

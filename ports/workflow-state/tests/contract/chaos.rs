@@ -1,7 +1,9 @@
 //! Tests with many concurrent engines, some of which stop at any point. Each message must be applied once, and the
 //! stored state must equal the replay of the event log.
 
+use model::Timestamp;
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 

@@ -1,6 +1,6 @@
 //! Debian's sshd as a child process, with its own port, host key and authorized key.
 
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -55,7 +55,7 @@ impl Sshd {
             std::fs::create_dir_all("/run/sshd").unwrap();
             std::fs::set_permissions("/run/sshd", PermissionsExt::from_mode(0o755)).unwrap();
         }
-        let port = free_port();
+        let port = servers::free_port();
         // Uses another home directory, so that this machine's `.bashrc` doesn't affect tests and measurements.
         let config = format!(
             "Port {port}\nListenAddress {address}\nHostKey {}\nAuthorizedKeysFile {}\nPidFile none\nStrictModes no\n\
@@ -148,10 +148,4 @@ pub fn output(program: &str, arguments: &[&str]) -> String {
     let output = Command::new(program).args(arguments).stdin(Stdio::null()).output().unwrap();
     assert!(output.status.success(), "{program}: {output:?}");
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
-}
-
-/// Returns a port below the range that the kernel assigns, so that no other process gets it before sshd listens.
-fn free_port() -> u16 {
-    let mut ports = std::iter::repeat_with(|| rand::random_range(12_000..32_000));
-    ports.find(|port| TcpListener::bind(("0.0.0.0", *port)).is_ok()).unwrap()
 }

@@ -1,5 +1,6 @@
 //! Tests of deletion, which must be bounded, final and complete.
 
+use workflow_state::NewWorkflow;
 use workflow_state::port::Deletion;
 
 use super::basics::{cell, item, task};

@@ -1,6 +1,7 @@
 //! Tests that the work per completed item doesn't grow with the number of items.
 
 use super::*;
+use test_support::quick_or_full;
 
 /// Runs a workflow with the given number of items and `page` messages per drain. Returns the work that it took.
 async fn cost_of(state: &dyn WorkflowState, workflow: Id, items: u32, page: u32) -> Stats {
@@ -31,7 +32,8 @@ async fn cost_of(state: &dyn WorkflowState, workflow: Id, items: u32, page: u32)
 pub async fn items_cost_the_same_however_many(factory: &impl Factory) {
     let state = factory.open(0).await;
     let mut costs = Vec::new();
-    for (n, (items, page)) in [(100_u32, 1), (500, 1), (500, 10), (5_000, 10)].into_iter().enumerate() {
+    let unit: u32 = quick_or_full(40, 100);
+    for (n, (items, page)) in [(unit, 1), (5 * unit, 1), (5 * unit, 10), (50 * unit, 10)].into_iter().enumerate() {
         let cost = cost_of(&*state, id(n as u64 + 1), items, page).await;
         eprintln!("{items} items, {page} a drain: {cost:?}");
         costs.push((items, cost));

@@ -13,39 +13,13 @@ pub mod growth;
 pub mod test_engine;
 pub mod transfer;
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
-use model::{Id, Timestamp};
-use workflow_state::changes::{NewWorkflow, WorkflowChanges};
+use model::Id;
+pub use test_support::workflows::{Factory, HOLD, at, begin, changes, deliver_all, head, id, message};
+use workflow_state::changes::WorkflowChanges;
 use workflow_state::port::{Stats, WorkflowState, WorkflowTransaction};
-use workflow_state::rows::{Message, OutboxEntry, WorkflowRowUpdate};
-
-/// Provides workflow states for the tests.
-#[async_trait]
-pub trait Factory: Send + Sync {
-    /// Opens the state for the given node. All nodes share one state, which is empty at first.
-    async fn open(&self, node: u32) -> Arc<dyn WorkflowState>;
-
-    /// Returns the number of rows of a workflow in all tables, including the head.
-    async fn rows_of(&self, workflow: Id) -> u64;
-
-    /// Closes the connections of some open drains, if the adapter has any.
-    async fn disturb(&self);
-
-    /// Returns `true` if [`disturb`](Self::disturb) can release locks that are in use. Two engines may then process a
-    /// workflow at once, but only one of them can commit.
-    fn takes_locks(&self) -> bool {
-        false
-    }
-
-    /// Removes all data after a test.
-    async fn clean(&self);
-}
-
-/// Default reservation of launches.
-pub const HOLD: Duration = Duration::from_secs(60);
+use workflow_state::rows::{OutboxEntry, WorkflowRowUpdate};
 
 /// Returns the work of an adapter since an earlier snapshot.
 pub fn work_since(earlier: Stats, state: &dyn WorkflowState) -> Stats {
@@ -58,49 +32,8 @@ pub fn work_since(earlier: Stats, state: &dyn WorkflowState) -> Stats {
     }
 }
 
-/// Returns a time in seconds after a fixed instant.
-pub fn at(seconds: u64) -> Timestamp {
-    Timestamp::from_micros(1_700_000_000_000_000).saturating_add(Duration::from_secs(seconds))
-}
-
-/// Returns the id with the given number. Ids are ordered by number.
-pub fn id(n: u64) -> Id {
-    let mut bytes = [0; 12];
-    bytes[..4].copy_from_slice(&0x6553_f100_u32.to_be_bytes());
-    bytes[4..].copy_from_slice(&n.to_be_bytes());
-    Id::from_bytes(bytes)
-}
-
-pub fn head(status: &str) -> WorkflowRowUpdate {
-    WorkflowRowUpdate { execution: id(7), status: status.to_owned(), finished: None, body: "{}".to_owned() }
-}
-
-pub fn changes(status: &str) -> WorkflowChanges {
-    WorkflowChanges::new(head(status), at(0))
-}
-
-/// Creates an empty workflow.
-pub async fn begin(state: &dyn WorkflowState, workflow: Id) {
-    let creation = NewWorkflow { id: workflow, engine: "toy".to_owned(), changes: changes("running") };
-    state.create(creation, HOLD).await.unwrap();
-}
-
-/// Returns a message with the given number and its own source.
-pub fn message(n: u64) -> Message {
-    Message { source: id(n), attempt: 1, kind: "succeeded".to_owned(), at: at(n), body: format!("{{\"n\":{n}}}") }
-}
-
 pub fn launch(n: u64) -> OutboxEntry {
     OutboxEntry { id: id(n), kind: "action".to_owned(), body: format!("{{\"launch\":{n}}}") }
-}
-
-/// Delivers messages in order. Returns the number of those that are new.
-pub async fn deliver_all(state: &dyn WorkflowState, workflow: Id, messages: &[Message]) -> usize {
-    let mut new = 0;
-    for message in messages {
-        new += usize::from(state.deliver(workflow, message).await.unwrap());
-    }
-    new
 }
 
 pub async fn claim_one(state: &dyn WorkflowState, workflow: Id) -> Option<Box<dyn WorkflowTransaction>> {
@@ -170,8 +103,8 @@ macro_rules! workflow_contract {
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn $name() {
                     let Some(factory) = $factory.await else { return };
-                    $crate::support::contract::$module::$name(&factory).await;
-                    $crate::support::contract::Factory::clean(&factory).await;
+                    $crate::contract::$module::$name(&factory).await;
+                    $crate::contract::Factory::clean(&factory).await;
                 }
             )*
         }

@@ -9,11 +9,17 @@ use rusqlite::Connection;
 use workflow_state::WorkflowState;
 use workflow_state::sqlite::{SqliteOptions, SqliteState};
 
-use super::contract::Factory;
+use super::Factory;
 
 pub struct Database {
     folder: tempfile::TempDir,
     state: tokio::sync::OnceCell<Arc<SqliteState>>,
+}
+
+impl Default for Database {
+    fn default() -> Self {
+        Self::new()
+    }
 }
 
 impl Database {

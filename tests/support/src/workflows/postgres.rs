@@ -12,7 +12,7 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _};
 use workflow_state::WorkflowState;
 use workflow_state::postgres::{PostgresOptions, PostgresState};
 
-use super::contract::Factory;
+use super::Factory;
 
 pub struct Schema {
     pub url: String,

@@ -1,5 +1,7 @@
 //! Tests of creation, claims, commits and queries.
 
+use workflow_state::Message;
+use workflow_state::NewWorkflow;
 use workflow_state::error::StateError;
 use workflow_state::limits::{MAX_BODY_BYTES, MAX_COMMIT_ROWS};
 use workflow_state::rows::{Item, StateEntry, Task, TaskQuery};

@@ -1,6 +1,4 @@
 //! Stores for tests of faults: they pass all calls on to another store, except for those that they change.
-//!
-//! The tests of other crates include this file by its path.
 
 use std::fmt::Debug;
 

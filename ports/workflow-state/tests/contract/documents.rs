@@ -1,5 +1,7 @@
 //! Tests of documents.
 
+use workflow_state::NewWorkflow;
+
 use super::*;
 
 /// Returns bytes that compress about as well as JSON.

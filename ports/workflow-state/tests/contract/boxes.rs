@@ -1,6 +1,9 @@
 //! Tests of the inbox and the outbox.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use workflow_state::Message;
+use workflow_state::NewWorkflow;
 
 use workflow_state::StateError;
 

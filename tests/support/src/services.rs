@@ -1,0 +1,31 @@
+//! Services of a single node on a real SQLite store.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use domain::{Parts, Rbac, Services, Settings};
+use model::{Execution, Id, Resource, Versioned};
+use store::{SqliteOptions, SqliteStore, Store, StoreExt};
+
+/// Opens the store in a directory. It isn't synced to disk.
+pub async fn open_store(dir: &Path) -> SqliteStore {
+    let mut options = SqliteOptions::new(dir.join("store.db"));
+    options.durable = false;
+    SqliteStore::open(options).await.unwrap()
+}
+
+/// Returns services without RBAC, with a bus and a coordinator of their own.
+pub fn single_node(store: Arc<dyn Store>, settings: Settings) -> Arc<Services> {
+    Services::new(Parts::single_node(store, settings, Rbac::Off))
+}
+
+/// Stores a resource, and lets the catalog see it.
+pub async fn insert<T: Resource>(services: &Services, resource: &T) {
+    services.store.insert_fixture(resource).await.unwrap();
+    services.catalog.forget::<T>();
+}
+
+/// Reads an execution, which must exist.
+pub async fn read_execution(services: &Services, id: Id) -> Versioned<Execution> {
+    services.store.read::<Execution>(id).await.unwrap().unwrap()
+}
