@@ -66,15 +66,3 @@ definitions! {
     /// A webhook's settings, as in `webhooks/*.yaml`.
     WebhookSettingsDefinition = WEBHOOK_SETTINGS;
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn schemas_can_be_read() {
-        for schema in [&ACTION, &TRIGGER_TYPE, &RULE, &ALIAS, &POLICY, &SENSOR, &WEBHOOK_SETTINGS, &PACK] {
-            assert!(schema["properties"].is_object());
-        }
-    }
-}

@@ -1,7 +1,7 @@
 //! Runs a few thousand cases of each kind, always the same ones. `make differential` tries new ones.
 
 use anyhow::Result;
-use differential::{Kind, compare, kinds};
+use differential::{Kind, Outcome, compare, kinds};
 
 /// Fails on any unintended difference, and if too few cases test anything.
 fn check<K: Kind>(cases: u64) -> Result<()> {
@@ -51,4 +51,27 @@ fn yaql_answers_as_the_library() -> Result<()> {
 #[test]
 fn jinja_renders_as_jinja2() -> Result<()> {
     check::<kinds::Jinja>(3000)
+}
+
+fn reason(template: &str, ours: Outcome, theirs: Outcome) -> Option<&'static str> {
+    type Case = <kinds::Jinja as Kind>::Case;
+    kinds::Jinja::intended(&Case { template: template.to_owned() }, &ours, &theirs)
+}
+
+#[test]
+fn reasons_fit_their_kind_of_difference_only() {
+    let value = |text: &str| Outcome::Value(text.into());
+    let error = |text: &str| Outcome::Error(text.to_owned());
+    let undefined = || error("UndefinedError: 'count' is undefined");
+    for (template, ours, theirs, is_intended) in [
+        ("{{ '%' is odd }}", value("False"), error("ValueError: incomplete format"), true),
+        ("{{ '%' | upper }}", value("%"), error("ValueError: incomplete format"), false),
+        ("{{ m(missing) }}{{ count in nobody }}", error("'missing' is undefined"), value("False"), true),
+        ("{{ (missing | pprint)[:0] }}", error("'missing' is undefined"), value(""), true),
+        ("{{ count }}", error("'count' is undefined"), value("5"), false),
+        ("{% set count %}{{ 'a' in [count] }}{% endset %}", value("False"), undefined(), true),
+        ("{% set count %}{{ [count] }}{% endset %}", value("[5]"), undefined(), false),
+    ] {
+        assert_eq!(reason(template, ours, theirs).is_some(), is_intended, "{template}");
+    }
 }

@@ -62,7 +62,7 @@ pub struct Jinja;
 
 #[derive(Debug, Clone, Serialize)]
 pub struct Case {
-    template: String,
+    pub template: String,
 }
 
 impl Kind for Jinja {
@@ -134,32 +134,5 @@ fn shown(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Value(value) => format!("value {}", value.as_str().unwrap_or_default()),
         Outcome::Error(error) | Outcome::Unanswered(error) => format!("error {error}"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn reason(template: &str, ours: Outcome, theirs: Outcome) -> Option<&'static str> {
-        Jinja::intended(&Case { template: template.to_owned() }, &ours, &theirs)
-    }
-
-    #[test]
-    fn reasons_fit_their_kind_of_difference_only() {
-        let value = |text: &str| Outcome::Value(text.into());
-        let error = |text: &str| Outcome::Error(text.to_owned());
-        let undefined = || error("UndefinedError: 'count' is undefined");
-        for (template, ours, theirs, is_intended) in [
-            ("{{ '%' is odd }}", value("False"), error("ValueError: incomplete format"), true),
-            ("{{ '%' | upper }}", value("%"), error("ValueError: incomplete format"), false),
-            ("{{ m(missing) }}{{ count in nobody }}", error("'missing' is undefined"), value("False"), true),
-            ("{{ (missing | pprint)[:0] }}", error("'missing' is undefined"), value(""), true),
-            ("{{ count }}", error("'count' is undefined"), value("5"), false),
-            ("{% set count %}{{ 'a' in [count] }}{% endset %}", value("False"), undefined(), true),
-            ("{% set count %}{{ [count] }}{% endset %}", value("[5]"), undefined(), false),
-        ] {
-            assert_eq!(reason(template, ours, theirs).is_some(), is_intended, "{template}");
-        }
     }
 }

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::{Bus, BusError, Event, Job, JobQueue, LocalBus, LocalBusOptions, Queue, SubscriptionItem, Topic};
+use crate::{Bus, BusError, Event, Job, JobQueue, LocalBus, LocalBusOptions, Queue, SubscriptionItem, Topic};
 use model::Id;
 use tokio::time::timeout;
 
 mod contract {
-    bus::bus_contract!(async { bus::LocalBus::default() });
+    crate::bus_contract!(async { crate::LocalBus::default() });
 }
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);

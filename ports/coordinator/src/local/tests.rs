@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use coordinator::contract::Setup;
-use coordinator::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, GrantEvent, LocalCoordinator};
+use crate::contract::Setup;
+use crate::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, GrantEvent, LocalCoordinator};
 
 mod contract {
     use super::*;
 
-    coordinator::coordinator_contract!(async {
+    crate::coordinator_contract!(async {
         let shared = LocalCoordinator::new();
         Setup::new(vec![Arc::new(shared.clone()), Arc::new(shared.clone()), Arc::new(shared)], ())
     });

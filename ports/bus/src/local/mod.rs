@@ -1,5 +1,8 @@
 //! The in-process adapter.
 
+#[cfg(test)]
+mod tests;
+
 use std::sync::Arc;
 
 use async_trait::async_trait;

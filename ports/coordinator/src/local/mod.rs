@@ -1,5 +1,8 @@
 //! The in-process adapter, for tests and single nodes.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::HashMap;
 use std::sync::Arc;
 
