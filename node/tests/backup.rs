@@ -47,7 +47,7 @@ async fn call(data: &Path, method: &str, path: &str, body: Value) -> Value {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let variables = succeed(data, &["env"]);
     let variable = |name: &str| variables.lines().find_map(|line| line.split_once(name)).unwrap().1;
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let client = reqwest::Client::builder().tls_certs_only([]).no_proxy().build().unwrap();
     let request = client.request(method.parse().unwrap(), format!("{}{path}", variable("ST2_API_URL=")));
     let request = if body.is_null() { request } else { request.json(&body) };
     let reply = request.header("X-Auth-Token", variable("ST2_AUTH_TOKEN=")).send().await.unwrap();

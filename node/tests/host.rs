@@ -17,7 +17,8 @@ impl Node {
     /// Like [`Self::start`], but with further environment variables.
     fn start_with(data_dir: &Path, variables: &[(&str, &str)]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
-        command.envs(variables.iter().copied());
+        // Otherwise each node would build a virtualenv in the background, with packages from an index.
+        command.env("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]").envs(variables.iter().copied());
         command.args(["dev", "--listen", "127.0.0.1:0", "--log-level", "warn", "--data-dir"]).arg(data_dir);
         let log = std::fs::File::create(log_file(data_dir)).unwrap();
         let node = Self(command.stdout(Stdio::null()).stderr(log).spawn().unwrap());

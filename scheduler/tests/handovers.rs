@@ -1,11 +1,11 @@
-//! The timers duty passes from engine to engine a thousand times, and every tick of every timer fires exactly once.
+//! The timers duty passes from engine to engine hundreds of times, and every tick of every timer fires exactly once.
 //!
 //! Three engines stand for three nodes. Each has its own lease, caches and bus, and all share one store. A hand-over is
 //! either planned (the holder's lease is revoked before the next one's begins), or a crash (the holder is aborted at
 //! any point), or a pause (the holder continues under its old epoch beside the next one, because by its own clock its
 //! lease has not expired; then the store's fence rejects its writes).
 //!
-//! `SQUALL_TEST_SEED` replays the random choices; `SQUALL_TEST_HANDOVERS` sets the number of hand-overs (1,000).
+//! `SQUALL_TEST_SEED` replays the random choices; `SQUALL_TEST_HANDOVERS` sets the number of hand-overs.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -19,6 +19,7 @@ use rand::{Rng, SeedableRng};
 use scheduler::{TimerSettings, run_timers};
 use serde_json::json;
 use store::{Batch, StoreExt};
+use test_support::quick_or_full;
 use tokio::sync::watch;
 
 const TIMERS: u64 = 200;
@@ -92,11 +93,10 @@ async fn add_timers(bench: &Bench) -> BTreeMap<String, i64> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_hand_overs_lose_and_double_no_tick() {
+async fn hand_overs_lose_and_double_no_tick() {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
-    let seed = number("SQUALL_TEST_SEED").unwrap_or_else(rand::random);
-    let hand_overs = number("SQUALL_TEST_HANDOVERS").unwrap_or(1_000);
-    println!("SQUALL_TEST_SEED={seed}");
+    let seed = test_support::seed();
+    let hand_overs = number("SQUALL_TEST_HANDOVERS").unwrap_or(quick_or_full(200, 1_000));
     let mut random = StdRng::seed_from_u64(seed);
 
     let first = Bench::new().await;

@@ -21,6 +21,7 @@ use model::{Execution, GrantedPermit, Id, Permit, Policy, Session, Status, Syste
 use scheduler::{RecoverySettings, ScheduleSettings, run_backup_scheduler, run_scheduler};
 use serde_json::json;
 use store::{Query, StoreExt};
+use test_support::quick_or_full;
 use tokio::sync::watch;
 
 /// Random numbers by xorshift\*.
@@ -357,7 +358,8 @@ async fn thresholds_hold_whatever_fails() {
     let _runners: Vec<_> =
         cluster.nodes.iter().map(|node| run_actions(&node.services, 16, Duration::from_millis(3))).collect();
     let _backup = cluster.backup();
-    let count = std::env::var("SQUALL_TEST_EXECUTIONS").ok().and_then(|text| text.parse().ok()).unwrap_or(1_500u64);
+    let count = std::env::var("SQUALL_TEST_EXECUTIONS").ok().and_then(|text| text.parse().ok());
+    let count: u64 = count.unwrap_or(quick_or_full(400, 1_500));
     cluster.bus.one_of.store(20, Ordering::Relaxed);
     for n in 0..count {
         let random = cluster.random.clone();

@@ -12,8 +12,8 @@ use rand::rngs::StdRng;
 use scheduler::{RulesSettings, run_rules_engine};
 use serde_json::{Value, json};
 use store::StoreExt;
+use test_support::quick_or_full;
 
-const TRIGGERS: usize = 50;
 const RULES_PER_TRIGGER: usize = 20;
 const EVENTS_PER_TRIGGER: usize = 20;
 
@@ -144,8 +144,7 @@ fn seen(records: &[RuleEnforcement], rule: &Rule) -> Option<TrialResult> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn dry_runs_agree_with_the_engine() {
-    let seed = std::env::var("SQUALL_TEST_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or_else(rand::random);
-    println!("SQUALL_TEST_SEED={seed}");
+    let seed = test_support::seed();
     let mut random = Random(StdRng::seed_from_u64(seed));
     let bench = Bench::new().await;
     let pair = KeyValue {
@@ -161,7 +160,11 @@ async fn dry_runs_agree_with_the_engine() {
     bench.services.store.insert(&pair).await.unwrap();
     let role = Role::start(|cancel| run_rules_engine(bench.services.clone(), RulesSettings::default(), cancel));
     let mut results = [0; 4];
-    for trigger in 0..TRIGGERS {
+    for trigger in 0..50 {
+        // A quick run ends early, once it has seen every result.
+        if trigger >= quick_or_full(8, 50) && !results.contains(&0) {
+            break;
+        }
         let trigger = format!("t.random{trigger}");
         bench.add_type(&trigger, json!({})).await;
         let rules = add_rules(&bench, &mut random, &trigger).await;

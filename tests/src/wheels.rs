@@ -29,15 +29,20 @@ pub fn wheel(directory: &Path, name: &str, version: &str, text: &str) -> Result<
     Ok(())
 }
 
+/// Returns this process's `PATH` with uv at its end, if uv can be installed.
+pub fn path_with_uv() -> Result<String> {
+    let uv = crate::programs("uv-venv", &["uv==0.13.9"])?;
+    let path = std::env::var("PATH").unwrap_or_default();
+    Ok(uv.map_or_else(|| path.clone(), |uv| format!("{path}:{}", uv.display())))
+}
+
 /// Returns variables that make a node's pip and uv install packages only from the directory. uv is much faster, so it
 /// is used if it is available.
 pub async fn offline_pip_variables(directory: &Path) -> Result<Vec<(String, String)>> {
     std::fs::create_dir_all(directory)?;
     let (settings, directory) = (directory.join("uv.toml"), directory.display().to_string());
     std::fs::write(&settings, format!("no-index = true\nfind-links = [{directory:?}]\n"))?;
-    let uv = tokio::task::spawn_blocking(|| crate::programs("uv-venv", &["uv==0.13.9"])).await??;
-    let path = std::env::var("PATH").unwrap_or_default();
-    let path = uv.map_or_else(|| path.clone(), |uv| format!("{path}:{}", uv.display()));
+    let path = tokio::task::spawn_blocking(path_with_uv).await??;
     let settings = settings.display().to_string();
     let variables =
         [("PIP_NO_INDEX", "1".to_owned()), ("PIP_FIND_LINKS", directory), ("UV_CONFIG_FILE", settings), ("PATH", path)];

@@ -201,7 +201,7 @@ async fn a_server_by_configuration_listens_where_it_says() -> Result<()> {
     let mut child = Command::new(binary("squall"))
         .args(["server", "--log-format", "json", "--config"])
         .arg(&file)
-        .env("SQUALL_ADMIN_PASSWORD", "configured")
+        .envs([("SQUALL_ADMIN_PASSWORD", "configured"), ("SQUALL_CONTENT__BASE_REQUIREMENTS", "[]")])
         .stderr(std::fs::File::create(dir.path().join("log"))?)
         .spawn()?;
     let addresses = eventually("it listens", TEST_TIMEOUT, || async {

@@ -5,6 +5,7 @@ use std::process::{Command, Output};
 
 use anyhow::{Context, Result, ensure};
 use e2e::binary;
+use test_support::quick_or_full;
 
 const FILES: &[(&str, &str)] = &[
     ("pack.yaml", "---\nref: tested\nname: tested\nversion: 1.0.0\nauthor: A\nemail: a@a.example\n"),
@@ -49,14 +50,16 @@ const FILES: &[(&str, &str)] = &[
     ),
 ];
 
-/// Runs `squall pack test` with a cache of its own. Only pip's is the usual one, so that packages aren't fetched again.
+/// Runs `squall pack test` with a cache of its own. Those of pip and uv are the usual ones, so that packages aren't
+/// fetched again. A quick run installs them with uv, and a full one with what the machine has.
 fn test(pack: &Path, arguments: &[&str]) -> Result<Output> {
     let cache = pack.parent().context("a parent")?.join("cache");
     let home = std::env::home_dir().context("a home directory")?;
     let mut command = Command::new(binary("squall"));
     command.args(["pack", "test"]).arg(pack).args(arguments);
     command.env("XDG_CACHE_HOME", cache).env("PIP_CACHE_DIR", home.join(".cache/pip"));
-    Ok(command.output()?)
+    let path = quick_or_full(e2e::wheels::path_with_uv()?, std::env::var("PATH")?);
+    Ok(command.env("PATH", path).env("UV_CACHE_DIR", home.join(".cache/uv")).output()?)
 }
 
 fn shown(output: &Output) -> String {

@@ -67,8 +67,9 @@ async fn headroom_is_kept_for_its_work() {
     assert_eq!(node_usage(), 0);
 }
 
-/// Takes the 30 seconds after which work is overdue.
 async fn overdue_work_takes_turns() {
+    // Skips the 30 seconds after which work is overdue.
+    tokio::time::pause();
     let mut holders = [Budget::default(), Budget::default()];
     for holder in &mut holders {
         assert_eq!(holder.run(wait::try_charge(WORK)).await, Ok(()));

@@ -6,6 +6,7 @@ use model::{BulkChange, BulkOperation, Execution, Id, Status, Timestamp};
 use reqwest::Method;
 use serde_json::{Value, json};
 use store::{Query, StoreExt};
+use test_support::quick_or_full;
 
 use super::rbac::{call, server};
 use super::support::{Answer, Server};
@@ -79,20 +80,21 @@ async fn all_that_match_are_canceled_and_run_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn thousands_are_canceled_by_one_request() {
+async fn many_batches_are_canceled_by_one_request() {
+    let count = quick_or_full(1_100, 5_000);
     let server = Server::start().await;
     server.action("acme", "build", "noop", json!({})).await;
     let first = start(&server, "acme.build", 1).await.remove(0);
     let mut execution = server.store.read::<Execution>(first.parse().unwrap()).await.unwrap().unwrap().doc;
-    for _ in 1..5_000 {
+    for _ in 1..count {
         execution.id = Id::fresh(server.now());
         execution.liveaction_id = Execution::liveaction_of(execution.id);
         server.insert(&execution).await;
     }
-    let body = json!({"change": "cancel", "match": {"action": "acme.build"}, "at_most": 5_000});
+    let body = json!({"change": "cancel", "match": {"action": "acme.build"}, "at_most": count});
     let begun = server.post("/v1/executions/bulk", body).await.json();
     let done = ended(&server, begun["id"].as_str().unwrap()).await;
-    assert_eq!((&done["total"], &done["changed"], &done["failed"]), (&json!(5_000), &json!(5_000), &json!(0)));
+    assert_eq!((&done["total"], &done["changed"], &done["failed"]), (&json!(count), &json!(count), &json!(0)));
     for id in [first, execution.id.to_string()] {
         assert_eq!(status(&server, &id).await, "canceled");
     }

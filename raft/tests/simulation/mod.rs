@@ -21,6 +21,7 @@ mod world;
 use std::collections::BTreeMap;
 
 use model::Duty;
+use test_support::quick_or_full;
 
 use self::consensus::{Message, Role};
 use self::net::{MS, Rng, SECOND, Time};
@@ -29,11 +30,12 @@ use crate::state::{COMMAND_VERSION, Command, known_since};
 
 const SENSORS: [&str; 5] = ["p.a", "p.b", "p.c", "p.d", "p.e"];
 
+/// Returns `default` seeds in a full run, and an eighth of them otherwise.
 fn seeds(default: u64) -> Vec<u64> {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
     match number("SQUALL_SIM_SEED") {
         Some(seed) => vec![seed],
-        None => (1..=number("SQUALL_SIM_SEEDS").unwrap_or(default)).collect(),
+        None => (1..=number("SQUALL_SIM_SEEDS").unwrap_or(quick_or_full(default.div_ceil(8), default))).collect(),
     }
 }
 

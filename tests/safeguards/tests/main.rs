@@ -18,6 +18,18 @@ use scenario::Scenario;
 use search::Search;
 
 const FIXED_SEEDS: u64 = 30;
+/// A quick run ends after this many seeds, or as soon afterwards as it has reached all situations.
+const MIN_QUICK_SEEDS: u64 = 10;
+const SITUATIONS: &[&str] = &[
+    "ran after an approval",
+    "ran in a re-run",
+    "ran as an item",
+    "ran for an event",
+    "ran nested",
+    "ran as cleanup",
+    "ran as a team after an approval",
+    "ran for a team's rule",
+];
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{variable} must be a number")))
@@ -26,21 +38,16 @@ fn number(variable: &str) -> Option<u64> {
 #[test]
 fn fixed_seeds() {
     let mut search = Search::default();
+    let min_seeds = if number("SQUALL_TEST_FULL") == Some(1) { FIXED_SEEDS } else { MIN_QUICK_SEEDS };
     for seed in 0..FIXED_SEEDS {
+        if seed >= min_seeds && SITUATIONS.iter().all(|situation| search.has_reached(situation)) {
+            break;
+        }
         search.try_seed(seed);
         assert!(search.is_clean(), "{search}");
     }
     println!("{search}");
-    for situation in [
-        "ran after an approval",
-        "ran in a re-run",
-        "ran as an item",
-        "ran for an event",
-        "ran nested",
-        "ran as cleanup",
-        "ran as a team after an approval",
-        "ran for a team's rule",
-    ] {
+    for situation in SITUATIONS {
         assert!(search.has_reached(situation), "no action {situation}");
     }
 }

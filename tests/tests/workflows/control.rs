@@ -3,6 +3,7 @@
 use anyhow::Result;
 use e2e::eventually;
 use reqwest::Method;
+use test_support::quick_or_full;
 
 use crate::workflows::bed::{Bed, TEST_TIMEOUT, is_workflow, text};
 
@@ -97,7 +98,7 @@ async fn pauses_and_cancellations_reach_workflows_below() -> Result<()> {
 async fn control_request_before_start_is_applied() -> Result<()> {
     let bed = Bed::new().await?;
     for action in ["examples.orquesta-test-pause-resume", "examples.chain-test-pause-resume"] {
-        for _ in 0..20 {
+        for _ in 0..quick_or_full(5, 20) {
             let file = bed.file("wait", "")?;
             let id = bed.begins(action, &file).await?;
             eventually("a pause is taken", TEST_TIMEOUT, || async { bed.set(&id, "paused").await.ok() }).await;

@@ -1,6 +1,7 @@
 //! Generated workflows run the same way after their translation, unless a note says otherwise.
 
 use serde_json::Value;
+use test_support::quick_or_full;
 use workflow::mistral::{convert, inspect};
 use workflow::orquesta::Status;
 
@@ -30,7 +31,8 @@ fn applies(note: &str, document: &Value, run: &Run, can_actions_fail: bool) -> b
 
 #[test]
 fn generated_workflows_run_equally_or_have_a_note() {
-    let workflows = std::env::var("SQUALL_TEST_WORKFLOWS").map_or(WORKFLOWS, |count| count.parse().unwrap());
+    let default = quick_or_full(WORKFLOWS / 4, WORKFLOWS);
+    let workflows = std::env::var("SQUALL_TEST_WORKFLOWS").map_or(default, |count| count.parse().unwrap());
     let (mut succeeded, mut failed, mut differences) = (0, 0, Vec::new());
     for seed in 0..workflows {
         let document = generate(seed);

@@ -2,13 +2,13 @@
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use test_support::quick_or_full;
 use workflow::engine::ControlOperation;
 use workflow::orquesta::Status;
 
 use super::graphs::{Kind, Language, Task};
 use super::world::World;
 
-const SEEDS: u64 = 2_000;
 /// Steps after which nothing goes wrong any more, and after which the workflow must have succeeded.
 const TROUBLED_STEPS: usize = 80;
 const MAX_STEPS: usize = 2_000;
@@ -65,12 +65,16 @@ fn play(language: Language, seed: u64) {
     panic!("the workflow stays {}", world.shown);
 }
 
+fn seeds() -> std::ops::Range<u64> {
+    0..quick_or_full(400, 2_000)
+}
+
 #[test]
 fn orquesta_keeps_limits_and_pauses_and_completes() {
-    (0..SEEDS).for_each(|seed| play(Language::Orquesta, seed));
+    seeds().for_each(|seed| play(Language::Orquesta, seed));
 }
 
 #[test]
 fn mistral_keeps_limits_and_pauses_and_completes() {
-    (0..SEEDS).for_each(|seed| play(Language::Mistral, seed));
+    seeds().for_each(|seed| play(Language::Mistral, seed));
 }
