@@ -117,8 +117,9 @@ impl<'de, T: Members> Visitor<'de> for MembersVisitor<T> {
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<T, A::Error> {
         let mut members = T::default();
         while let Some(Name(name)) = object.next_key()? {
-            let is_read = members.read(&name, &mut object)?;
-            debug_assert!(is_read, "a whole object has `OtherMembers`");
+            if !members.read(&name, &mut object)? {
+                return Err(serde::de::Error::custom("a whole object needs `OtherMembers`"));
+            }
         }
         Ok(members)
     }
