@@ -38,7 +38,7 @@ HOURS ?= 8
 MINUTES ?= 20
 TARGETS ?=
 
-.PHONY: help deps build dist run cluster cluster-down check check-long test test-long test-faults test-operators test-browser test-slow
+.PHONY: help deps build dist run cluster cluster-down check test test-long test-faults test-operators test-browser test-slow
 .PHONY: test-released test-released-quick test-hosts test-ci test-all test-dist release
 .PHONY: safeguards test-versions test-shards test-cgroups test-kubernetes differential fuzz jepsen-quick jepsen soak bench lint fix web-types
 
@@ -85,11 +85,6 @@ check: ## Run the lints and the unit tests
 	@scripts/deps.sh lint
 	@scripts/deps.sh test
 	@scripts/test.sh lint unit
-
-check-long: ## Run the lints beside the suites of `make test-long`
-	@scripts/deps.sh lint
-	@scripts/deps.sh test
-	@scripts/test.sh lint faults operators browser slow
 
 test: ## Test every part: units, real servers, a node, a cluster and a browser (ONLY=NAME for some tests)
 	@scripts/deps.sh test
