@@ -13,9 +13,20 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.replace("\r\n", "\n").chars().map(shown).collect())
 }
 
+/// Turns the escaped line breaks and quotes of double-quoted text into real ones. The `\\n` in `C:\\new` is no line break.
+pub fn unescape(quoted: &str, carriage_return: &str) -> String {
+    let unescape = |part: &str| part.replace("\\n", "\n").replace("\\r", carriage_return).replace("\\\"", "\"");
+    Vec::from_iter(quoted.split(r"\\").map(unescape)).join(r"\\")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn escaped_backslash_begins_no_escape() {
+        assert_eq!(unescape(r#""C:\\new\\report \"a\"\\\nb\r""#, ""), "\"C:\\\\new\\\\report \"a\"\\\\\nb\"");
+    }
 
     #[test]
     fn terminals_are_not_commanded() {

@@ -125,9 +125,13 @@ fn block(value: &Value) -> String {
         return "\n{}".to_owned();
     }
     let text = layout::EMBEDDED.write(value).replace('\r', "").replace("\n\n", "\n");
-    let lines: Vec<String> =
-        text.lines().map(|line| if line.is_empty() { String::new() } else { format!("  {line}") }).collect();
-    format!("\n{}", lines.join("\n").replace("\\n", "\n").replace("\\r", "\r").replace("\\\"", "\""))
+    let show = |line: &str| match line {
+        "" => String::new(),
+        // Only text in double quotes has escapes.
+        _ if line.ends_with('"') => format!("  {}", control::unescape(line, "\r")),
+        _ => format!("  {line}"),
+    };
+    format!("\n{}", Vec::from_iter(text.lines().map(show)).join("\n"))
 }
 
 /// Formats the table of `-d`.

@@ -113,7 +113,7 @@ pub fn object_cell(document: &Value, path: &str) -> String {
             if !pycompat::is_truthy(value) {
                 return String::new();
             }
-            layout::json(value, false).replace("\\n", "\n").replace("\\r", "").replace("\\\"", "\"")
+            control::unescape(&layout::json(value, false), "")
         }
         Some(value) => control::escape(&pycompat::to_str(value)).into_owned(),
     }
