@@ -49,7 +49,8 @@ function below(name: unknown, inner: Fault): Fault {
 
 /** Workflows have a list of errors, action chains a list of tasks. */
 function faultOfWorkflow(result: Fields, depth: number): Fault | null {
-  const all = Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
+  const logged = Array.isArray(result.errors) ? result.errors.filter(isFields) : [];
+  const all = logged.filter(error => !error.recovered);
   // A failed cleanup doesn't hide the failure that led to it.
   const errors = all.every(error => error.cleanup) ? all : all.filter(error => !error.cleanup);
   // Errors of the workflow itself always end it, whereas the failures of tasks may have been handled.

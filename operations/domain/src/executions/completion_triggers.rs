@@ -88,12 +88,13 @@ pub(super) async fn failure_trigger(services: &Services, execution: &Execution) 
             None => {}
         }
     }
+    let task = fault::lasting_errors(&result).next().and_then(|error| error["task_id"].as_str());
     let payload = json!({
         "execution_id": execution.id,
         "status": execution.status,
         "pack": execution.context.pack.as_deref(),
         "action_ref": execution.action,
-        "task": result["errors"][0]["task_id"].as_str().filter(|_| execution.action_is_workflow).unwrap_or_default(),
+        "task": task.filter(|_| execution.action_is_workflow).unwrap_or_default(),
         "cause": format!("{cause:.MAX_CAUSE_CHARS$}"),
         "user": execution.user(),
         "web_url": view::web_url(services, execution.id),

@@ -41,16 +41,21 @@ fn last_line(text: &str) -> Option<String> {
     text.lines().rev().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
 }
 
+/// Returns the errors of a workflow, except those of attempts from which a retry has recovered.
+pub(super) fn lasting_errors(result: &Value) -> impl Iterator<Item = &Value> {
+    result["errors"].as_array().into_iter().flatten().filter(|error| error["recovered"] != true)
+}
+
 /// Workflows have a list of errors, action chains a list of tasks.
 fn of_workflow(result: &Value, depth: usize) -> Option<String> {
     let items = |name: &str| result.get(name).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
     let below = |item: &Value| item.get("result").and_then(|inner| line_below(inner, depth + 1));
     // A task that polls logs the attempts that failed on the way, before it runs out of attempts.
-    let errors = items("errors");
+    let errors = Vec::from_iter(lasting_errors(result));
     let ends_polling = |error: &&Value| {
         error["task_id"] == errors[0]["task_id"] && error["message"].as_str().is_some_and(|text| text.contains(POLLING))
     };
-    let error = errors.iter().find(ends_polling).into_iter().chain(errors).find_map(|error| {
+    let error = lasting_errors(result).find(ends_polling).into_iter().chain(lasting_errors(result)).find_map(|error| {
         let message = error.get("message").and_then(Value::as_str).and_then(last_line);
         match message {
             Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
@@ -130,6 +135,7 @@ mod tests {
                 ]}),
                 Some("retry.until was still false after attempt 3."),
             ),
+            (json!({"errors": [{"message": "busy", "recovered": true}, {"message": "denied"}]}), Some("denied")),
             (chain, Some("web1: full")),
             (
                 json!({"errors": [{"message": "Unable to resolve key 'x'", "result": {"stderr": "y"}}]}),

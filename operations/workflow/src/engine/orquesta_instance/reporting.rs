@@ -1,5 +1,7 @@
 //! Reports a workflow's status and result to its execution.
 
+use std::collections::HashMap;
+
 use model::{Json, JsonMap, Timestamp};
 use serde_json::json;
 
@@ -56,7 +58,7 @@ impl OrquestaInstance {
         let output = self.conductor.state().output.clone().map(Json::from).unwrap_or_default();
         let mut result = Json::from(JsonMap::from([("output".to_owned(), output)]));
         if self.conductor.has_failure() {
-            result.insert("errors", self.conductor.state().errors.iter().map(ErrorEntry::to_json).collect::<Json>());
+            result.insert("errors", self.errors());
         } else if self.is_canceled() {
             let names_policy = |error: &&ErrorEntry| error.data.as_ref().is_some_and(|data| data["policy"].is_string());
             if let Some(reason) = self.conductor.state().errors.iter().find(names_policy) {
@@ -64,6 +66,25 @@ impl OrquestaInstance {
             }
         }
         result
+    }
+
+    /// Returns the error log. The failed attempts of a task that has succeeded in the end are marked as `recovered`.
+    fn errors(&self) -> Json {
+        let (state, mut has_succeeded) = (self.conductor.state(), HashMap::new());
+        for task in state.tasks.iter().filter(|task| task.retry.is_some() && !task.is_superseded) {
+            let has_failed_items = task.items.iter().flatten().any(|status| status.is_abended());
+            *has_succeeded.entry(&task.id).or_insert(true) &= task.status == Status::Succeeded && !has_failed_items;
+        }
+        let show = |error: &ErrorEntry| {
+            let mut shown = error.to_json();
+            // Errors of expressions have no result.
+            if error.result.is_some() && error.task_id.as_ref().and_then(|task| has_succeeded.get(task)) == Some(&true)
+            {
+                shown.insert("recovered", json!(true));
+            }
+            shown
+        };
+        state.errors.iter().map(show).collect()
     }
 
     /// Returns the result that shows a failure or timeout while a pause keeps the workflow from ending with it.
