@@ -154,7 +154,7 @@ async fn missing_keys_and_settings_and_invalid_dates_are_refused() -> Result<()>
             ("shop.keyed", json!({}), json!("a"), "doesn't exist in st2kv.system"),
             ("shop.chain", json!({}), json!("a"), "doesn't exist in st2kv.system"),
             ("shop.set", json!({}), json!("{{ st2kv.system.tenat }}"), "doesn't exist in st2kv.system"),
-            ("shop.set", json!({}), json!(null), "has no attribute 'tenant'"),
+            ("shop.set", json!({}), json!(null), "The setting 'tenant' is missing"),
             ("shop.dated", json!({"day": "31/02/x"}), json!("a"), "must be a date such as"),
         ] {
             assert_eq!(
@@ -250,13 +250,20 @@ tasks:
     action: core.http url=<% ctx(at) %>
     retry:
       count: 5
-      delay: <% result().headers.get('retry-after', 30) %>";
+      delay: <% result().headers.get('Retry-After', result().headers.get('retry-after', 30)) %>
+    next: [{when: <% succeeded() %>, do: missing}]
+  missing: {action: core.http, input: {url: <% ctx(at) %>/missing}}";
     let bed = Bed::with_settings(&[]).await?;
     register(&bed, 1, &[(FLOW, flow)]).await?;
     let ended = bed.ends("shop.flow", json!({"at": url})).await?;
-    assert_eq!(ended["status"], "succeeded", "{ended}");
+    let errors = ended["result"]["errors"].as_array().into_iter().flatten();
+    let errors = Value::from_iter(errors.map(|error| json!([error["task_id"], error["recovered"]])));
+    assert_eq!(errors, json!([["call", true], ["call", true], ["missing", null]]), "{ended}");
     let attempts = bed.children(&text(&ended["id"])).await?;
-    assert_eq!(Value::from_iter(attempts.iter().map(|attempt| attempt["delay"].clone())), json!([null, 1000, null]));
+    assert_eq!(
+        Value::from_iter(attempts.iter().map(|attempt| attempt["delay"].clone())),
+        json!([null, 1000, null, null])
+    );
     Ok(())
 }
 

@@ -40,7 +40,7 @@ pub(crate) struct Compiled {
     env: &'static Environment<'static>,
     code: Code,
     /// The source as a template.
-    written: Box<str>,
+    pub(crate) written: Box<str>,
     /// Names that it takes from its context.
     pub(crate) names: Vec<String>,
     /// Those of the names that it may call.

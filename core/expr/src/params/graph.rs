@@ -237,9 +237,29 @@ impl<'v> Graph<'v> {
                 (None, Some(template)) => render(template, &context),
                 (None, None) => value.map_or(Ok(Value::Null), Data::to_value).map_err(limit),
             };
-            resolved.insert(name.clone(), value.map_err(|error| failed(name, &error))?);
+            let explain = |error| if are_required { self.name_missing_setting(node, error) } else { error };
+            resolved.insert(name.clone(), value.map_err(|error| failed(name, &explain(error)))?);
         }
         Ok(LiveParameters { values: resolved, untrusted })
+    }
+
+    /// Replaces Jinja's message about a missing attribute, if that is a setting.
+    fn name_missing_setting(&self, node: NodeIndex, error: RenderError) -> RenderError {
+        let Some(Template::Text(compiled, _) | Template::Container(compiled)) = &self.nodes[node].template else {
+            return error;
+        };
+        let text = error.to_string();
+        let attribute = text.strip_prefix("'dict object' has no attribute '").and_then(|rest| rest.strip_suffix('\''));
+        let is_missing = |name: &&str| {
+            compiled.written.contains(&format!("config_context.{name}"))
+                && matches!(self.context.vars.get("config_context"), Some(Data::Parsed(all)) if all.get(name).is_none())
+        };
+        attribute.filter(is_missing).map_or(error, |name| {
+            RenderError::Template(format!(
+                "The setting '{name}' is missing from the configuration of the action's pack, or may not be read here. \
+                 Set it, or write | default('VALUE') after its name."
+            ))
+        })
     }
 
     /// Returns the large list or mapping that a template only passes on, if its text would just be cast back.

@@ -15,8 +15,7 @@ use super::source::{Metadata, PackSource};
 use super::workflows::Workflow;
 use super::{code, layout};
 
-const MASKED: &str =
-    "Authorization headers and OAuth tokens of this request would be masked. Later tasks can still use them.";
+const MASKED: &str = "Any Authorization header or OAuth token in this request or its response would be masked. Later tasks can still use them.";
 
 struct Review<'a> {
     current: PackBehavior,
@@ -105,6 +104,10 @@ impl Review<'_> {
                 );
                 self.report(|new| new.requires_keys, place.word("st2kv"), &message);
             }
+            for setting in code::tags(text).flat_map(|tag| code::keys(tag.as_str(), "config_context")) {
+                let message = format!("If this pack's setting \"{}\" is null, it would count as missing.", setting.key);
+                self.report(|new| new.requires_keys, place.word(setting.key), &message);
+            }
             for key in names.optional_keys {
                 let message = format!(
                     "If the key {key} is missing, it would be undefined instead of an empty text, so a default would apply."
@@ -121,10 +124,11 @@ impl Review<'_> {
             // A task without an action can't fail.
             for (at, _) in task.next.iter().enumerate().filter(|(_, next)| next.when.is_none() && task.action.is_some())
             {
-                let message = format!(
-                    "This transition would be taken only if \"{name}\" succeeds. To take it after a failure too, add \
-                     \"when: <% completed() %>\"."
-                );
+                let advice = match task.action.as_deref() {
+                    Some("core.approve") => "A rejection would no longer lead here.",
+                    _ => "To take it after a failure too, add \"when: <% completed() %>\".",
+                };
+                let message = format!("This transition would be taken only if \"{name}\" succeeds. {advice}");
                 self.report(|new| new.continues_only_on_success, place.at(format_args!("next[{at}]")), &message);
             }
             let mut targets = task.next.iter().flat_map(|next| &next.targets);

@@ -37,10 +37,11 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
     if execution.untrusted.in_result || execution.behavior.has_untrusted_results || inquiry::is_inquiry(execution) {
         return Ok(true);
     }
-    // An earlier release may have admitted it.
+    // Unlike an edition, this field of `pack.yaml` also applies to work that was admitted before it was set.
     let packs: Vec<&str> = execution.context.levels().take(2).filter_map(|context| context.pack.as_deref()).collect();
     for pack in packs {
-        if services.catalog.behavior(pack).await?.has_untrusted_results {
+        let pack = services.catalog.pack(pack).await?;
+        if pack.is_some_and(|pack| pack.rest.get("untrusted_results") == Some(&Value::Bool(true))) {
             return Ok(true);
         }
     }
