@@ -62,8 +62,9 @@ def git_problems(root: Path, version: str, tag: str) -> Iterator[str]:
     if changes := git(root, "status", "--porcelain"):
         yield f"there are uncommitted changes:\n{changes}"
     expected = f"v{version}"
-    if tag and tag != expected:
-        yield f"the tag must be {expected}, not {tag}"
+    on_commit = git(root, "tag", "--list", "v[0-9]*", "--points-at", "HEAD").split()
+    for other in sorted({tag, *on_commit} - {"", expected}):
+        yield f"the tag must be {expected}, not {other}"
     if git(root, "tag", "--list", expected) != git(root, "tag", "--list", expected, "--points-at", "HEAD"):
         yield f"the tag {expected} belongs to another commit"
 

@@ -28,7 +28,7 @@ tools=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}/release-venv
 venv_install "$tools" ansible-core==2.19.15 'cyclonedx-python-lib[json-validation]==11.12.0'
 
 # The directory gets its name only when it is complete.
-out=$PWD/target/releases/$version-$processor
+out=$PWD/target/releases/$version-$processor${prebuilt:+-rehearsal}
 export DIST_OUT=$out.partial DIST_VERSION=$version
 rm -rf "$out" "$DIST_OUT"
 mkdir -p "$DIST_OUT"

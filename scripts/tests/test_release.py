@@ -45,6 +45,8 @@ class ReleaseTest(unittest.TestCase):
             git(root, "tag", "--message", "Release", "v1.10.0")
             self.assertEqual(list(find_problems(root, "v1.10.0")), [])
             self.assertEqual(list(find_problems(root, "v2.0.0")), ["the tag must be v1.10.0, not v2.0.0"])
+            git(root, "tag", "v1.10.1")
+            self.assertEqual(list(find_problems(root)), ["the tag must be v1.10.0, not v1.10.1"])
             git(root, "commit", "--allow-empty", "--message", "Go on")
             self.assertEqual(list(find_problems(root)), ["the tag v1.10.0 belongs to another commit"])
 
