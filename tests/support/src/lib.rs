@@ -1,4 +1,4 @@
-//! What the tests of several crates share. A crate's own fixture adds only the part that it tests.
+//! Code that the tests of several crates share. A crate's own fixture adds only the part that it tests.
 //!
 //! | to | use |
 //! |---|---|
