@@ -13,7 +13,7 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.replace("\r\n", "\n").chars().map(shown).collect())
 }
 
-/// Turns the escaped line breaks and quotes of double-quoted text into real ones. The `\\n` in `C:\\new` is no line break.
+/// Turns the escaped line breaks and quotes of double-quoted text into real ones. The `\\n` in `C:\\new` is not a line break.
 pub fn unescape(quoted: &str, carriage_return: &str) -> String {
     let unescape = |part: &str| part.replace("\\n", "\n").replace("\\r", carriage_return).replace("\\\"", "\"");
     Vec::from_iter(quoted.split(r"\\").map(unescape)).join(r"\\")
