@@ -6,7 +6,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions, steering};
+use domain::executions::control::steering;
+use domain::executions::{self, CancelOutcome, Requester, Rerun, RerunOptions};
 use domain::storage::lease::{Lease, LeaseTerms};
 use domain::{DomainError, Missing, Services};
 use futures::future::join_all;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
+use domain::secret_upkeep::key_rotation::KeyDistribution;
 use domain::secrets::crypto::KeyFile;
-use domain::secrets::key_rotation::KeyDistribution;
 use domain::{DomainError, Services};
 use model::NodeReport;
 use store::{Query, StoreExt};

@@ -263,7 +263,7 @@ async fn prepare(config: &Config, web_url: String, board: &StartupStatus) -> Res
     let mounted = Box::pin(MountedFiles::load(config, &domain, &data)).await;
     check_store(config, services.store.as_ref(), board).await?;
     if crate::pools::serves_pools(config) {
-        retry_until_ready(board, "store", StoreError::is_retryable, || domain::cluster::pools::register(services))
+        retry_until_ready(board, "store", StoreError::is_retryable, || domain::executions::pools::register(services))
             .await?;
     }
     let read_cordon = || cordon::read(&*services.store, &name);

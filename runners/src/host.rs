@@ -24,7 +24,7 @@ pub struct RunnerOptions {
     pub api: ApiAccess,
     /// Maximum number of concurrent executions.
     pub slots: usize,
-    /// Enables [direct starts](domain::executions::admission::direct_start), for a store that this process owns.
+    /// Enables [direct starts](domain::executions::admit::direct_start), for a store that this process owns.
     pub starts_directly: bool,
     /// Time that a stopping node waits for running executions before it abandons them.
     pub drain_limit: Duration,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use domain::Services;
 use domain::access::{acting, token_permissions};
-use domain::executions::draft;
+use domain::executions::admit::draft;
 use domain::secrets::external_secrets::SecretValues;
 use domain::secrets::masking::SecretTexts;
 use expr::params::FinalParameters;

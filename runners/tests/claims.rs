@@ -8,7 +8,7 @@ use crate::common::Bed;
 use async_trait::async_trait;
 use domain::Settings;
 use domain::datastore::{self, KeyValueInput};
-use domain::executions::admission::{Call, Retry, admit, request};
+use domain::executions::admit::{Call, Retry, admit, request};
 use model::{Claim, Collection, Execution, Id, KeyValue, Resource, Scope, Status};
 use runners::Registry;
 use serde_json::json;

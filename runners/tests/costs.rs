@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bus::{Bus, Consumer, Job, Queue};
-use domain::executions::post_run::follow_up;
+use domain::executions::run::post_run::follow_up;
 use model::{Collection, Id, Status};
 use parking_lot::Mutex;
 use serde_json::{Value, json};

@@ -150,7 +150,7 @@ async fn a_forced_cancellation_reaches_a_task_that_is_being_stored() {
     let (task, is_forwarded) = (task.await.unwrap(), AtomicBool::new(false));
     let cancel = async {
         let mode = model::execution::CancelMode::Forced;
-        executions::cancel::cancel_with_mode(&bed.services, workflow, None, "ana", mode).await.unwrap();
+        executions::control::cancel::cancel_with_mode(&bed.services, workflow, None, "ana", mode).await.unwrap();
         is_forwarded.store(true, Ordering::SeqCst);
     };
     let release = async {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bus::Queue;
 use domain::Services;
 use domain::cluster::crash_guard::{Work, guard};
-use domain::executions::post_run::follow_up;
+use domain::executions::run::post_run::follow_up;
 use model::GuardOutcome;
 use tokio_util::sync::CancellationToken;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use domain::access::rights::UserRights;
 use domain::datastore::{self, KeyValueInput};
-use domain::executions::choices::{self, Review};
-use domain::executions::rights::UserRights;
+use domain::executions::wait::choices::{self, Review};
 use domain::executions::{Outcome, Requester, Rerun, RerunOptions, Task, claim, finish, request};
 use domain::{Parts, Rbac};
 use model::schema::{ChoiceList, ChoiceSource, InvalidChoices, check_parameter_schemas};
@@ -61,7 +61,8 @@ async fn end_listing(bench: &Bench, status: Status, result: Value) {
 
 async fn error_of(bench: &Bench, id: Id) -> String {
     let failed = bench.becomes(id, Status::Failed).await;
-    let result = domain::executions::view::shown_result(&bench.services, &failed, false).await.unwrap().into_value();
+    let result =
+        domain::executions::show::view::shown_result(&bench.services, &failed, false).await.unwrap().into_value();
     result["error"].as_str().unwrap().to_owned()
 }
 

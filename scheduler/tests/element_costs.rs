@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use domain::Parts;
-use domain::executions::post_run::follow_up;
+use domain::executions::run::post_run::follow_up;
 use domain::executions::{Outcome, claim, finish};
 use domain::rules::flow_control::settings;
 use model::rule::key::{EventRef, Firing, SeenEvent, Window};

@@ -5,11 +5,12 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use domain::Parts;
-use domain::executions::post_run::{ACTION_TRIGGER, follow_up};
+use domain::executions::run::post_run::follow_up;
 use domain::executions::{Outcome, cancel, claim, finish};
 use domain::rules::RuleInput;
 use domain::rules::flow_control::impact::{self, RuleChange};
 use domain::rules::flow_control::{brakes, settings};
+use domain::triggers::ACTION_TRIGGER;
 use model::{AuditEntry, EnforcementStatus, Execution, Object, Rule, RuleEnforcement, RuleKey, RuleMute, Status};
 use scheduler::{RulesSettings, ScheduleSettings, run_notifier, run_rules_engine, run_scheduler};
 use serde_json::{Value, json};
@@ -446,7 +447,8 @@ async fn rule_that_triggers_itself_is_suspended() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn fan_out_is_no_loop_until_its_chain_gets_deep() {
-    use domain::rules::flow_control::lineage::{Lineage, on_behalf_of};
+    use domain::rules::flow_control::lineage::Lineage;
+    use domain::triggers::cause::on_behalf_of;
 
     let bench = Bench::new().await;
     let bench = bench.with_parts(Parts { clock: Arc::new(TestClock::new(bench.services.now())), ..bench.parts() });

@@ -193,7 +193,7 @@ async fn is_gone(bench: &Bench, execution: &Execution) -> Option<()> {
 
 #[tokio::test]
 async fn files_stay_as_long_as_one_of_their_executions() {
-    use domain::executions::files::{DELETION_DELAY, content, links};
+    use domain::executions::record::files::{DELETION_DELAY, content, links};
     use domain::executions::{Call, request};
     use model::{FileLink, FileRef, StoredFile};
 
@@ -320,7 +320,7 @@ struct Kept {
 }
 
 #[async_trait::async_trait]
-impl domain::executions::workflows::WorkflowService for Kept {
+impl domain::executions::run::workflows::WorkflowService for Kept {
     async fn on_child_completed(&self, _: &Versioned<Execution>) -> Result<(), DomainError> {
         Ok(())
     }
@@ -355,7 +355,7 @@ impl domain::executions::workflows::WorkflowService for Kept {
         _: Option<&str>,
         _: Vec<String>,
         _: bool,
-    ) -> Result<Option<domain::executions::workflows::PastValues>, DomainError> {
+    ) -> Result<Option<domain::executions::run::workflows::PastValues>, DomainError> {
         Ok(None)
     }
 

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::executions::{StoredExecution, claim, inquiry};
+use domain::executions::wait::inquiry;
+use domain::executions::{StoredExecution, claim};
 use domain::{DomainError, Parts};
 use model::{Object, Status};
 use serde_json::{Value, json};

@@ -11,7 +11,7 @@ use crate::common::{
 };
 use bus::Queue;
 use domain::Settings;
-use domain::executions::permits::mark_waiting;
+use domain::executions::wait::permits::mark_waiting;
 use domain::executions::{
     Outcome, cancel, claim, detach_from_runner, finish, hand_over, invalidate_claim, next_check, update,
 };
@@ -237,7 +237,7 @@ struct Begun {
 }
 
 #[async_trait::async_trait]
-impl domain::executions::workflows::WorkflowService for Begun {
+impl domain::executions::run::workflows::WorkflowService for Begun {
     async fn on_child_completed(&self, execution: &Versioned<model::Execution>) -> Result<(), domain::DomainError> {
         self.told.lock().push(execution.status);
         Ok(())
@@ -268,7 +268,7 @@ impl domain::executions::workflows::WorkflowService for Begun {
         _: Option<&str>,
         _: Vec<String>,
         _: bool,
-    ) -> Result<Option<domain::executions::workflows::PastValues>, domain::DomainError> {
+    ) -> Result<Option<domain::executions::run::workflows::PastValues>, domain::DomainError> {
         Ok(None)
     }
 

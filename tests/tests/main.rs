@@ -11,6 +11,7 @@ mod cli_surface;
 mod command_lines;
 mod crash;
 mod crate_dependencies;
+mod domain_layers;
 mod event_to_action;
 mod execution_files;
 mod external_secrets;

@@ -9,7 +9,7 @@ use api::aliases::{
 };
 use api_client::IntoRequest;
 use domain::chat::aliases::MAX_COMMAND_BYTES;
-use domain::executions::approval;
+use domain::executions::wait::approval;
 use domain::{DomainError, Services};
 use model::{ActionAlias, Backoff, CHAT_ROUTE, Execution, Id, Object, User};
 use serde_json::Value;

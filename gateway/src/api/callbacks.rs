@@ -2,7 +2,7 @@
 
 use api::Empty;
 use api::callbacks::SendCallback;
-use domain::executions::waits::callbacks;
+use domain::executions::wait::waits::callbacks;
 use http::StatusCode;
 use http::header::ALLOW;
 

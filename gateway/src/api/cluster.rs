@@ -9,7 +9,7 @@ use api::cluster::{
 };
 use auth::Permission;
 use domain::Feature;
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use model::{Cordon, Execution, Id, NodeState, Resource, Versioned};
 use store::{Condition, Order, Query, StoreExt};
 

@@ -4,7 +4,7 @@ use api::configs::{Config, ConfigSchema, GetConfig, GetConfigSchema, ListConfigS
 use api::list::SecretsQuery;
 use auth::Permission;
 use content::checks;
-use domain::rendering::pack_config::mask_config;
+use domain::secrets::declared::mask_config;
 use domain::secrets::masking::{Masker, SecretTexts};
 use http::header::IF_MATCH;
 use model::{FormerSecrets, Object, Resource, Versioned};

@@ -5,7 +5,7 @@ use api::files::{ExecutionFile, GetExecutionFile, ListExecutionFiles, UploadFile
 use auth::{Permission, Target};
 use axum::body::Body;
 use domain::DomainError;
-use domain::executions::files::{content, links};
+use domain::executions::record::files::{content, links};
 use futures::{StreamExt, stream};
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH};

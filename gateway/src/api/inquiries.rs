@@ -8,9 +8,9 @@ use api::inquiries::{
 };
 use auth::{Permission, Target};
 use domain::DomainError;
-use domain::executions::approval::{self, Decision};
-use domain::executions::inquiry::{self, Inquiry};
-use domain::executions::view;
+use domain::executions::show::view;
+use domain::executions::wait::approval::{self, Decision};
+use domain::executions::wait::inquiry::{self, Inquiry};
 use domain::secrets::masking::Masker;
 use model::schema::validate;
 use model::{Action, Execution, Id, Key, Resource, Status, Versioned};

@@ -6,7 +6,7 @@ use api::Empty;
 use api::keys::{DeleteKey, GetKey, KeyScopeQuery, KeyValuePair, ListKeys, RotateSecrets, Rotation, SetKey};
 use auth::{Permission, Target};
 use domain::datastore::{self, KeyFilter, KeyValueInput, Precondition};
-use domain::secrets::key_rotation::advance;
+use domain::secret_upkeep::key_rotation::advance;
 use model::{KeyValue, NamePattern, Scope};
 use store::Condition;
 

@@ -3,7 +3,7 @@
 use api::pools::{GetPool, ListPools, Pool};
 use auth::{Permission, Target};
 use domain::Services;
-use domain::cluster::pools;
+use domain::executions::pools;
 use model::PoolName;
 
 use crate::auth::authorization::{require_on, require_usable};

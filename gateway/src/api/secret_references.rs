@@ -1,7 +1,7 @@
 //! References to secrets in Vault or in files.
 
 use api::secret_references::{CheckSecretReferences, SecretReferenceChecks};
-use domain::secrets::external_secrets::check_references;
+use domain::secret_upkeep::references::check_references;
 
 use crate::http::route::RouteAccess;
 use crate::http::{Handler, RequestContext, Response, Result, Route, Spec};

@@ -9,7 +9,7 @@ use api::workflows::{
     WorkflowFault, WorkflowView,
 };
 use auth::{Permission, Target};
-use domain::executions::workflows::WorkflowService;
+use domain::executions::run::workflows::WorkflowService;
 use model::AuditEvent;
 
 use super::executions;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use auth::rbac::{roles_of, stored_teams};
 use auth::{Grants, Permission, Target, TtlCache};
-use domain::executions::rights::UserRights;
+use domain::access::rights::UserRights;
 use domain::{DomainError, Rbac};
 use model::Teams;
 use store::{Store, StoreError};

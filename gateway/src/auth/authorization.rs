@@ -6,7 +6,7 @@
 
 use auth::{Grants, Permission, Target};
 use domain::Services;
-use domain::executions::authorship::SavedContent;
+use domain::executions::admit::authorship::SavedContent;
 use domain::triggers::ownership::team_of_inquiry;
 use model::{
     Action, ActionAlias, Execution, Pack, Policy, Rule, RuleEnforcement, RunnerType, SensorType, Trigger,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::stream::{AnnouncementEvent, ChangedCollection};
 use bus::{Change, Event, SubscriptionItem, Topic};
 use bytes::Bytes;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use model::{Collection, Execution, Id, Resource};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::executions::rights::UserRights;
+use domain::access::rights::UserRights;
 use domain::{DomainError, Parts, Rbac, Services};
 use gateway::{AuthMode, TrustedProxies};
 use model::{Execution, Id, RuleEnforcement, RunnerType, Secret, Trigger, TriggerInstance};

@@ -1,8 +1,7 @@
 //! `rbac.filter_executions`: lists and the stream show only executions that the caller may view.
 
 use domain::Settings;
-use domain::executions::post_run::ACTION_TRIGGER;
-use domain::triggers::pending_instance;
+use domain::triggers::{ACTION_TRIGGER, pending_instance};
 use model::{Id, Role, RoleAssignment};
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Results that are deep, large or look like references, and documents that can't be read.
 
 use domain::executions::{Outcome, finish};
-use domain::secrets::protection::{Position, protect_page};
+use domain::secret_upkeep::protection::{Position, protect_page};
 use domain::triggers::{NewTriggerInstance, dispatch};
 use model::{Execution, Id, Resource, ResultValue, Status};
 use reqwest::Method;

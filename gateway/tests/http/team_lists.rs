@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bus::{Change, Event};
-use domain::executions::post_run;
+use domain::executions::run::post_run;
 use model::{Execution, Id, ResultValue, RuleEnforcement, Status, TriggerInstance, Versioned};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -135,7 +135,7 @@ async fn add_rule(server: &Server, pack: &str, name: &str, trigger: &str, parame
 async fn add_content(server: &Server, team: &str) {
     let (store, action) = (&server.services.store, format!("{team}.run"));
     add_rule(server, team, "key", "core.st2.key_value_pair.create", json!({})).await;
-    add_rule(server, team, "done", post_run::ACTION_TRIGGER, json!({})).await;
+    add_rule(server, team, "done", domain::triggers::ACTION_TRIGGER, json!({})).await;
     add_rule(server, team, "tick", "core.st2.IntervalTimer", json!({"unit": "hours", "delta": team.len()})).await;
     let rule = add_rule(server, team, "hook", "core.st2.webhook", json!({"url": team})).await;
     succeeded(server.post(&format!("/v1/webhooks/{team}"), json!({"from": team})).await);

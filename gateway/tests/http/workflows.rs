@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
-use domain::executions::workflows::{PastValues, WorkflowService};
+use domain::executions::run::workflows::{PastValues, WorkflowService};
 use domain::{DomainError, Services};
 use model::{Execution, Id, Status, Versioned};
 use reqwest::Method;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use domain::secret_upkeep::protection::{Position, protect_page};
 use domain::secrets::crypto::Crypto;
-use domain::secrets::protection::{Position, protect_page};
 use domain::{Parts, Rbac, Services, Settings};
 use model::KeyValue;
 use store::{Query, Store, StoreExt};

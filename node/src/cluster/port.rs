@@ -2,7 +2,7 @@
 
 use api::cluster::ClusterStatus;
 use async_trait::async_trait;
-use domain::cluster::pools::PoolNodes;
+use domain::executions::pools::PoolNodes;
 use domain::{ClusterNodes, Feature};
 use gateway::{Cluster, ClusterError};
 use model::PoolName;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use domain::Services;
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use model::{Execution, Resource};
 use store::{Order, Query, StoreError, StoreExt};
 
@@ -43,7 +43,7 @@ pub async fn sample(services: &Services) -> Result<(), StoreError> {
     metrics::gauge!("squall_policy_waiters").set(for_policies);
     for pool in services.catalog.pools().await?.iter() {
         let (state, label) =
-            (domain::cluster::pools::state(services, &pool.name).await?, [("pool", pool.name.to_string())]);
+            (domain::executions::pools::state(services, &pool.name).await?, [("pool", pool.name.to_string())]);
         metrics::gauge!("squall_pool_executions_waiting", &label).set(state.waiting as f64);
         metrics::gauge!("squall_pool_executions_running", &label).set(state.running as f64);
         metrics::gauge!("squall_pool_runners", &label).set(state.nodes.runners.len() as f64);

@@ -15,12 +15,13 @@ pub mod error;
 pub mod executions;
 pub mod rendering;
 pub mod rules;
+pub mod secret_upkeep;
 pub mod secrets;
 pub mod services;
 pub mod storage;
 pub mod triggers;
 
+pub use access::rights::Rbac;
 pub use chat::ChatReceiver;
 pub use error::{Denial, DomainError, Missing, Result};
-pub use executions::rights::Rbac;
 pub use services::{ClusterNodes, ExecutionObserver, Feature, Parts, Services, Settings};

@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::common;
 use crate::common::Bench;
 use bus::{Change, Event, SubscriptionItem, Topic};
-use domain::executions::permits::{AdmitOutcome, Limit, admit, assign_free_slots};
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
+use domain::executions::wait::permits::{AdmitOutcome, Limit, admit, assign_free_slots};
 use domain::executions::{
     CancelOutcome, Outcome, Requester, Rerun, RerunOptions, add_mistral_workflow, cancel, claim, claim_and_finish,
     detach_from_runner, finish, request,

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::Bench;
 use async_trait::async_trait;
-use domain::executions::view;
+use domain::executions::show::view;
 use domain::executions::{Outcome, cancel, claim, detach_from_runner, finish};
 use domain::{DomainError, Settings};
 use model::{Claim, Collection, Execution, Id, Key, Object, RunnerInfo, Status, Versioned};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::executions::waits::signals::{self, NewSignal, SignalOutcome};
-use domain::executions::waits::{self, callbacks};
+use domain::executions::wait::waits::signals::{self, NewSignal, SignalOutcome};
+use domain::executions::wait::waits::{self, callbacks};
 use domain::executions::{StoredExecution, request};
 use domain::{Parts, Result};
 use futures::future::join_all;

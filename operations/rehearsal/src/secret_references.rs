@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, LazyLock};
 
-use domain::secrets::external_secrets::{TestPlaceholder, has_reference};
+use domain::executions::run::attempt_secrets::TestPlaceholder;
+use domain::secrets::external_secrets::has_reference;
 use domain::services::catalog::Plan;
 use model::Object;
 use model::schema::MASK;

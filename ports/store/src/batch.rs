@@ -65,7 +65,7 @@ pub struct Batch {
 /// Fails the build of code that inserts an execution without admission.
 const fn forbid_executions<T: Resource>() {
     let is_execution = matches!(T::COLLECTION.name.as_bytes(), b"executions");
-    assert!(!is_execution, "executions are created through domain::executions::admission");
+    assert!(!is_execution, "executions are created through domain::executions::admit");
 }
 
 impl Batch {

@@ -70,9 +70,9 @@ impl Launcher {
     /// Starts the process. The caller adds `lease_until` to the first message, as the lease may be renewed meanwhile.
     pub async fn launch(&self, services: &Services, spec: &Spec) -> Result<Launched, AttemptError> {
         let row = &spec.row;
-        let pool = domain::cluster::pools::sensor_pool(services, row).await?;
+        let pool = domain::executions::pools::sensor_pool(services, row).await?;
         if !services.settings.pools.contains(&pool) {
-            domain::cluster::pools::require_known(services, &pool).await?;
+            domain::executions::pools::require_known(services, &pool).await?;
             return Err(AttemptError(format!("the sensor waits for a node of pool \"{pool}\"")));
         }
         let pack_directory = pack_directory(services, spec).await?;

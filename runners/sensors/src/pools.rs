@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::cluster::pools;
+use domain::executions::pools;
 use domain::{DomainError, Services};
 use model::{Config, Pack, PoolName, SensorType};
 use store::{Query, StoreError, StoreExt};

@@ -4,8 +4,8 @@ mod details;
 
 use api::inquiries::Approval;
 use async_trait::async_trait;
-use domain::executions::approval::is_requester;
-use domain::executions::approval_settings::{Deciders, check_title};
+use domain::executions::wait::approval::is_requester;
+use domain::executions::wait::approval_settings::{Deciders, check_title};
 use domain::secrets::masking::Masker;
 use expr::params::has_template;
 use model::Status;

@@ -4,8 +4,8 @@ use std::io;
 use std::path::PathBuf;
 
 use domain::Services;
-use domain::executions::files::{content, links};
-use domain::executions::secrets;
+use domain::executions::record::files::{content, links};
+use domain::executions::record::secrets;
 use model::execution::file::{file_values, takes_files};
 use model::{Execution, FileRef, Object};
 use tokio::io::AsyncWriteExt;

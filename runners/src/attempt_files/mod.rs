@@ -7,7 +7,7 @@ mod outputs;
 use std::path::PathBuf;
 
 use domain::Services;
-use domain::executions::files::links;
+use domain::executions::record::files::links;
 use domain::services::catalog::Plan;
 use model::execution::file::takes_files;
 use model::{Execution, Object};

@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 
 use domain::DomainError;
-use domain::executions::files::{content, links};
+use domain::executions::record::files::{content, links};
 use model::execution::file::{FileLimitError, MAX_FILES, check_limits, safe_name};
 use model::{FileRef, Object, Status};
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@
 mod message;
 
 use async_trait::async_trait;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use expr::{Context, EmptyKeySource, render_lenient};
 use model::{ActionAlias, Execution, Id, Object, Status};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! `inquirer`: dispatches the inquiry trigger and leaves the execution pending until a person responds.
 
 use async_trait::async_trait;
-use domain::executions::admission::fractional_ttl;
-use domain::rules::flow_control::lineage::on_behalf_of;
+use domain::executions::admit::fractional_ttl;
+use domain::triggers::cause::on_behalf_of;
 use domain::triggers::{NewTriggerInstance, dispatch};
 use model::{Id, Status};
 use serde_json::{Value, json};

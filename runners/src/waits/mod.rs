@@ -1,8 +1,8 @@
 //! `signal` and `wait`.
 
 use async_trait::async_trait;
-use domain::executions::waits::settings;
-use domain::executions::waits::signals::{self, NewSignal, SignalOutcome};
+use domain::executions::wait::waits::settings;
+use domain::executions::wait::waits::signals::{self, NewSignal, SignalOutcome};
 use domain::secrets::masking::Masker;
 use model::{Execution, Id, Status};
 use serde_json::{Value, json};

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use bus::{Delivery, Job, Queue};
 use domain::cluster::jobs::memory_for;
-use domain::executions::admission::direct_start::Offer;
-use domain::executions::secrets::ExecutionSecrets;
-use domain::executions::{self, Outcome, inquiry};
-use domain::secrets::external_secrets::AttemptSecrets;
+use domain::executions::admit::direct_start::Offer;
+use domain::executions::record::secrets::ExecutionSecrets;
+use domain::executions::run::attempt_secrets::AttemptSecrets;
+use domain::executions::wait::inquiry;
+use domain::executions::{self, Outcome};
 use domain::secrets::http_credentials;
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
@@ -312,7 +313,7 @@ async fn attempt(
         until_store_answers(&stop, || plan.attempt_parameters(&shared.services, claimed, external, &paths)).await;
     let (parameters, decrypted) = parameters.ok_or_else(lost)??;
     if plan.is_workflow() {
-        let store = || Box::pin(executions::secrets::store_texts(&shared.services, claimed.id, &decrypted));
+        let store = || Box::pin(executions::record::secrets::store_texts(&shared.services, claimed.id, &decrypted));
         until_store_answers(&stop, store).await.ok_or_else(lost)??;
     }
     secrets.lock().extend(&external.texts());

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use domain::DomainError;
-use domain::executions::admission::direct_start::Offer;
-use domain::executions::{self, RunningClaims, unfinished};
+use domain::executions::admit::direct_start::Offer;
+use domain::executions::record::unfinished;
+use domain::executions::{self, RunningClaims};
 use model::{Claim, Execution, RunnerInfo, Session, Status, Versioned};
 use serde_json::Value;
 use store::{Query, StoreExt};

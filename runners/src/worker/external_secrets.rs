@@ -1,10 +1,11 @@
 //! External secrets of an attempt. They are read before the claim, because a claimed execution can't be delayed.
 
-use domain::DomainError;
-use domain::executions;
-use domain::secrets::external_secrets::{AttemptSecrets, FetchError, WaitOutcome, wait_for_source};
+use domain::executions::run::attempt_secrets::AttemptSecrets;
+use domain::executions::wait::secret_source::{WaitOutcome, wait_for_source};
+use domain::secrets::external_secrets::FetchError;
 use domain::secrets::masking::Masker;
 use domain::services::catalog::Plan;
+use domain::{DomainError, executions};
 use model::Execution;
 use serde_json::Value;
 

@@ -16,7 +16,7 @@ use bus::{BusError, Consumer, Event, Queue, SubscriptionItem, Topic};
 use domain::Services;
 use domain::access::action_token::ActionTokens;
 use domain::executions::RunningClaims;
-use domain::executions::admission::direct_start::Offers;
+use domain::executions::admit::direct_start::Offers;
 use futures::FutureExt;
 use futures::future::{BoxFuture, OptionFuture};
 use model::{Execution, Id, Status, Timestamp};

@@ -1,7 +1,7 @@
 //! Beginning of workflows of `action-chain`.
 
-use domain::executions::rights;
-use domain::rendering::workflow_config::workflow_config;
+use domain::access::rights;
+use domain::executions::run::workflow_config::workflow_config;
 use model::texts;
 use serde_json::{Value, json};
 use workflow::chain::{Begin, Definition};
@@ -32,7 +32,10 @@ impl Workflows {
         if definition.first().is_none() {
             return Err(refused(&format!("Failed to find default node in {}.", run.action.name)));
         }
-        domain::cluster::pools::require_support(run.services, definition.chain.iter().any(|node| node.pool.is_some()))?;
+        domain::executions::pools::require_support(
+            run.services,
+            definition.chain.iter().any(|node| node.pool.is_some()),
+        )?;
         Ok(self.engine.begin_chain(begin(run, definition, &authors).await?).await?)
     }
 }

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use domain::executions::authorship::{self, SavedContent};
-use domain::executions::{self, rights};
+use domain::access::rights;
+use domain::executions;
+use domain::executions::admit::authorship::{self, SavedContent};
 
 use crate::runner::{Attempt, AttemptError};
 

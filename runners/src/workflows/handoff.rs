@@ -97,7 +97,7 @@ impl Workflows {
         let document = document.with_behavior(run.execution.behavior);
         let tasks = document.root().get("tasks").and_then(Value::as_object);
         let has_pool = tasks.is_some_and(|tasks| tasks.values().any(|task| task.get("pool").is_some()));
-        domain::cluster::pools::require_support(run.services, has_pool)?;
+        domain::executions::pools::require_support(run.services, has_pool)?;
         if Program::from_document(&document).definition.has_extensions() {
             run.services.require(domain::Feature::WORKFLOW_EXTENSIONS)?;
         }
@@ -237,7 +237,7 @@ async fn definition_text(run: &Attempt<'_>) -> Result<String, AttemptError> {
 /// Returns the variables that may contain untrusted text when a workflow begins: parameters, and those that show the
 /// execution's context.
 pub(super) fn untrusted_variables(run: &Attempt<'_>, of_context: [&str; 2]) -> BTreeSet<String> {
-    let mut untrusted = executions::untrusted::text_of(run.services, run.execution);
+    let mut untrusted = executions::admit::untrusted::text_of(run.services, run.execution);
     if untrusted.in_context {
         untrusted.parameters.extend(of_context.map(str::to_owned));
     }

@@ -3,10 +3,13 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use domain::access::rights;
 use domain::cluster::crash_guard::{Work, guard};
 use domain::datastore::DatastoreCaller;
-use domain::executions::view;
-use domain::executions::{self, CancelOutcome, Outcome, hold, inquiry, rights, window};
+use domain::executions::run::workflow_config::workflow_config;
+use domain::executions::show::view;
+use domain::executions::wait::{hold, inquiry, window};
+use domain::executions::{self, CancelOutcome, Outcome};
 use domain::secrets::masking::SecretTexts;
 use domain::services::catalog::Plan;
 use domain::storage::conflict_retries::ConflictRetries;
@@ -72,7 +75,7 @@ impl NodeHost {
     async fn config(&self, execution: &Execution) -> Result<Object, DomainError> {
         self.services.require(domain::Feature::WORKFLOW_CONFIG)?;
         let authors = rights::limited(&self.services, &execution.authors).await?;
-        rendering::workflow_config::workflow_config(&self.services, execution, &authors).await
+        workflow_config(&self.services, execution, &authors).await
     }
 
     async fn turn_for(&self, input: &Json) -> Result<Option<SemaphorePermit<'_>>, HostError> {
@@ -231,7 +234,7 @@ impl NodeHost {
 
     /// Cancels an execution, but not the workflows above it.
     async fn cancel(&self, execution: Id, user: &str, mode: CancelMode) -> Result<(), DomainError> {
-        match executions::cancel::mark_canceled_with_mode(&self.services, execution, None, user, mode).await? {
+        match executions::control::cancel::mark_canceled_with_mode(&self.services, execution, None, user, mode).await? {
             CancelOutcome::Accepted(execution)
             | CancelOutcome::AlreadyCanceled(execution)
             // An earlier call may have failed after it had stored the status.
@@ -476,7 +479,7 @@ impl WorkflowHost for NodeHost {
 
     async fn callback_url(&self, context: &Object, signal: &str) -> Result<KeyLookup, HostError> {
         let Some(execution) = execution_id(context) else { return Ok(KeyLookup::Absent) };
-        match executions::waits::callbacks::url(&self.services, execution, signal).await {
+        match executions::wait::waits::callbacks::url(&self.services, execution, signal).await {
             Ok(value) => Ok(KeyLookup::Value { value, secret: false }),
             Err(DomainError::Store(error)) if error.is_retryable() => Err(failed(error)),
             Err(error) => Ok(KeyLookup::Refused(error.to_string())),
@@ -518,7 +521,7 @@ impl WorkflowHost for NodeHost {
         }
         // The expressions may put them into parameters of tasks and into the workflow's output.
         if let Some(execution) = execution {
-            executions::secrets::store_texts(&self.services, execution, &secrets).await.map_err(failed)?;
+            executions::record::secrets::store_texts(&self.services, execution, &secrets).await.map_err(failed)?;
         }
         Ok(answers)
     }

@@ -23,8 +23,8 @@ use std::sync::Arc;
 use api::workflows::{WorkflowFault, WorkflowView};
 use async_trait::async_trait;
 use budget::Budget;
-use domain::executions::untrusted::has_untrusted_result;
-use domain::executions::workflows::PastValues;
+use domain::executions::admit::untrusted::has_untrusted_result;
+use domain::executions::run::workflows::PastValues;
 use domain::{DomainError, Services};
 use futures::future::BoxFuture;
 use model::{Execution, Id, Status, Timestamp, Versioned};
@@ -121,7 +121,7 @@ fn status_message(execution: &Execution, obstacle: Option<message::Obstacle>, at
 }
 
 #[async_trait]
-impl domain::executions::workflows::WorkflowService for Workflows {
+impl domain::executions::run::workflows::WorkflowService for Workflows {
     async fn on_child_completed(&self, execution: &Versioned<Execution>) -> Result<(), DomainError> {
         let Some(workflow) = execution.workflow_execution else { return Ok(()) };
         if execution.is_held && !execution.status.is_completed() {
@@ -170,7 +170,8 @@ impl domain::executions::workflows::WorkflowService for Workflows {
         if !show_secrets && self.services.settings.mask_secrets {
             let program = conductor.program().clone();
             refuse_marked_results(&self.services, &program.definition).await?;
-            let (shown, by_value) = domain::executions::view::masked_parameters(&self.services, execution).await?;
+            let (shown, by_value) =
+                domain::executions::show::view::masked_parameters(&self.services, execution).await?;
             conductor.amend_context(hidden(&execution.parameters, &shown));
             masker = Some(by_value);
         }

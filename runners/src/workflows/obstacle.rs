@@ -1,6 +1,6 @@
 //! The reason why a task hasn't done its work, for its workflow.
 
-use domain::executions::approval;
+use domain::executions::wait::approval;
 use domain::{DomainError, Services};
 use model::{Execution, Resource as _, Status};
 use store::{Condition, Query};

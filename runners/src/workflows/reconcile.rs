@@ -14,7 +14,8 @@
 
 use std::collections::BTreeSet;
 
-use domain::executions::{self, Outcome, inquiry};
+use domain::executions::wait::inquiry;
+use domain::executions::{self, Outcome};
 use domain::{DomainError, Result};
 use model::{Execution, Id, Object, Resource, Status, Versioned};
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use content::revisions::activation;
-use domain::executions::admission::{generations, reapproval, workflow_behind};
+use domain::executions::admit::{generations, reapproval, workflow_behind};
 use domain::services::catalog::Plan;
 use domain::{DomainError, executions};
 use model::execution::context::Field;
@@ -103,7 +103,7 @@ impl Workflows {
         // Admission has checked only the outermost workflow of the re-run.
         if head.execution != execution.id && execution.parent.is_some() {
             let user = execution.user().unwrap_or_default();
-            match executions::steering::require_steer(&self.services, user, execution).await {
+            match executions::control::steering::require_steer(&self.services, user, execution).await {
                 Err(DomainError::Forbidden(denial)) => return Err(HandoffError::refused(&denial.to_string())),
                 checked => checked?,
             }

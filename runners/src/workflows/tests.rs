@@ -5,7 +5,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use api::workflows::{WorkflowFault, WorkflowFaultKind};
-use domain::executions::workflows::WorkflowService as _;
+use domain::executions::run::workflows::WorkflowService as _;
 use domain::executions::{self, Call};
 use domain::{ExecutionObserver, Parts, Rbac, Services, Settings};
 use model::{

@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use model::execution::idempotency::IdempotencyRecord;
 use model::execution::wait::KeptSignal;
 use model::trigger::webhook::{WebhookDelivery, WebhookRejections};

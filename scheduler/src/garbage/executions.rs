@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use futures::future::try_join_all;
 use model::{Execution, Id, OutputChunk, Resource, ResultValue, Timestamp};
 use store::{Condition, Document, Order, PARSED_PAGE_BYTES, Query};

@@ -1,6 +1,6 @@
 //! Deletes files that belong to no execution: unused uploads, and those whose executions are gone.
 
-use domain::executions::files::{DELETION_DELAY, content};
+use domain::executions::record::files::{DELETION_DELAY, content};
 use model::{FileLink, Id, Resource, StoredFile};
 use store::{Batch, Condition, Order, Query, StoreExt};
 use tokio::time::Instant;

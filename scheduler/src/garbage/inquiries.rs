@@ -1,7 +1,7 @@
 //! Expires inquiries that got no response within the default time to live. Recovery expires those with a deadline.
 
 use domain::DomainError;
-use domain::executions::inquiry;
+use domain::executions::wait::inquiry;
 use model::{Execution, Status};
 use store::{Query, StoreExt};
 

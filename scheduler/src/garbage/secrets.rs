@@ -1,7 +1,7 @@
 //! Protection of secrets that an earlier release stored in clear.
 
 use domain::Feature;
-use domain::secrets::protection::{Position, protect_page};
+use domain::secret_upkeep::protection::{Position, protect_page};
 
 use super::{Collector, MIN_COLLECTION_INTERVAL, Result};
 use crate::queue::pause;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bus::{BusError, Job, Queue};
 use domain::Services;
-use domain::cluster::{jobs, pools};
-use domain::executions::{can_restart_workflow, is_external};
+use domain::cluster::jobs;
+use domain::executions::{can_restart_workflow, is_external, pools};
 use model::{Execution, PoolName, Resource, Status, Timestamp, TriggerInstance, Versioned};
 use store::Condition::{Either, Ge, Gt, IdAfter, Le};
 use store::{Order, PARSED_PAGE_BYTES, Query};

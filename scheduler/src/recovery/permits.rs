@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use domain::Services;
-use domain::executions::permits::reconcile_all;
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
+use domain::executions::wait::permits::reconcile_all;
 use model::{Permit, Versioned};
 use store::{Batch, Fence, Query, StoreExt};
 use tokio::time::Instant;

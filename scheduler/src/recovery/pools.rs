@@ -1,8 +1,7 @@
 //! Pools without a runner, whose executions wait for a limited time.
 
 use domain::Services;
-use domain::cluster::pools;
-use domain::executions::{can_restart_workflow, is_external, set_error, update};
+use domain::executions::{can_restart_workflow, is_external, pools, set_error, update};
 use futures::{StreamExt, TryStreamExt, stream};
 use model::{ConfigDuration, Execution, Id, Pool, Resource, Status};
 use store::{Condition, Order, Query, StoreExt};

@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use domain::executions::waits;
+use domain::executions::wait::waits;
 use domain::{DomainError, Services};
 use model::{Execution, Id, Key, Resource, Status, WorkflowLanguage};
 use store::{Condition, Query};

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use domain::Services;
-use domain::executions::{self, inquiry, update};
+use domain::executions::wait::inquiry;
+use domain::executions::{self, update};
 use model::{Execution, Id, Status, Timestamp, Versioned};
 use store::StoreExt;
 use tokio::task::JoinSet;

@@ -7,8 +7,8 @@ use std::collections::{HashMap, HashSet};
 
 use coordinator::Grant;
 use domain::Services;
-use domain::executions::permits::{PermitError, ReconcileReport, reconcile};
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
+use domain::executions::wait::permits::{PermitError, ReconcileReport, reconcile};
 use futures::future::try_join_all;
 use model::{Id, Key, Permit};
 use store::{Condition, Query, StoreExt};

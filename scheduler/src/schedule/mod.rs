@@ -26,9 +26,10 @@ use std::sync::Arc;
 
 use bus::{Delivery, Event, Queue, Subscription, SubscriptionItem, Topic};
 use coordinator::GrantStream;
-use domain::executions::choices::{self, Review};
-use domain::executions::permits::ReconcileReport;
-use domain::executions::{NextStep, delay, enqueue_for_run, hold, next_step, waits};
+use domain::executions::wait::choices::{self, Review};
+use domain::executions::wait::permits::ReconcileReport;
+use domain::executions::wait::{hold, waits};
+use domain::executions::{NextStep, delay, enqueue_for_run, next_step};
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, PARSED_PAGE_BYTES, Query, StoreExt};

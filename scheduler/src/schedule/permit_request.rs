@@ -7,7 +7,7 @@
 //! to wait.
 
 use coordinator::{AcquireOutcome, AcquireRequest, Coordinator, CoordinatorError, Grant};
-use domain::executions::permits::Limit;
+use domain::executions::wait::permits::Limit;
 use model::{Execution, GrantedPermit, Id, Timestamp};
 use tokio::time::Instant;
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coordinator::CoordinatorError;
-use domain::executions::permits::{
+use domain::executions::record::results::StoredResult;
+use domain::executions::wait::permits::{
     AdmitOutcome, Limit, PermitError, ReconcileReport, admit, mark_waiting, needs_permits, reconcile,
 };
-use domain::executions::results::StoredResult;
 use domain::executions::{enqueue_for_run, update};
 use domain::{DomainError, Services};
 use model::{Execution, Id, Policy, Status, Versioned};

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use coordinator::{Grant, GrantEvent};
-use domain::executions::permits::{Limit, ReconcileReport, assign_free_slots, limits_for};
+use domain::executions::wait::permits::{Limit, ReconcileReport, assign_free_slots, limits_for};
 use model::{Execution, Id, Resource, Status, jittered};
 use rand::seq::IteratorRandom;
 use store::{Condition, Query, StoreExt};

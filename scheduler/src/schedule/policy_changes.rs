@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use domain::Services;
-use domain::executions::permits::{limits_for, needs_permits};
+use domain::executions::wait::permits::{limits_for, needs_permits};
 use model::{Execution, Id, Policy, Versioned};
 use store::{Condition, Query, StoreExt};
 use tokio::sync::mpsc;

@@ -1,6 +1,6 @@
 //! Executions whose window is closed.
 
-use domain::executions::window;
+use domain::executions::wait::window;
 use model::{Execution, Timestamp};
 
 use super::permit_request::Waiter;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::{Job, LocalBus, LocalBusOptions, Queue};
-use domain::executions::workflows::WorkflowService;
+use domain::executions::run::workflows::WorkflowService;
 use domain::executions::{Call, Outcome, claim, finish, request};
 use domain::rules::{RuleInput, create};
 use domain::triggers::{NewTriggerInstance, dispatch, register_type};

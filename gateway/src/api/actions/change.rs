@@ -9,7 +9,7 @@ use api::file_schemas::FileKind;
 use auth::{Permission, Target};
 use content::checks;
 use domain::DomainError;
-use domain::executions::authorship::SavedContent;
+use domain::executions::admit::authorship::SavedContent;
 use domain::secrets::former_secrets;
 use domain::triggers::{self, NewTriggerInstance};
 use model::{Action, Versioned};
@@ -38,8 +38,8 @@ async fn parse(
     let action = checks::action(&body, default_pack, &find_runner, ctx.services().now())?;
     checks::file_parameters::require_everywhere(ctx.services(), &action)?;
     checks::runner_names::require_everywhere(ctx.services(), &action.runner_type)?;
-    domain::cluster::pools::require_support(ctx.services(), action.pool.is_some())?;
-    domain::executions::choices::require_support(ctx.services(), &action)?;
+    domain::executions::pools::require_support(ctx.services(), action.pool.is_some())?;
+    domain::executions::wait::choices::require_support(ctx.services(), &action)?;
     refuse_system_pack(&action.pack)?;
     if action.name.is_empty() || action.name.contains('/') {
         return Err(ApiError::bad_request(format!("Invalid action name \"{}\".", action.name)));

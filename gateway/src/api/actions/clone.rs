@@ -4,7 +4,7 @@ use std::path::Path;
 
 use api::actions::{ActionCloneInput, CloneAction};
 use auth::{Permission, Target};
-use domain::executions::authorship::SavedContent;
+use domain::executions::admit::authorship::SavedContent;
 use model::{Action, Id};
 use serde_json::json;
 use store::{Batch, Query as Find, StoreExt};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use api::executions::ListExecutionChildren;
 use auth::Permission;
 use domain::cluster::jobs::JobDocument;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use futures::future::try_join_all;
 use model::{Execution, Id, Key, Timestamp, Versioned};
 use store::{Condition, Order, Query as Find};

@@ -2,7 +2,7 @@
 
 use api::executions::ExecutionFilter;
 use domain::Services;
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use model::{Action, Collection, Execution, Key, Resource, Rule, Status, TriggerType, User};
 use store::{Condition, Query};
 

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use budget::Budget;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Id, Json, Versioned};
 use serde_json::Value;
 use store::Condition;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::executions::{ExecutionEntry, ExecutionListQuery, ListExecutions};
 use auth::Permission;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Versioned};
 use store::Order;
 

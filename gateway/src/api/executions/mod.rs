@@ -29,7 +29,7 @@ mod window_override;
 use api::executions as endpoints;
 use api::list::SecretsQuery;
 use auth::Permission;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Versioned};
 
 use crate::http::{ApiError, RequestContext, Result, Route};

@@ -2,9 +2,9 @@
 
 use api::executions::WaitReason;
 use domain::Services;
-use domain::cluster::pools;
 use domain::cluster::runner_leases;
-use domain::executions::permits;
+use domain::executions::pools;
+use domain::executions::wait::permits;
 use model::{Dependency, Execution, PoolName, Status};
 
 use crate::http::Result;

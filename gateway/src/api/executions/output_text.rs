@@ -9,7 +9,7 @@ use api::{Raw, Text};
 use auth::Permission;
 use axum::body::Body;
 use domain::Services;
-use domain::executions::view;
+use domain::executions::show::view;
 use futures::{StreamExt, stream};
 use http::header::{CONTENT_DISPOSITION, CONTENT_ENCODING};
 use model::{Id, OutputChunk, OutputType, Timestamp};

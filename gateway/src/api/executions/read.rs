@@ -2,7 +2,7 @@
 
 use api::executions::{Execution, GetExecution, GetExecutionAttribute, Verbatim};
 use auth::Permission;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::Object;
 use serde_json::Value;
 

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use api::executions::{Execution as ShownExecution, ExecutionEntry, ExecutionParameters, ExecutionRow, ExecutionTask};
-use domain::executions::view::{self, ViewOptions};
-use domain::executions::{approval, fault};
+use domain::executions::show::fault;
+use domain::executions::show::view::{self, ViewOptions};
+use domain::executions::wait::approval;
 use domain::{DomainError, Services};
 use model::{Execution, Object, Versioned};
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api::executions::{ExecutionEntry, ExecutionListQuery};
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Status, Versioned};
 use store::{Condition, Order};
 

@@ -6,8 +6,9 @@ use api::executions::{CancelExecution, ExecutionUpdate, UpdateExecution, UpdateO
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
 use bus::Event;
-use domain::executions::results::store_result;
-use domain::executions::{self, CancelOutcome, steering};
+use domain::executions::control::steering;
+use domain::executions::record::results::store_result;
+use domain::executions::{self, CancelOutcome};
 use http::StatusCode;
 use model::execution::CancelMode;
 use model::{Execution, Status, Versioned};
@@ -43,7 +44,7 @@ async fn stop(
     // A forced cancellation skips the workflow's cleanup.
     require_team_rights(ctx, execution, mode == CancelMode::Graceful).await?;
     let (expected, user) = (ctx.expected(execution), &ctx.identity.user);
-    match executions::cancel::cancel_with_mode(ctx.services(), execution.id, expected, user, mode).await? {
+    match executions::control::cancel::cancel_with_mode(ctx.services(), execution.id, expected, user, mode).await? {
         CancelOutcome::Accepted(execution) | CancelOutcome::AlreadyCanceled(execution) => {
             tracing::info!(execution = %execution.id, status = %execution.status, "cancellation requested");
             accepted(ctx, &execution, secrets).await
@@ -96,7 +97,7 @@ impl Handler for UpdateExecution {
             ));
         }
         require_team_rights(&ctx, &execution, finishes_cancel && result.is_none()).await?;
-        let finishes_pause = executions::pause::awaits_pause(&execution) && status == Status::Paused;
+        let finishes_pause = executions::control::pause::awaits_pause(&execution) && status == Status::Paused;
         if (finishes_cancel || finishes_pause) && is_under_way(&ctx, &execution).await? {
             return accepted(&ctx, &execution, secrets).await;
         }
@@ -147,7 +148,7 @@ fn require_right_to_decide(ctx: &RequestContext, execution: &Execution) -> Resul
     if ctx.identity.is_admin() && ctx.identity.permissions.is_none() {
         return Ok(());
     }
-    if executions::inquiry::is_inquiry(execution) {
+    if executions::wait::inquiry::is_inquiry(execution) {
         return Err(ApiError::forbidden(
             "You can't mark an inquiry as succeeded or set its result. Respond to it, or cancel it.",
         ));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use api::executions::ExecutionRow;
 use api::workflows::{WorkflowEngine, WorkflowStatus, WorkflowTask, WorkflowView};
-use domain::executions::workflows::WorkflowService;
+use domain::executions::run::workflows::WorkflowService;
 use futures::future::BoxFuture;
 use model::{Execution, Id, Key, Resource, Status, Timestamp, Versioned};
 use store::{Condition, Order, Query, StoreExt};

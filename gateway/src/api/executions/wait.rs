@@ -5,8 +5,8 @@ use std::collections::hash_map::Entry;
 
 use api::executions::{BlockingExecution, GetExecutionWait, ListExecutionWaits, PolicyWait, Wait, WaitReason, Waits};
 use auth::Permission;
-use domain::cluster::pools;
-use domain::executions::inquiry;
+use domain::executions::pools;
+use domain::executions::wait::inquiry;
 use model::{Execution, ExecutionContext, Permit, Policy, Resource, Status, Timestamp};
 use store::{Condition, Order, Query as Find, StoreExt};
 

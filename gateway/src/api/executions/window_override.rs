@@ -3,7 +3,7 @@
 use api::executions::{Execution, OverrideExecutionWindow};
 use api::list::SecretsQuery;
 use auth::{Permission, Target};
-use domain::executions::window;
+use domain::executions::wait::window;
 use model::execution::context::{Field, WindowOverride};
 
 use super::{find, show};

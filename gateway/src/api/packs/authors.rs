@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use content::checks::runner_names;
-use domain::executions::authorship::{SavedContent, Templates};
+use domain::executions::admit::authorship::{SavedContent, Templates};
 use model::Object;
 use serde::Deserialize;
 

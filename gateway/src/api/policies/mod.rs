@@ -12,7 +12,7 @@ use api::policies::{
 };
 use auth::{Permission, Target};
 use content::checks;
-use domain::executions::authorship::SavedContent;
+use domain::executions::admit::authorship::SavedContent;
 use model::Versioned;
 use store::Order;
 
@@ -126,6 +126,6 @@ pub(super) fn require_action(ctx: &RequestContext, action: &str) -> Result<()> {
 fn parse(ctx: &RequestContext, definition: &PolicyDefinition, default_pack: &str) -> Result<Policy> {
     let policy = checks::policy(&definition.0, default_pack, ctx.services().now())?;
     refuse_system_pack(&policy.pack)?;
-    domain::executions::admission::require_enforceable(ctx.services(), &policy)?;
+    domain::executions::admit::require_enforceable(ctx.services(), &policy)?;
     Ok(policy)
 }

@@ -13,7 +13,7 @@ use api::rule_enforcements::{
 };
 use auth::Permission;
 use domain::Services;
-use domain::executions::view::{self, ViewOptions};
+use domain::executions::show::view::{self, ViewOptions};
 use model::{Execution, Object, Resource, Versioned};
 use store::{Condition, Order, Query as Find};
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use api::traces::{Trace, TraceCause, TraceCauseKind, TraceComponent};
 use auth::Permission;
-use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use domain::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use model::execution::trace::uid_of;
 use model::{Execution, Id, Key, Resource, RuleEnforcement, TriggerInstance, Versioned};
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! Selection of the events that a caller sees.
 
 use auth::Permission;
-use domain::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use domain::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use model::TriggerInstance;
 use store::Condition;
 

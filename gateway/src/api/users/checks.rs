@@ -6,7 +6,7 @@ use api::users::{
 use auth::rbac::{find_reason, roles_of};
 use auth::{Permission, Target};
 use domain::DomainError;
-use domain::executions::steering;
+use domain::executions::control::steering;
 use model::{AuditEvent, Execution};
 
 use crate::api::trigger_instances::can_re_emit;

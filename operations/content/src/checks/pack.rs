@@ -21,7 +21,7 @@ pub fn pack(source: &Object, dir: &PackDir, files: Vec<String>, now: Timestamp) 
     }
     source.retain(|_, value| !value.is_null());
     validate(&definitions::PACK, &Value::Object(source.clone()))?;
-    domain::cluster::pools::check_setting(text(&source, "pool").as_deref())?;
+    domain::executions::pools::check_setting(text(&source, "pool").as_deref())?;
     let unknown = |text: String| DomainError::InvalidField { field: "edition".to_owned(), text };
     if Edition::from_manifest(&source).map_err(|error| unknown(error.to_string()))?.is_none() {
         source.shift_remove("edition");

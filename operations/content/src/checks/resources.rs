@@ -12,8 +12,7 @@ use model::time::window::Window;
 use model::{Action, ActionAlias, Id, Object, Policy, Resource, RunnerType, SensorType, Timestamp, TriggerType};
 use serde_json::{Value, json};
 
-use super::suggest;
-use super::{invalid, object, runner_names, text};
+use super::{invalid, object, runner_names, suggest, text};
 use crate::builtin;
 
 pub(super) fn check(schema: &Value, source: &Object) -> Result<()> {
@@ -62,7 +61,7 @@ pub fn action(
     now: Timestamp,
 ) -> Result<Action> {
     check(&definitions::ACTION, source)?;
-    domain::cluster::pools::check_setting(text(source, "pool").as_deref())?;
+    domain::executions::pools::check_setting(text(source, "pool").as_deref())?;
     let runner_type = runner_names::current(&text(source, "runner_type").unwrap_or_default())?.to_owned();
     let Some(found) = runner(&runner_type) else {
         return Err(invalid(format!(
@@ -115,7 +114,7 @@ pub fn rule(source: &Object, default_pack: &str) -> Result<RuleInput> {
     domain::rules::flow_control::settings::parse(source)?;
     check(&definitions::RULE, source)?;
     let pool = text(&object(source, "action"), "pool");
-    domain::cluster::pools::check_setting(pool.as_deref())?;
+    domain::executions::pools::check_setting(pool.as_deref())?;
     let invocation = |field: &str, default: &str| {
         let given = object(source, field);
         json!({"ref": text(&given, "ref").as_deref().unwrap_or(default), "parameters": object(&given, "parameters")})
@@ -155,7 +154,7 @@ pub fn policy(source: &Object, default_pack: &str, now: Timestamp) -> Result<Pol
         let known = known.join(", ");
         return Err(invalid(format!("Referenced policy_type \"{policy_type}\" doesnt exist (known: {known})")));
     };
-    if policy_type == domain::executions::window::POLICY {
+    if policy_type == domain::executions::wait::window::POLICY {
         Window::parse(&policy.parameters)
             .map_err(|error| domain::DomainError::InvalidField { text: error.to_string(), field: error.field })?;
     }
@@ -189,7 +188,7 @@ fn known_fields(trigger_type: &Object, sensor: &str) -> Object {
 /// Checks a sensor's metadata file, and returns the sensor with the trigger types that it defines.
 pub fn sensor(source: &Object, pack: &str, pack_path: &Path, now: Timestamp) -> Result<(SensorType, Vec<TriggerType>)> {
     check(&definitions::SENSOR, source)?;
-    domain::cluster::pools::check_setting(text(source, "pool").as_deref())?;
+    domain::executions::pools::check_setting(text(source, "pool").as_deref())?;
     let name = text(source, "class_name").unwrap_or_default();
     let file = text(source, "entry_point").unwrap_or_default();
     if !stays_below(&file) {

@@ -1,7 +1,7 @@
 //! Checks against the teams, roles and keys of an installation, for what would otherwise fail only at run time.
 
 use api::file_schemas::FileKind;
-use domain::executions::inquiry;
+use domain::executions::wait::inquiry;
 use domain::{Result, Services};
 use model::access::team::TEAM_PREFIX;
 use model::schema::ChoiceSource;

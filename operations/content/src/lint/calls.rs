@@ -1,6 +1,6 @@
 //! Checks of the parameters that a rule, a task or an alias passes to an action.
 
-use domain::executions::{approval, approval_settings};
+use domain::executions::wait::{approval, approval_settings};
 use domain::services::catalog::durations::convert_durations;
 use model::schema::{MASK, validate_parameters};
 use model::{Action, Object};

@@ -87,7 +87,7 @@ pub fn explain(policy: &Metadata, findings: &mut Findings) -> bool {
     };
     let (mut given, place) = (policy.content["parameters"].clone(), policy.place.at("parameters"));
     fields::correct(&json!({"properties": schemas, "additionalProperties": false}), &mut given, &place, findings);
-    if name == domain::executions::window::POLICY
+    if name == domain::executions::wait::window::POLICY
         && let Some(Err(error)) = given.as_object().map(Window::parse)
     {
         findings.error(Code::InvalidDefinition, place.at(&error.field), format!("{error}."));

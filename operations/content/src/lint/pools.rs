@@ -12,7 +12,8 @@ pub const SENSOR_VARIABLES: [&str; 2] = ["st2kv", "config_context"];
 
 /// Checks the pool of the task at `place`, unless it is an expression.
 pub fn check_name(pool: Option<&str>, place: &Place, findings: &mut Findings) {
-    if let Err(error) = domain::cluster::pools::check_setting(pool.filter(|pool| !expr::workflow::is_expression(pool)))
+    if let Err(error) =
+        domain::executions::pools::check_setting(pool.filter(|pool| !expr::workflow::is_expression(pool)))
     {
         findings.error(Code::InvalidDefinition, place.at("pool"), error.to_string());
     }

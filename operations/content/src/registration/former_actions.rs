@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use domain::{DomainError, Result, Services};
 use model::{Action, DroppedAction, Execution, Id, PinnedRevisions, Resource, Rule, Timestamp};
 use quick_cache::sync::Cache;

@@ -248,7 +248,7 @@ impl<'a> PackRegistration<'a> {
             }
             limits.check_pool(pack.pool.as_deref())?;
         }
-        domain::cluster::pools::require_support(self.services, pack.pool.is_some())?;
+        domain::executions::pools::require_support(self.services, pack.pool.is_some())?;
         if Edition::from_manifest(&pack.rest) == Ok(Some(Edition::Second)) {
             self.services.require(Feature::SECOND_EDITION)?;
         }
@@ -327,7 +327,7 @@ impl<'a> PackRegistration<'a> {
             PackResource::Sensor(sensor) => sensor.pool.is_some(),
             _ => false,
         };
-        domain::cluster::pools::require_support(services, has_pool)?;
+        domain::executions::pools::require_support(services, has_pool)?;
         for mut resource in resources {
             if let Some(&enabled) = self.kept_states.get(&resource.key()) {
                 resource.set_enabled(enabled);
@@ -340,12 +340,12 @@ impl<'a> PackRegistration<'a> {
                 PackResource::Action(action) => {
                     checks::file_parameters::require_everywhere(services, &action)?;
                     checks::runner_names::require_everywhere(services, &action.runner_type)?;
-                    domain::executions::choices::require_support(services, &action)?;
+                    domain::executions::wait::choices::require_support(services, &action)?;
                     self.store(file, query.clone(), *action, dry).await?;
                 }
                 PackResource::Alias(alias) => self.store(file, query.clone(), *alias, dry).await?,
                 PackResource::Policy(policy) => {
-                    domain::executions::admission::require_enforceable(services, &policy)?;
+                    domain::executions::admit::require_enforceable(services, &policy)?;
                     self.store(file, query.clone(), *policy, dry).await?;
                 }
                 PackResource::Webhook(settings) => {

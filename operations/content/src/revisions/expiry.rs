@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use domain::Services;
-use domain::executions::unfinished;
+use domain::executions::record::unfinished;
 use model::{Execution, Key, Resource};
 use store::{Condition, Order, StoreExt};
 use walkdir::WalkDir;

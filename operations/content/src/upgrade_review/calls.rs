@@ -1,8 +1,8 @@
 //! The changes that affect the parameters of actions: their defaults, and what rules and tasks pass.
 
 use domain::Result;
-use domain::executions::admission::fractional_ttl;
-use domain::executions::{approval, inquiry};
+use domain::executions::admit::fractional_ttl;
+use domain::executions::wait::{approval, inquiry};
 use model::{Action, Object};
 use pycompat::is_truthy;
 use serde_json::Value;

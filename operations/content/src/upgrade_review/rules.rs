@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
+use domain::access::acting;
+use domain::access::rights;
 use domain::datastore::DatastoreCaller;
-use domain::executions::{RETRY_POLICY, rights};
-use domain::rules::matching;
+use domain::executions::RETRY_POLICY;
 use domain::{Result, rendering};
 use expr::params::has_template;
 use expr::workflow::each_text;
@@ -39,7 +40,7 @@ impl Review<'_> {
                 .then_some(Change::AuthorizationHeader),
         ];
         self.add("rule", &rule.reference, changes.into_iter().flatten());
-        let owners = rights::limited(self.services, matching::owner(self.services, rule).as_slice()).await?;
+        let owners = rights::limited(self.services, acting::owner(self.services, rule).as_slice()).await?;
         let Some(owner) = owners.first() else { return Ok(()) };
         let reader = DatastoreCaller { user: &self.services.settings.system_user, trusted: true };
         for key in named_keys(&json!([criteria, parameters])) {

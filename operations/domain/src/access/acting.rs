@@ -1,6 +1,7 @@
 //! The identity of a team's content. Its maintainers write it, so it has the team's rights, whoever starts it.
 
-use model::{ExecutionContext, Team};
+use model::{ExecutionContext, Rule, Team};
+use serde_json::Value;
 
 use crate::{DomainError, Result, Services};
 
@@ -21,4 +22,10 @@ pub async fn os_user_of_execution(services: &Services, context: &ExecutionContex
         Some(team) => Ok(team.os_user.clone()),
         None => Err(DomainError::Invalid(format!("The execution acts as team \"{name}\", which no longer exists."))),
     }
+}
+
+/// Returns the user who saved a rule through the API. Rules of packs name none, or the system user.
+pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
+    let user = rule.context.get("user").and_then(Value::as_str);
+    user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
 }

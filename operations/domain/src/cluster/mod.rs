@@ -1,7 +1,6 @@
-//! Division of work among nodes: duties, leases, jobs and pools.
+//! Division of work among nodes: duties, leases and jobs.
 
 pub mod crash_guard;
 pub mod duty;
 pub mod jobs;
-pub mod pools;
 pub mod runner_leases;

@@ -1,15 +1,14 @@
 //! Rendering of templates, with datastore keys that are fetched as needed.
 
 pub mod pack_config;
-pub mod workflow_config;
 
 use budget::Budget;
 use expr::{Context, DecryptError, FetchedKeys, KeyLookup, KeyRequest, KeySource, Variables, ViewedSecrets};
 use model::Scope;
 use parking_lot::Mutex;
 
+use crate::access::rights::is_limited;
 use crate::datastore::{self, DatastoreCaller};
-use crate::executions::rights::is_limited;
 use crate::secrets::crypto::Crypto;
 use crate::secrets::masking::SecretTexts;
 use crate::{DomainError, Result, Services};

@@ -1,12 +1,13 @@
 //! Configuration of packs, as their actions and sensors see it.
 
 use futures::future::BoxFuture;
-use model::schema::{MASK, item_schema, mask, property_schemas};
-use model::{ConfigSchema, FormerSecrets, Object, PackBehavior};
+use model::schema::{MASK, item_schema, property_schemas};
+use model::{FormerSecrets, Object, PackBehavior};
 use serde_json::{Value, json};
 
 use crate::access::acting::principal_of_pack;
 use crate::datastore::DatastoreCaller;
+use crate::secrets::declared::mask_config;
 use crate::secrets::external_secrets::{
     FetchError, References, SecretValues, contains_placeholder, has_reference, references_in,
 };
@@ -216,16 +217,6 @@ async fn masked(services: &Services, pack: &str, values: &Object) -> Result<Obje
     let schema = services.catalog.config_schema(pack).await?;
     let former = services.catalog.former_secrets(FormerSecrets::id_of_config(pack)).await?;
     Ok(mask_config(schema.as_deref(), former.as_deref(), values))
-}
-
-/// Masks the values that a pack's schema marks as secret, and those that an earlier one marked.
-pub fn mask_config(schema: Option<&ConfigSchema>, former: Option<&FormerSecrets>, values: &Object) -> Object {
-    let schema = json!({"type": "object", "properties": schema.map(|schema| &schema.attributes)});
-    let Value::Object(mut masked) = mask(&schema, &values.clone().into()) else { return Object::new() };
-    if let Some(former) = former {
-        former.mask(&mut masked);
-    }
-    masked
 }
 
 struct Place<'a> {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use expr::Context;
 use expr::criteria::MatchInput;
 use model::{Json, JsonMap, Object, Rule, Teams, Trigger, TriggerInstance};
-use serde_json::Value;
 
-use crate::access::acting::principal_of_pack;
+use crate::access::acting::{owner, principal_of_pack};
+use crate::access::rights;
 use crate::datastore::DatastoreCaller;
-use crate::executions::{AdmittedExecution, RuleFiring, admit, rights};
+use crate::executions::{AdmittedExecution, RuleFiring, admit};
 use crate::rendering::render_for;
 use crate::triggers::ownership::{lacks_use, owner_of};
 use crate::{DomainError, Result, Services};
@@ -36,12 +36,6 @@ impl<'a> Audience<'a> {
                 && !lacks_use(&self.teams, team, &trigger.type_ref, &trigger.parameters)
         })
     }
-}
-
-/// Returns the user who saved a rule through the API. Rules of packs name none, or the system user.
-pub fn owner(services: &Services, rule: &Rule) -> Option<String> {
-    let user = rule.context.get("user").and_then(Value::as_str);
-    user.filter(|user| *user != services.settings.system_user).map(str::to_owned)
 }
 
 /// Calls `evaluate` with a payload; if the rule's criteria need datastore keys, fetches those that its team or owner may

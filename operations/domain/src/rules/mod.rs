@@ -15,7 +15,7 @@ use model::{Action, DroppedAction, FormerSecrets, Id, Invocation, Object, Rule, 
 use serde_json::Value;
 use store::{Batch, Query, StoreError, StoreExt};
 
-use crate::executions::mask::masked_parameters;
+use crate::executions::show::mask::masked_parameters;
 use crate::rules::flow_control::keys::start_watching;
 use crate::storage::conflict_retries::ConflictRetries;
 use crate::triggers::{check_parameters, find_trigger};
@@ -150,8 +150,8 @@ pub fn check_criteria(rule: &Rule) -> Result<()> {
 
 async fn check(services: &Services, input: &RuleInput) -> Result<()> {
     check_criteria(&input.rule)?;
-    crate::cluster::pools::require_support(services, input.rule.action.pool.is_some())?;
-    if input.trigger_type == crate::executions::post_run::FAILURE_TRIGGER {
+    crate::executions::pools::require_support(services, input.rule.action.pool.is_some())?;
+    if input.trigger_type == crate::triggers::FAILURE_TRIGGER {
         services.require(Feature::FAILURE_TRIGGER)?;
     }
     if !input.rule.flow.is_empty() {

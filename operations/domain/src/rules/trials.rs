@@ -7,7 +7,7 @@ use expr::criteria::{CompiledCriteria, CriterionVerdict, Element, MatchError, Ma
 use model::rule::key::EventRef;
 use model::{Object, Rule, TriggerInstance};
 
-use crate::executions::mask::ExecutionMask;
+use crate::executions::show::mask::ExecutionMask;
 use crate::executions::{AdmittedExecution, RuleFiring};
 use crate::rules::matching::{Audience, execution_request, prepare_execution, with_payload};
 use crate::triggers::mask_credentials;

@@ -6,8 +6,7 @@
 use model::{Action, ActionAlias, Config, ConfigSchema, FormerSecrets, Id, Object, Resource, Rule};
 use store::{Batch, Query, StoreExt};
 
-use crate::executions::mask::mask_declared;
-use crate::rendering::pack_config::mask_config;
+use crate::secrets::declared::{mask_config, mask_declared};
 use crate::secrets::masking::SecretTexts;
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{Result, Services};

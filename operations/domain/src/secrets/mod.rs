@@ -1,10 +1,9 @@
 //! Secrets: their encryption in the store, their masking, and references to those that other systems keep.
 
 pub mod crypto;
+pub mod declared;
 pub mod external_secrets;
 pub mod former_secrets;
 pub(crate) mod hidden_parts;
 pub mod http_credentials;
-pub mod key_rotation;
 pub mod masking;
-pub mod protection;

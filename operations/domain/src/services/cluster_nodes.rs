@@ -3,7 +3,7 @@
 use model::PoolName;
 
 use crate::Feature;
-use crate::cluster::pools::PoolNodes;
+use crate::executions::pools::PoolNodes;
 
 /// This node and its peers.
 pub trait ClusterNodes: Send + Sync + std::fmt::Debug {

@@ -9,9 +9,9 @@ use secret_source::SecretResolver;
 use store::Store;
 
 use super::{ClusterNodes, ExecutionObserver, Settings};
-use crate::executions::rights::Rbac;
+use crate::access::rights::Rbac;
+use crate::secret_upkeep::key_rotation::KeyDistribution;
 use crate::secrets::crypto::Crypto;
-use crate::secrets::key_rotation::KeyDistribution;
 
 /// The argument of [`Services::new`](super::Services::new). Each part becomes the field of the same name.
 #[derive(Debug)]

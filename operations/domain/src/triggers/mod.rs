@@ -1,5 +1,6 @@
 //! Dispatch of trigger instances, and registration of trigger types.
 
+pub mod cause;
 pub mod ownership;
 pub mod webhook_rejections;
 pub mod webhooks;
@@ -14,6 +15,13 @@ use store::{Batch, Condition, Fence, Query, StoreExt, WriteOutcome};
 
 use crate::storage::conflict_retries::{ConflictRetries, is_overtaken};
 use crate::{DomainError, Feature, Missing, Result, Services};
+
+/// Trigger that is dispatched for completed executions.
+pub const ACTION_TRIGGER: &str = "core.st2.generic.actiontrigger";
+/// Trigger that is dispatched for the notifications in an action's `notify`.
+pub const NOTIFY_TRIGGER: &str = "core.st2.generic.notifytrigger";
+/// Trigger that is dispatched once for each run that has failed for good.
+pub const FAILURE_TRIGGER: &str = "core.st2.execution.failed";
 
 /// Maximum depth of a payload: that of input, and one level for a webhook's `body`.
 const MAX_PAYLOAD_DEPTH: usize = MAX_INPUT_DEPTH + 1;
@@ -109,7 +117,7 @@ pub fn pending_instance(
         trace_context,
         check_at: Some(services.now().saturating_add(services.settings.redrive_after)),
         failure_reason: None,
-        caused_by: crate::rules::flow_control::lineage::current_cause(),
+        caused_by: cause::current_cause(),
         team: None,
     }
 }

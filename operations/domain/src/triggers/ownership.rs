@@ -4,7 +4,7 @@ use model::{Execution, Object, Scope, Team, Teams, Trigger, TriggerInstance};
 use serde_json::Value;
 use store::StoreExt;
 
-use crate::executions::post_run::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
+use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER};
 use crate::{Result, Services};
 
 /// Start of the refs of the trigger types that the node itself dispatches.

@@ -1,7 +1,7 @@
 //! The parameters and pools of the executions that a rule requests.
 
 use api::test_files::RuleTest;
-use domain::executions::admission::{check_enabled, check_parameters};
+use domain::executions::admit::{check_enabled, check_parameters};
 use domain::secrets::external_secrets::has_reference;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{GivenParameters, has_template, render_request};

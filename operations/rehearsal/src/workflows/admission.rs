@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use domain::executions::admission::{check_enabled, check_parameters};
-use domain::executions::approval_settings::{Deciders, check_title};
+use domain::executions::admit::{check_enabled, check_parameters};
+use domain::executions::wait::approval_settings::{Deciders, check_title};
 use domain::services::catalog::Plan;
 use domain::services::catalog::durations::convert_durations;
 use expr::params::{has_template, reads_variable, render_live};

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use api::test_files::WorkflowTest;
 use budget::json::footprint;
-use domain::executions::{approval, inquiry};
+use domain::executions::wait::{approval, inquiry};
 use domain::services::catalog::Plan;
 use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
@@ -173,7 +173,7 @@ impl Driver<'_> {
         let ActionRequest { action, input, untrusted, item, pool, .. } = request;
         let mut input = input.bounded_value().map_err(|limit| limit.to_string())?.into_owned();
         let plan = action.as_str().and_then(|action| self.pack.actions.get(action)).map(Arc::as_ref);
-        let checked = domain::cluster::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
+        let checked = domain::executions::pools::check_setting(pool.as_deref()).map_err(|error| error.to_string());
         let admitted = checked.and_then(|()| self.check(task, plan, &mut input));
         let conductor = &mut self.rehearsal.conductor;
         let (error, wait) = match admitted.and_then(|error| Ok((error, waits::simulate(plan, &input, self.env.now)?))) {

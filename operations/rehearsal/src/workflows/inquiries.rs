@@ -2,7 +2,7 @@
 
 use api::inquiries::Approval;
 use api::test_files::MockExecution;
-use domain::executions::approval::{self, Decision};
+use domain::executions::wait::approval::{self, Decision};
 use domain::services::catalog::Plan;
 use model::resource::to_object;
 use model::schema::validate;

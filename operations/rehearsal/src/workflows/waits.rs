@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use domain::executions::waits::settings::WaitSettings;
-use domain::executions::waits::{self, with_defaults};
+use domain::executions::wait::waits::settings::WaitSettings;
+use domain::executions::wait::waits::{self, with_defaults};
 use domain::services::catalog::Plan;
 use model::{Object, Status, Timestamp};
 use serde_json::Value;

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use budget::Budget;
 use domain::cluster::jobs::JobDocument;
-use domain::executions::{AdmittedExecution, cancel, submit, unfinished};
+use domain::executions::record::unfinished;
+use domain::executions::{AdmittedExecution, cancel, submit};
 use domain::rules::flow_control::brakes::{Brake, Brakes, count_execution, rate_of};
 use domain::rules::flow_control::decider::{CHANGED, Decider, Decision, Outcome, discard, next_deadline, undo_start};
 use domain::rules::flow_control::events::{EventReader, FiringRequest, StoredInstance};

@@ -1,6 +1,6 @@
 //! Checks of the input of `core.wait` and `core.signal` that their schemas can't express.
 
-use domain::executions::waits::settings::{self, WaitSettings};
+use domain::executions::wait::waits::settings::{self, WaitSettings};
 use model::Object;
 use serde_json::Value;
 use workflow::orquesta::Definition;

@@ -3,8 +3,8 @@
 use model::{Id, Rule, RuleKey, RuleMute};
 use store::{Query, StoreExt};
 
-use super::keys::waiting_events;
-use crate::executions::unfinished;
+use crate::executions::record::unfinished;
+use crate::executions::run::rule_keys::waiting_events;
 use crate::{Result, Services};
 
 const PAGE_SIZE: u64 = 500;

@@ -1,7 +1,7 @@
 //! The rules whose executions led to an event, which reveal loops.
 
 use budget::Budget;
-use model::{Execution, Id, Rule, TriggerInstance};
+use model::{Execution, Rule, TriggerInstance};
 use store::StoreError;
 
 use crate::cluster::jobs;
@@ -9,19 +9,6 @@ use crate::{Result, Services};
 
 /// Maximum number of rules in a lineage, and so in a loop that is detected.
 const MAX_RULES: usize = 32;
-
-tokio::task_local! {
-    static CAUSE: Option<Id>;
-}
-
-/// Runs `work` on behalf of an execution, which counts as the cause of all events that `work` dispatches.
-pub fn on_behalf_of<F: Future>(execution: Option<Id>, work: F) -> impl Future<Output = F::Output> {
-    CAUSE.scope(execution, work)
-}
-
-pub(crate) fn current_cause() -> Option<Id> {
-    CAUSE.try_with(|cause| *cause).ok().flatten()
-}
 
 #[derive(Debug, Clone, Default)]
 pub struct Lineage {

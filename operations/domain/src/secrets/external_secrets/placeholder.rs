@@ -13,7 +13,7 @@ use regex::Regex;
 use secret_source::SecretReference;
 use serde::{Deserialize, Serialize};
 
-use crate::executions::rights::is_limited;
+use crate::access::rights::is_limited;
 use crate::{Denial, DomainError, Result, Services};
 
 /// It has no `"` or `\`, because nodes up to release 0.3.0 insert it into JSON without escaping it.
@@ -28,14 +28,14 @@ static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
 /// workflow, its tasks, and their re-runs. Callers can't guess it, and it is masked like the secret itself.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placeholder {
-    pub(super) text: String,
+    pub(crate) text: String,
     /// The workflow's pack, whose allowed paths apply.
-    pub(super) pack: String,
-    pub(super) reference: String,
+    pub(crate) pack: String,
+    pub(crate) reference: String,
 }
 
 impl Placeholder {
-    pub(super) fn new(pack: &str, reference: &SecretReference) -> Self {
+    pub(crate) fn new(pack: &str, reference: &SecretReference) -> Self {
         Self { text: random_text(), pack: pack.to_owned(), reference: reference.to_string() }
     }
 
@@ -51,7 +51,7 @@ impl fmt::Debug for Placeholder {
     }
 }
 
-pub(super) fn random_text() -> String {
+pub(crate) fn random_text() -> String {
     format!("{PREFIX}{:0DIGITS$}{SEPARATOR}{:0DIGITS$}", rand::random::<u64>(), rand::random::<u64>())
 }
 
@@ -60,12 +60,12 @@ fn numbers(placeholder: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the name of a parameter that contains a placeholder, whole or transformed.
-pub(super) fn find_use<'a>(parameters: &'a Object, placeholder: &str) -> Option<&'a String> {
+pub(crate) fn find_use<'a>(parameters: &'a Object, placeholder: &str) -> Option<&'a String> {
     let has_number = |text: &str| numbers(placeholder).any(|number| text.contains(number));
     parameters.iter().find(|(_, value)| has_text(value, &has_number)).map(|(name, _)| name)
 }
 
-pub(super) fn placeholders_in(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn placeholders_in(text: &str) -> impl Iterator<Item = &str> {
     PATTERN.find_iter(text).map(|found| found.as_str())
 }
 

@@ -14,6 +14,22 @@ const MAX_REFERENCES: usize = 100;
 
 pub type References = BTreeSet<SecretReference>;
 
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub enum FetchError {
+    Secret(#[from] ResolveError),
+    Domain(#[from] DomainError),
+}
+
+impl From<FetchError> for DomainError {
+    fn from(error: FetchError) -> Self {
+        match error {
+            FetchError::Secret(error) => Self::Invalid(error.to_string()),
+            FetchError::Domain(error) => error,
+        }
+    }
+}
+
 pub fn has_reference(value: &Value) -> bool {
     has_text(value, &reference::occurs_in)
 }
@@ -51,7 +67,7 @@ fn ends_in_expression(text: &str) -> bool {
 }
 
 /// Calls `change` with each text in a value, except keys.
-pub(super) fn change_texts(value: &mut Value, change: &dyn Fn(&mut String) -> Result<()>) -> Result<()> {
+pub(crate) fn change_texts(value: &mut Value, change: &dyn Fn(&mut String) -> Result<()>) -> Result<()> {
     match value {
         Value::String(text) => change(text),
         Value::Array(items) => items.iter_mut().try_for_each(|item| change_texts(item, change)),
@@ -61,13 +77,13 @@ pub(super) fn change_texts(value: &mut Value, change: &dyn Fn(&mut String) -> Re
 }
 
 /// Charges the memory for inserted secrets: a short text may name a long secret many times.
-pub(super) fn charge(bytes: usize) -> Result<()> {
+pub(crate) fn charge(bytes: usize) -> Result<()> {
     budget::charge(bytes).map_err(|error| DomainError::Invalid(error.to_string()))
 }
 
 /// The values of references of one pack.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct SecretValues(pub(super) BTreeMap<SecretReference, String>);
+pub struct SecretValues(pub(crate) BTreeMap<SecretReference, String>);
 
 impl SecretValues {
     pub async fn fetch(services: &Services, pack: &str, references: References) -> Result<Self, ResolveError> {
@@ -107,7 +123,7 @@ impl SecretValues {
 }
 
 /// Returns the texts to mask for values. Actions take JSON apart, so its members count too.
-pub(super) fn texts_of<'a>(values: impl Iterator<Item = &'a String>) -> SecretTexts {
+pub(crate) fn texts_of<'a>(values: impl Iterator<Item = &'a String>) -> SecretTexts {
     let values: Vec<&String> = values.collect();
     let mut texts = SecretTexts::default();
     // The number of texts is limited, so whole values come before their parts.

@@ -1,0 +1,144 @@
+//! Rights of users for work that outlasts their requests, such as the tasks of a workflow that they wrote.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use model::{PoolName, Teams};
+
+use crate::{Denial, Result, Services};
+
+/// Decides what a user may do. Implemented by the node's RBAC.
+#[async_trait]
+pub trait UserRights: std::fmt::Debug + Send + Sync {
+    async fn is_admin(&self, user: &str) -> Result<bool>;
+
+    /// Returns `true` if the user may run the action with this ref.
+    async fn can_execute(&self, user: &str, action: &str) -> Result<bool>;
+
+    /// Returns `true` if the user may change the action with this ref.
+    async fn can_modify(&self, user: &str, _action: &str) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
+    /// Returns `true` if the user may start the action with this ref outside its window.
+    async fn can_override_window(&self, user: &str, _action: &str) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
+    /// Returns `true` if the user may view the execution, and so read its files.
+    async fn can_view_execution(&self, _: &Services, user: &str, _execution: &model::Execution) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
+    /// Returns `true` if the user may view the pack with this ref, and so its configuration.
+    async fn can_view_pack(&self, user: &str, _pack: &str) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
+    /// Returns `true` if the user may run executions in the pool.
+    async fn can_use_pool(&self, user: &str, _pool: &PoolName) -> Result<bool> {
+        self.is_admin(user).await
+    }
+
+    /// Returns `true` if the user may view the key of the system scope with this uid.
+    async fn can_view_key(&self, user: &str, uid: &str) -> Result<bool>;
+
+    /// Returns `true` if the user may run the action only because every team may.
+    async fn has_only_as_harmless(&self, _user: &str, _action: &str) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Returns `true` if the user may run the action only because it is harmless, or used by or offered to a team.
+    async fn has_only_as_shared(&self, _user: &str, _action: &str) -> Result<bool> {
+        Ok(false)
+    }
+
+    async fn teams(&self) -> Result<Arc<Teams>> {
+        Ok(Arc::default())
+    }
+}
+
+/// State of role-based access control. It has no default, so that nobody switches it off by omission.
+#[derive(Debug, Clone)]
+pub enum Rbac {
+    /// Every user may do everything.
+    Off,
+    On(Arc<dyn UserRights>),
+}
+
+impl Rbac {
+    pub fn is_on(&self) -> bool {
+        matches!(self, Self::On(_))
+    }
+
+    /// Returns the teams that are in effect: none if RBAC is off.
+    pub async fn teams(&self) -> Result<Arc<Teams>> {
+        match self {
+            Self::On(rights) => rights.teams().await,
+            Self::Off => Ok(Arc::default()),
+        }
+    }
+}
+
+/// Returns `true` if roles limit a user: RBAC is enabled, and the user isn't an administrator.
+pub async fn is_limited(services: &Services, user: &str) -> Result<bool> {
+    match &services.rbac {
+        Rbac::On(rights) => Ok(!rights.is_admin(user).await?),
+        Rbac::Off => Ok(false),
+    }
+}
+
+/// Returns the users whom roles limit.
+pub async fn limited(services: &Services, users: &[String]) -> Result<Vec<String>> {
+    let mut limited = Vec::new();
+    for user in users {
+        if is_limited(services, user).await? {
+            limited.push(user.clone());
+        }
+    }
+    Ok(limited)
+}
+
+/// Fails unless the user may run the action.
+pub(crate) async fn require_execute(services: &Services, user: &str, action: &str) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    if rights.can_execute(user, action).await? {
+        return Ok(());
+    }
+    Err(Denial::Execute { user: user.to_owned(), action: action.to_owned() }.into())
+}
+
+/// Returns `true` if the user may start the action outside its window.
+pub(crate) async fn can_override_window(services: &Services, user: &str, action: &str) -> Result<bool> {
+    match &services.rbac {
+        Rbac::On(rights) => rights.can_override_window(user, action).await,
+        Rbac::Off => Ok(true),
+    }
+}
+
+/// Fails unless each author of a workflow may run the action of its task.
+pub(crate) async fn require_authors(services: &Services, authors: &[String], action: &str) -> Result<()> {
+    let Rbac::On(rights) = &services.rbac else { return Ok(()) };
+    for author in authors {
+        if !rights.can_execute(author, action).await? {
+            return Err(Denial::Author { author: author.clone(), action: action.to_owned() }.into());
+        }
+    }
+    Ok(())
+}
+
+/// Fails unless the user could have written a task: may change its workflow, and run its action if that is known.
+pub(crate) async fn require_editor(
+    services: &Services,
+    user: Option<&str>,
+    workflow: &str,
+    action: Option<&str>,
+) -> Result<()> {
+    let (Rbac::On(rights), Some(user)) = (&services.rbac, user) else { return Ok(()) };
+    let (permission, action) = match action {
+        _ if !rights.can_modify(user, workflow).await? => ("action_modify", workflow),
+        Some(action) if !rights.can_execute(user, action).await? => ("action_execute", action),
+        _ => return Ok(()),
+    };
+    Err(Denial::Edit { user: user.to_owned(), permission, action: action.to_owned() }.into())
+}

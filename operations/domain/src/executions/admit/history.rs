@@ -1,0 +1,186 @@
+//! The executions of a workflow so far: in its first run and all re-runs from tasks, at every depth.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use budget::Budget;
+use model::{Execution, Id, Status, Timestamp, Versioned};
+use store::{Query, StoreExt};
+
+use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::wait::{approval, inquiry};
+use crate::secrets::masking::SecretTexts;
+use crate::{DomainError, Result, Services};
+
+/// Maximum length of a chain of re-runs that is followed back to the first execution.
+const MAX_RERUN_CHAIN: usize = 1_000;
+/// Maximum number of executions below a workflow that can be re-run from tasks.
+const MAX_TASKS: usize = 1_000_000;
+
+#[derive(Debug, Default)]
+pub(super) struct History {
+    /// The executions that have represented the workflow.
+    pub runs: Vec<PastRun>,
+    /// Executions by the name of their task, as a re-run spells it: `deploy.check`.
+    pub tasks: BTreeMap<String, Vec<Id>>,
+    /// Oldest first.
+    pub approvals: Vec<PastApproval>,
+    /// The latest time at which each definition was used.
+    pub definitions: BTreeMap<Definition, Timestamp>,
+}
+
+#[derive(Debug)]
+pub(super) struct PastRun {
+    pub started_at: Timestamp,
+    pub requesters: Vec<String>,
+    pub secrets: SecretTexts,
+    pub pool: String,
+    /// `true` if it began with renewed approvals.
+    pub is_reapproved: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct PastApproval {
+    pub id: Id,
+    pub place: Place,
+    pub started_at: Timestamp,
+    pub is_approved: bool,
+    /// `None` if it ended before anyone was asked.
+    pub deciders: Option<Deciders>,
+}
+
+/// A task, and the items that lead to it from the outermost workflow.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Place {
+    pub task: String,
+    pub items: Vec<u64>,
+}
+
+/// The settings that say who decides an approval. Its action may require a second factor.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Deciders {
+    action: String,
+    users: Vec<String>,
+    roles: Vec<String>,
+    allows_requester: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Definition {
+    Pack { name: String, revision: Id },
+    Action { reference: String, snapshot: Id },
+}
+
+impl History {
+    /// Reads the history of the workflow that an execution represents or represented, including later re-runs.
+    pub async fn read(services: &Services, execution: Id) -> Result<Self> {
+        let mut history = Self::default();
+        let Some(first) = generations(services, execution).await?.pop() else { return Ok(history) };
+        let (mut runs, mut count) = (BTreeSet::from([first.id]), 0);
+        let mut unread = vec![(first.workflow_id(), Place::default())];
+        let before = Budget::mark();
+        while let Some((workflow, above)) = unread.pop() {
+            let (query, mut after) = (Query::eq("workflow_execution", workflow), None);
+            while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+                count += page.len();
+                if count > MAX_TASKS {
+                    let text = format!("A workflow with over {MAX_TASKS} executions can only be re-run as a whole.");
+                    return Err(DomainError::Invalid(text));
+                }
+                for task in page {
+                    let place = above.join(&task);
+                    runs.extend(task.parent.filter(|_| above.task.is_empty()));
+                    if task.action_is_workflow && task.continued().is_none() {
+                        unread.push((task.workflow_id(), place.clone()));
+                    }
+                    history.add_task(services, &task, place).await?;
+                }
+                before.refund();
+            }
+        }
+        for id in runs {
+            if let Some(run) = services.store.read::<Execution>(id).await? {
+                history.add_run(services, &run)?;
+            }
+            before.refund();
+        }
+        // Of two at the same time, the one that wasn't approved counts.
+        history.approvals.sort_by_key(|approval| (approval.started_at, !approval.is_approved, approval.id));
+        Ok(history)
+    }
+
+    fn add_run(&mut self, services: &Services, run: &Execution) -> Result<()> {
+        self.add_revisions(run);
+        self.runs.push(PastRun {
+            started_at: run.start_timestamp,
+            requesters: approval::requesters(run).map(str::to_owned).collect(),
+            secrets: ExecutionSecrets::open(services, run)?.texts,
+            pool: run.pool.to_string(),
+            is_reapproved: run.continuation.as_ref().is_some_and(|continuation| !continuation.approvals.is_empty()),
+        });
+        Ok(())
+    }
+
+    async fn add_task(&mut self, services: &Services, task: &Execution, place: Place) -> Result<()> {
+        if task.action_is_workflow {
+            self.add_revisions(task);
+        }
+        self.tasks.entry(place.task.clone()).or_default().push(task.id);
+        let (action, started_at) = (task.action.clone(), task.start_timestamp);
+        if task.runner_type != approval::RUNNER {
+            self.add_definition(Definition::Action { reference: action, snapshot: task.action_snapshot }, started_at);
+            return Ok(());
+        }
+        let asked = inquiry::read(services, task).await?;
+        let deciders = task.log.iter().any(|entry| entry.status == Status::Pending).then(|| Deciders {
+            action,
+            users: asked.users,
+            roles: asked.roles,
+            allows_requester: asked.approval.is_some_and(|approval| approval.allow_requester),
+        });
+        let is_approved = task.status == Status::Succeeded;
+        self.approvals.push(PastApproval { id: task.id, place, started_at, is_approved, deciders });
+        Ok(())
+    }
+
+    fn add_revisions(&mut self, execution: &Execution) {
+        for (name, &revision) in execution.pinned.iter().flat_map(|pinned| &pinned.packs) {
+            self.add_definition(Definition::Pack { name: name.clone(), revision }, execution.start_timestamp);
+        }
+    }
+
+    fn add_definition(&mut self, definition: Definition, used_at: Timestamp) {
+        let latest = self.definitions.entry(definition).or_insert(used_at);
+        *latest = used_at.max(*latest);
+    }
+}
+
+impl Place {
+    /// Returns the place of a task of the workflow that runs at this place.
+    fn join(&self, task: &Execution) -> Self {
+        let link = task.context.task();
+        let name = link.and_then(|link| link.task_name.as_deref()).or(task.context.chain_task_name());
+        let name = name.unwrap_or_default();
+        Self {
+            task: if self.task.is_empty() { name.to_owned() } else { format!("{}.{name}", self.task) },
+            items: self.items.iter().chain(link.and_then(|link| link.item_id.get())).copied().collect(),
+        }
+    }
+}
+
+/// Returns an execution, the one whose workflow it continued, and so on.
+pub async fn generations(services: &Services, execution: Id) -> Result<Vec<Versioned<Execution>>> {
+    let (mut generations, mut next) = (Vec::new(), Some(execution));
+    while let Some(id) = next.take().filter(|_| generations.len() < MAX_RERUN_CHAIN) {
+        if let Some(found) = services.store.read::<Execution>(id).await? {
+            next = found.continued();
+            generations.push(found);
+        }
+    }
+    Ok(generations)
+}
+
+/// Returns the workflow that an execution represents, or represented before it was re-run.
+pub async fn workflow_behind(services: &Services, execution: Id) -> Result<Option<Id>> {
+    let first = generations(services, execution).await?.pop();
+    Ok(first.filter(|first| first.continued().is_none()).map(|first| first.workflow_id()))
+}

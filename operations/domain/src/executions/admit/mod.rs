@@ -1,0 +1,126 @@
+//! Admission: the one way from a request for work to a stored execution.
+//!
+//! Callers describe the [`Work`]: who asks, who wrote the input, and what it descends from. [`admit`] decides the rest,
+//! and only it makes the [`AdmittedExecution`] that [`submit`] stores.
+//!
+//! | work | rights | approvals | flow-control key | pool | secrets |
+//! |---|---|---|---|---|---|
+//! | [`Call`]: API, alias, draft | the requester's | | | named, or the action's | its own |
+//! | [`RuleFiring`], also in a trial | the owner's, when the rule was saved | | the firing's | the rule's, or the action's | its own |
+//! | [`Task`]: also an item or a task's retry | the authors', and the editor's | show a re-run's changes | its workflow's | inherited, unless named | inherited |
+//! | [`Rerun`]: single or in bulk | the requester's; an author's to edit a task | asked again unless they cover it | | inherited, unless named | inherited |
+//! | [`Retry`] by a policy | the original's | as for the original | the original's | the original's | inherited |
+//!
+//! The policies `action.approval` ([`approval_policy`]) and `action.window` ([`window`]) apply to all of them alike.
+//! So do the [choices](super::wait::choices) of parameters, for which a call or a re-run may start the action that lists them.
+//!
+//! Work of a team [acts as that team](acting_team), whoever asks for it.
+//!
+//! Each kind has its own scope of [files](input_files) that it may name.
+//!
+//! Recovery creates no work of its own: it repeats one of these steps, and the derived id makes that take effect once.
+
+mod acting_team;
+mod admitted;
+pub mod approval_policy;
+pub mod authorship;
+pub(crate) mod awaited_approvals;
+mod behavior;
+mod call;
+mod coverage;
+pub(crate) mod deferred_defaults;
+pub mod direct_start;
+pub mod draft;
+mod edits;
+mod error_text;
+mod firing;
+mod history;
+mod input_files;
+mod inquiry_settings;
+mod live_parameters;
+mod null_texts;
+mod prepare;
+pub mod reapproval;
+mod recursion;
+mod repeat;
+mod request;
+mod task;
+pub mod untrusted;
+
+use futures::future::BoxFuture;
+use model::Policy;
+use store::Batch;
+
+pub use self::admitted::{AdmittedExecution, submit};
+pub use self::call::{Call, Requester};
+pub use self::firing::RuleFiring;
+pub use self::history::{generations, workflow_behind};
+pub use self::inquiry_settings::fractional_ttl;
+pub(crate) use self::live_parameters::ParameterSource;
+pub use self::prepare::{check_enabled, check_parameters};
+pub use self::repeat::{Rerun, RerunOptions, Retry};
+pub(crate) use self::request::{ExecutionRequest, Origin};
+pub use self::task::Task;
+use super::StoredExecution;
+use super::wait::window;
+use crate::{DomainError, Feature, Result, Services};
+
+/// The ways in which an execution comes about.
+#[derive(Debug)]
+pub enum Work<'a> {
+    Call(Box<Call>),
+    Rule(Box<RuleFiring>),
+    Task(Box<Task<'a>>),
+    Rerun(Box<Rerun<'a>>),
+    Retry(Box<Retry<'a>>),
+}
+
+/// Checks, renders and validates work without storing it. Fails if a right is missing, the action is unknown or
+/// disabled, or a parameter is invalid.
+pub fn admit<'a>(services: &'a Services, work: Work<'a>) -> BoxFuture<'a, Result<AdmittedExecution>> {
+    Box::pin(async move {
+        let files = input_files::FileScope::of(&work);
+        let request = match work {
+            Work::Call(call) => call.into_request(services).await?,
+            Work::Rule(firing) => firing.into_request(services).await?,
+            Work::Task(task) => task.into_request(services).await?,
+            Work::Rerun(rerun) => Box::pin(rerun.into_request(services)).await?,
+            Work::Retry(retry) => Box::pin(retry.into_request(services)).await?,
+        };
+        let continuation = request.continuation.clone();
+        let mut admitted = prepare::prepare(services, request).await?;
+        files.admit(services, &mut admitted).await?;
+        if admitted.failure.is_none() && admitted.execution.continued().is_some() {
+            Box::pin(reapproval::add_approvals(services, &mut admitted)).await?;
+        }
+        if admitted.failure.is_none() {
+            let policies = services.catalog.policies_of(&admitted.execution.action).await?;
+            if let Some(policy) = policies.iter().find(|policy| policy.policy_type == approval_policy::POLICY) {
+                Box::pin(approval_policy::add_approval(services, policy, &mut admitted, continuation)).await?;
+            }
+            window::admit(services, &mut admitted.execution).await?;
+        }
+        Ok(admitted)
+    })
+}
+
+/// Fails if some node of the cluster would admit work without regard to a policy.
+pub fn require_enforceable(services: &Services, policy: &Policy) -> Result<()> {
+    match policy.policy_type.as_str() {
+        approval_policy::POLICY | window::POLICY => services.require(Feature::START_POLICIES),
+        _ => Ok(()),
+    }
+}
+
+/// Calls [`admit`] and [`submit`]. If the parameters can't be rendered, the execution is stored as failed and the message
+/// is returned as [`DomainError::Invalid`].
+pub async fn request<'a>(services: &'a Services, work: impl Into<Work<'a>>) -> Result<StoredExecution> {
+    let admitted = admit(services, work.into()).await?;
+    let failure = admitted.failure.clone();
+    let stored = submit(services, vec![admitted], Batch::new()).await?;
+    match (failure, stored.into_iter().next()) {
+        (Some(text), _) => Err(DomainError::Invalid(text)),
+        (None, Some(execution)) => Ok(execution),
+        (None, None) => Err(DomainError::Superseded("the execution was not stored".to_owned())),
+    }
+}

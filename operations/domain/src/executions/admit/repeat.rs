@@ -1,0 +1,173 @@
+//! Work that repeats an execution: a user's re-run, or a policy's retry.
+
+use model::execution::context::{Field, PolicyStates, RerunLink, RetryState};
+use model::execution::{Continuation, UntrustedText};
+use model::{Execution, ExecutionContext, Id, Object};
+
+use super::history::History;
+use super::{ExecutionRequest, Origin, Requester, Work, acting_team, edits};
+use crate::access::rights;
+use crate::executions::admit::{draft, untrusted};
+use crate::executions::control::steering;
+use crate::executions::pools::PoolRequest;
+use crate::executions::record::secrets::{self, ExecutionSecrets};
+use crate::secrets::external_secrets::check_rerun;
+use crate::{Result, Services};
+
+/// A user's request to run an execution again, or to continue its workflow from some tasks.
+#[derive(Debug, Clone)]
+pub struct Rerun<'a> {
+    pub original: &'a Execution,
+    pub requester: Requester,
+    /// Must contain `user`.
+    pub context: ExecutionContext,
+    pub options: RerunOptions,
+}
+
+/// The differences between a re-run and its original.
+#[derive(Debug, Clone, Default)]
+pub struct RerunOptions {
+    /// Override those of the original.
+    pub parameters: Object,
+    /// For a workflow: tasks from which it continues, in the same workflow.
+    pub tasks: Vec<String>,
+    /// Those of `tasks` for which all items run again, not only the failed ones.
+    pub reset: Vec<String>,
+    /// Values that replace those of the tasks' inputs, by task.
+    pub input: Object,
+    /// In milliseconds.
+    pub delay: Option<u64>,
+    /// Replaces the original's pool.
+    pub pool: Option<String>,
+    /// Derived id; random if absent.
+    pub id: Option<Id>,
+}
+
+/// A policy's request to run a failed execution again, unchanged.
+#[derive(Debug, Clone)]
+pub struct Retry<'a> {
+    pub original: &'a Execution,
+    /// Derived id of the new execution.
+    pub id: Id,
+    pub state: RetryState,
+    /// In milliseconds.
+    pub delay: u64,
+}
+
+/// Returns what every repetition of an execution takes over from it.
+pub(super) async fn inherit(services: &Services, original: &Execution) -> Result<ExecutionRequest> {
+    let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, original)?;
+    Ok(ExecutionRequest {
+        origin: Origin::Retry,
+        action: original.action.clone(),
+        parameters: secrets::parameters(services, original)?.into_owned(),
+        caller_behavior: Some(original.behavior),
+        pool: PoolRequest::repeat(original),
+        untrusted: untrusted::text_of(services, original),
+        draft: draft::definition(services, original).await?,
+        draft_authors: draft::authors(original),
+        secrets: texts,
+        placeholders,
+        ..ExecutionRequest::default()
+    })
+}
+
+impl Rerun<'_> {
+    pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
+        let Self { original, requester, mut context, options } = *self;
+        let RerunOptions { parameters, tasks, reset, input, delay, pool, id } = options;
+        // A route checks permissions on actions, but not the limits of teams.
+        let caller = if matches!(requester, Requester::Route) { context.user.as_deref() } else { requester.user() };
+        let requester = requester.user();
+        if let Some(user) = requester {
+            rights::require_execute(services, user, &original.action).await?;
+        }
+        let mut request = inherit(services, original).await?;
+        check_rerun(services, context.user.as_deref(), &request.parameters, &parameters).await?;
+        let changed = edits::changed_names(&request.parameters, &parameters);
+        if let Some(user) = caller {
+            acting_team::require_rerun(services, user, original, &changed).await?;
+            if !tasks.is_empty() {
+                steering::require_steer(services, user, original).await?;
+            }
+        }
+        context.server.acting_team = original.context.server.acting_team.clone();
+        request.unchanged = request.parameters.keys().filter(|name| !changed.contains(*name)).cloned().collect();
+        // Schemas limit what a user may pass to an action, so they apply to whoever roles limit.
+        let is_validated = !changed.is_empty() && requester.is_some() && services.rbac.is_on();
+        let untrusted = &request.untrusted.parameters - &changed;
+        request.untrusted = UntrustedText { parameters: untrusted, ..UntrustedText::default() };
+        request.inherited = request.parameters.keys().filter(|name| !parameters.contains_key(*name)).cloned().collect();
+        request.parameters.extend(parameters);
+        request.task_input = input;
+        if pool.is_some() {
+            request.pool = PoolRequest::new(pool);
+        }
+        if !tasks.is_empty() {
+            let editor = edits::inherit(original, &tasks, requester, &mut request.task_input)?;
+            continue_workflow(services, original, editor, &mut request).await?;
+        }
+        context.join_trace(original.trace_id());
+        let [tasks, reset] = [tasks, reset].map(|names| Field::from((!names.is_empty()).then_some(names)));
+        context.server.rerun.set(RerunLink { original: Field::new(original.id), tasks, reset, ..RerunLink::default() });
+        Ok(ExecutionRequest { origin: Origin::Rerun { is_validated }, context, delay, id, ..request })
+    }
+}
+
+/// Adds what a re-run from tasks takes over from all earlier runs of its workflow, and checks its edits.
+async fn continue_workflow(
+    services: &Services,
+    original: &Execution,
+    editor: Option<&str>,
+    request: &mut ExecutionRequest,
+) -> Result<()> {
+    let history = History::read(services, original.id).await?;
+    let mut continuation = Continuation::default();
+    for run in &history.runs {
+        continuation.requesters.extend(run.requesters.iter().cloned());
+        request.secrets.extend(&run.secrets);
+    }
+    continuation.edits = edits::check(services, &history, editor, request).await?;
+    continuation.editor = editor.filter(|_| !request.task_input.is_empty()).map(str::to_owned);
+    // Tasks inherit the pool, so another one moves them to other machines.
+    if let Some(pool) = request.pool.named.as_ref().filter(|pool| history.runs.iter().any(|run| run.pool != **pool)) {
+        continuation.edits.push(format!("The pool is now \"{pool}\"."));
+    }
+    request.continuation = Some(Box::new(continuation));
+    Ok(())
+}
+
+impl Retry<'_> {
+    pub(super) async fn into_request(self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
+        let Self { original, id, state, delay } = *self;
+        let inherited = inherit(services, original).await?;
+        let mut context = original.context.clone();
+        // It names the workflow only once it has begun or continued one.
+        context.server.workflow_execution.take();
+        context.server.policies.set(PolicyStates { retry: Field::new(state), ..PolicyStates::default() });
+        Ok(ExecutionRequest {
+            id: Some(id),
+            context,
+            delay: Some(delay),
+            notify: original.notify.clone(),
+            notify_authors: original.notify_authors.clone(),
+            callback: original.callback.clone(),
+            cause: original.cause.clone(),
+            task_input: original.task_input.clone(),
+            continuation: original.continuation.as_ref().map(|continuation| continuation.inherit()),
+            ..inherited
+        })
+    }
+}
+
+impl<'a> From<Rerun<'a>> for Work<'a> {
+    fn from(rerun: Rerun<'a>) -> Self {
+        Self::Rerun(Box::new(rerun))
+    }
+}
+
+impl<'a> From<Retry<'a>> for Work<'a> {
+    fn from(retry: Retry<'a>) -> Self {
+        Self::Retry(Box::new(retry))
+    }
+}

@@ -1,0 +1,107 @@
+//! The form that all kinds of work take inside admission.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::execution::{Continuation, KeyLink, TemplateFragment, UntrustedText};
+use model::{
+    Action, ExecutionContext, Id, JsonMap, Object, PackBehavior, PinnedRevisions, ResourceSnapshot, TriggeredBy,
+};
+use serde_json::Value;
+
+use super::ParameterSource;
+use crate::Services;
+use crate::executions::pools::PoolRequest;
+use crate::secrets::external_secrets::Placeholder;
+use crate::secrets::masking::SecretTexts;
+
+/// Cause of a request. It decides how the parameters are rendered and validated.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Origin {
+    #[default]
+    Api,
+    /// If the parameters can't be rendered, they must match the schema as they are, or no execution is created.
+    Rule,
+    /// A task of an Orquesta or Mistral workflow. If it `notifies`, the action's own `notify` takes precedence over the
+    /// request's.
+    Task { notifies: bool },
+    /// Like [`Origin::Task`], but the parameters are already rendered: what looks like a template in them isn't one.
+    ChainNode { notifies: bool },
+    /// The parameters are rendered. Unless they are validated, errors show when the execution runs.
+    Rerun { is_validated: bool },
+    /// The parameters are used as they are, without rendering or validation.
+    Retry,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ExecutionRequest {
+    pub origin: Origin,
+    /// Ref of the action.
+    pub action: String,
+    pub parameters: Object,
+    pub source: ParameterSource,
+    /// Behavior of the rule's pack, of the workflow, or of the execution that is repeated.
+    pub caller_behavior: Option<PackBehavior>,
+    /// Behavior of the new execution. Admission sets it.
+    pub behavior: PackBehavior,
+    /// Parameters that come from another execution. Templates of users whom roles limit can't read their secrets.
+    pub inherited: BTreeSet<String>,
+    /// For a re-run: parameters that have the original's values.
+    pub unchanged: BTreeSet<String>,
+    /// User name of the team whose rule or workflow asks for the work.
+    pub requesting_team: Option<String>,
+    /// For a task: parameters that its definition sets to a constant empty list or null.
+    pub empty_literals: BTreeSet<String>,
+    /// A likely mistake that the rendering has found.
+    pub warning: Option<String>,
+    /// Must contain `user`; `pack` is added.
+    pub context: ExecutionContext,
+    /// In milliseconds.
+    pub delay: Option<u64>,
+    pub pool: PoolRequest,
+    pub notify: Option<Value>,
+    /// Users who wrote `notify`, if the user of the request didn't.
+    pub notify_authors: Vec<String>,
+    pub callback: Option<Object>,
+    pub parent: Option<Id>,
+    /// For a task: the ref of the outermost workflow.
+    pub root_action: Option<String>,
+    pub root_key: Option<KeyLink>,
+    /// Number of workflows above the execution.
+    pub depth: usize,
+    pub cause: Option<Arc<TriggeredBy>>,
+    pub workflow_execution: Option<Id>,
+    pub task_execution: Option<Id>,
+    /// For the re-run of a workflow: values that replace those of the tasks' inputs, by task.
+    pub task_input: Object,
+    pub continuation: Option<Box<Continuation>>,
+    /// Derived id; random if absent. If an execution with this id exists, it is returned, and no other is created.
+    pub id: Option<Id>,
+    /// Variables for templates in addition to the usual ones (`trigger` in rules). They are untrusted.
+    pub vars: JsonMap,
+    /// Parts of the request that may contain untrusted text. Such parameters aren't rendered.
+    pub untrusted: UntrustedText,
+    /// The authors' templates in the untrusted parameters.
+    pub fragments: Vec<TemplateFragment>,
+    /// Snapshots that `cause` refers to.
+    pub snapshots: Vec<Arc<ResourceSnapshot>>,
+    /// For a workflow: the definition that runs instead of the saved one.
+    pub draft: Option<String>,
+    /// Users who wrote the draft; by default the user of the request.
+    pub draft_authors: Vec<String>,
+    /// Texts that are masked in the execution besides its own secrets, such as those of its workflow.
+    pub secrets: SecretTexts,
+    /// Placeholders of external secrets, from its workflow or from the execution that it repeats.
+    pub placeholders: Vec<Placeholder>,
+    /// For a task: the revisions of its workflow.
+    pub pinned: Option<Box<PinnedRevisions>>,
+    /// For a task: the action of a former revision, which runs instead of the registered one.
+    pub former_action: Option<Arc<Action>>,
+}
+
+impl ExecutionRequest {
+    /// Returns the user or team that asks for the work.
+    pub fn requester<'a>(&'a self, services: &'a Services) -> &'a str {
+        self.requesting_team.as_deref().or(self.context.user.as_deref()).unwrap_or(&services.settings.system_user)
+    }
+}

@@ -1,0 +1,158 @@
+//! Work that a workflow starts: a task, one of its items, or one of its retries.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::execution::{TemplateFragment, UntrustedText};
+use model::{Action, Execution, ExecutionContext, Id, Object, PinnedRevisions};
+use serde_json::Value;
+
+use super::{ExecutionRequest, Origin, ParameterSource, Work, edits, recursion};
+use crate::access::rights;
+use crate::executions::admit::untrusted;
+use crate::executions::pools::PoolRequest;
+use crate::executions::record::secrets::ExecutionSecrets;
+use crate::executions::wait::window;
+use crate::secrets::external_secrets::check_rerun;
+use crate::{Result, Services};
+
+/// A workflow's request for an action. The workflow's authors wrote the parameters.
+#[derive(Debug, Clone)]
+pub struct Task<'a> {
+    /// The execution of the workflow.
+    pub parent: &'a Execution,
+    /// Derived id of the new execution.
+    pub id: Id,
+    pub name: &'a str,
+    /// Ref of the action.
+    pub action: &'a str,
+    pub parameters: Object,
+    /// `true` in action chains: what looks like a template in the parameters isn't one.
+    pub is_rendered: bool,
+    /// Parameters that may contain untrusted text.
+    pub untrusted: BTreeSet<String>,
+    /// The authors' templates in the untrusted parameters.
+    pub fragments: Vec<TemplateFragment>,
+    /// Parameters that the definition sets to a constant empty list or null.
+    pub empty_literals: BTreeSet<String>,
+    pub context: ExecutionContext,
+    /// In milliseconds.
+    pub delay: Option<u64>,
+    pub pool: Option<&'a str>,
+    pub notify: Option<Value>,
+    /// `true` if the action's own `notify` takes precedence.
+    pub notifies: bool,
+    pub workflow_execution: Option<Id>,
+    pub task_execution: Option<Id>,
+    /// For a child workflow that a re-run continues: the edits of its tasks' inputs.
+    pub task_input: Object,
+    pub pinned: Option<Box<PinnedRevisions>>,
+    /// The action of a former revision, which runs instead of the registered one.
+    pub former_action: Option<Arc<Action>>,
+}
+
+impl<'a> Task<'a> {
+    pub fn new(parent: &'a Execution, id: Id, action: &'a str, parameters: Object) -> Self {
+        Self {
+            parent,
+            id,
+            name: "",
+            action,
+            parameters,
+            is_rendered: false,
+            untrusted: BTreeSet::new(),
+            fragments: Vec::new(),
+            empty_literals: BTreeSet::new(),
+            context: ExecutionContext { user: parent.context.user.clone(), ..ExecutionContext::default() },
+            delay: None,
+            pool: None,
+            notify: None,
+            notifies: false,
+            workflow_execution: None,
+            task_execution: None,
+            task_input: Object::new(),
+            pinned: None,
+            former_action: None,
+        }
+    }
+
+    pub(super) async fn into_request(mut self: Box<Self>, services: &Services) -> Result<ExecutionRequest> {
+        let (parent, notifies) = (self.parent, self.notifies);
+        let depth = parent.depth.saturating_add(1);
+        rights::require_authors(services, &parent.authors, self.action).await?;
+        recursion::require_below_limit(services, parent, self.action, depth).await?;
+        let (mut authors, mut inherited) = (parent.authors.clone(), BTreeSet::new());
+        if let Some(Value::Object(edited)) = parent.task_input.get(self.name) {
+            // The user of this re-run, or of an earlier one, wrote these.
+            authors.extend(parent.continuation.as_ref().and_then(|continuation| continuation.editor.clone()));
+            authors.extend(parent.user().map(str::to_owned));
+            inherited.extend(self.parameters.keys().filter(|name| !edited.contains_key(*name)).cloned());
+            Box::pin(self.apply_edits(services, edited)).await?;
+        }
+        if let Some(decision) = window::inherited_override(services, parent, self.action).await? {
+            self.context.set_window_override(decision.clone());
+        }
+        self.context.server.acting_team = parent.context.server.acting_team.clone();
+        let notify_authors = parent.authors.iter().chain(&parent.notify_authors).filter(|_| self.notify.is_some());
+        let notify_authors = BTreeSet::from_iter(notify_authors.cloned()).into_iter().collect();
+        let ExecutionSecrets { texts, placeholders, .. } = ExecutionSecrets::open(services, parent)?;
+        let in_context = untrusted::text_of(services, parent).in_context;
+        let in_result = parent.behavior.has_untrusted_results;
+        Ok(ExecutionRequest {
+            origin: if self.is_rendered { Origin::ChainNode { notifies } } else { Origin::Task { notifies } },
+            id: Some(self.id),
+            action: self.action.to_owned(),
+            parameters: self.parameters,
+            source: ParameterSource::Authors(authors),
+            caller_behavior: Some(parent.behavior),
+            inherited,
+            empty_literals: self.empty_literals,
+            fragments: self.fragments,
+            untrusted: UntrustedText { parameters: self.untrusted, in_context, in_result },
+            context: self.context,
+            delay: self.delay,
+            pool: PoolRequest { named: self.pool.map(str::to_owned), inherited: parent.pool.clone() },
+            notify: self.notify,
+            notify_authors,
+            parent: Some(parent.id),
+            root_action: Some(parent.root_action.as_ref().unwrap_or(&parent.action).clone()),
+            root_key: parent.key_link(),
+            depth,
+            workflow_execution: self.workflow_execution,
+            task_execution: self.task_execution,
+            task_input: self.task_input,
+            continuation: parent.continuation.as_ref().map(|continuation| continuation.inherit()),
+            pinned: self.pinned,
+            former_action: self.former_action,
+            secrets: texts,
+            placeholders,
+            ..ExecutionRequest::default()
+        })
+    }
+
+    /// Applies the edits of a re-run. They are checked again here, because an expression may name the task's action.
+    async fn apply_edits(&mut self, services: &Services, edited: &Object) -> Result<()> {
+        let parent = self.parent;
+        let changed = edits::changed_names(&self.parameters, edited);
+        if !changed.is_empty() {
+            // An administrator's edits have no editor. A re-run of an earlier release has no continuation.
+            let editor =
+                parent.continuation.as_ref().map_or(parent.user(), |continuation| continuation.editor.as_deref());
+            rights::require_editor(services, editor, &parent.action, Some(self.action)).await?;
+            let registered = services.catalog.action(self.action).await?;
+            if let Some(action) = self.former_action.as_ref().or(registered.as_ref()) {
+                edits::require_same_deciders(self.name, &action.runner_type, &changed)?;
+            }
+        }
+        check_rerun(services, parent.user(), &self.parameters, edited).await?;
+        self.untrusted.retain(|name| !changed.contains(name));
+        self.parameters.extend(edited.clone());
+        Ok(())
+    }
+}
+
+impl<'a> From<Task<'a>> for Work<'a> {
+    fn from(task: Task<'a>) -> Self {
+        Self::Task(Box::new(task))
+    }
+}

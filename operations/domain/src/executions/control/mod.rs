@@ -1,0 +1,5 @@
+//! Canceling, pausing and resuming.
+
+pub mod cancel;
+pub mod pause;
+pub mod steering;

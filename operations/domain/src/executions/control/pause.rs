@@ -1,0 +1,132 @@
+//! Pausing and resuming workflows. The execution's status records the request, and the workflow engine carries it out.
+
+use model::execution::PauseOrigin;
+use model::{Execution, Id, Status, Timestamp, WorkflowLanguage};
+use store::StoreExt;
+
+use super::cancel::request_workflow_cancel;
+use crate::executions::record::results::StoredResult;
+use crate::executions::record::update::update;
+use crate::executions::wait::{approval, hold, inquiry};
+use crate::{DomainError, Result, Services};
+
+/// Pauses a workflow for `user`. Repeating the request changes nothing.
+pub async fn pause(services: &Services, id: Id, user: &str) -> Result<()> {
+    let changed = update(services, id, |execution, now| mark_pausing(execution, user, now)).await?;
+    request_workflow_cancel(services, &changed).await;
+    Ok(())
+}
+
+/// Resumes a workflow for `user`. Repeating the request changes nothing.
+pub async fn resume(services: &Services, id: Id, user: &str) -> Result<()> {
+    if let Some(workflow) = services.store.read::<Execution>(id).await? {
+        require_resumable(services, &workflow).await?;
+    }
+    let changed = update(services, id, |execution, now| match execution.status {
+        Status::Resuming => Ok(false),
+        _ => mark_resuming(execution, user, now),
+    })
+    .await?;
+    request_workflow_cancel(services, &changed).await;
+    Ok(())
+}
+
+/// Fails if a user has paused a workflow above this one, or if it is paused only because it waits for an inquiry.
+pub async fn require_resumable(services: &Services, workflow: &Execution) -> Result<()> {
+    if let Some(above) = hold::find_pause(services, workflow.parent).await? {
+        return Err(DomainError::Invalid(format!(
+            "The execution belongs to workflow {}, which was paused. Resume that workflow instead.",
+            above.id
+        )));
+    }
+    if workflow.pause.is_some() {
+        return Ok(());
+    }
+    let Some(inquiry) = inquiry::find_awaited(services, workflow).await? else { return Ok(()) };
+    Err(DomainError::Invalid(format!(
+        "The workflow stays paused because it is waiting for inquiry {inquiry}. Respond to the inquiry, or cancel the \
+         workflow."
+    )))
+}
+
+/// Applies a status and a result that a client has requested. Returns `false` if there is nothing to do.
+pub fn apply_requested_status(
+    execution: &mut Execution,
+    to: Status,
+    result: Option<&StoredResult>,
+    user: &str,
+    now: Timestamp,
+) -> Result<bool> {
+    if execution.runner_type == approval::RUNNER && to != Status::Canceled {
+        return Err(rejected("An approval can only be approved, rejected or canceled."));
+    }
+    let from = execution.status;
+    let is_changed = match to {
+        Status::Paused if awaits_pause(execution) => mark_status(execution, to, now)?,
+        Status::Pausing | Status::Paused => return mark_pausing(execution, user, now),
+        Status::Resuming => mark_resuming(execution, user, now)?,
+        Status::Running if execution.pause.is_some() => mark_resuming(execution, user, now)?,
+        _ if from == to => result.is_some(),
+        _ if !to.is_completed()
+            && (!execution.awaited_approvals.is_empty() || execution.awaited_window(now).is_some()) =>
+        {
+            return Err(rejected("It waits for an approval or a window, and can only be canceled."));
+        }
+        _ => mark_status(execution, to, now)?,
+    };
+    if is_changed && let Some(result) = result {
+        result.assign_to(execution);
+    }
+    Ok(is_changed)
+}
+
+/// Returns `true` if a request for the status `paused` would complete a pause, not ask for one.
+pub fn awaits_pause(execution: &Execution) -> bool {
+    execution.status == Status::Pausing && (execution.pause == Some(PauseOrigin::User) || !execution.action_is_workflow)
+}
+
+/// Makes a workflow `pausing`, even one that is paused for another reason. Returns `false` if a user has paused it already.
+fn mark_pausing(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
+    let (live, runner) = (execution.liveaction_id, &execution.runner_type);
+    match execution.status {
+        Status::Pausing | Status::Paused if execution.pause == Some(PauseOrigin::User) => Ok(false),
+        _ if WorkflowLanguage::from_current_runner_type(runner).is_none() => Err(rejected(&format!(
+            "Unable to pause liveaction \"{live}\" because it is not supported by the \"{runner}\" runner."
+        ))),
+        Status::Delayed if !execution.awaited_approvals.is_empty() && execution.continued().is_some() => Err(rejected(
+            "This re-run waits for approval, and can't be paused before it starts. Cancel it, and request it again later.",
+        )),
+        from @ (Status::Running | Status::Pausing | Status::Paused) => {
+            execution.pause = Some(PauseOrigin::User);
+            execution.context.paused_by.set(user);
+            Ok(from == Status::Pausing || mark_status(execution, Status::Pausing, now)?)
+        }
+        _ => Err(rejected(&format!("Unable to pause liveaction \"{live}\" because it is not in a running state."))),
+    }
+}
+
+/// Makes a paused workflow `resuming`. Returns `false` if it is already running.
+fn mark_resuming(execution: &mut Execution, user: &str, now: Timestamp) -> Result<bool> {
+    let live = execution.liveaction_id;
+    match execution.status {
+        Status::Running => Ok(false),
+        Status::Paused => {
+            execution.pause = None;
+            execution.context.resumed_by.set(user);
+            mark_status(execution, Status::Resuming, now)
+        }
+        from => Err(rejected(&format!(
+            "Unable to resume liveaction \"{live}\" because it is in \"{from}\" state and not in \"paused\" state."
+        ))),
+    }
+}
+
+/// Sets a status that a client has requested, and returns `true`. Fails if the transition isn't allowed.
+fn mark_status(execution: &mut Execution, to: Status, now: Timestamp) -> Result<bool> {
+    execution.transition_to(to, now).map_err(|error| rejected(&format!("{error}.")))?;
+    Ok(true)
+}
+
+fn rejected(reason: &str) -> DomainError {
+    DomainError::Invalid(format!("Failed updating execution. {reason}"))
+}

@@ -1,0 +1,131 @@
+//! The definition of unfinished work, and of its needs, for all code that counts, waits for or deletes such work.
+//!
+//! | need | of | until |
+//! |---|---|---|
+//! | [permits](needing_permits) | an execution | it completes |
+//! | [its rule's key](needing_key) | an execution | it completes, and a policy's retry has taken its place |
+//! | [its pack's files](needing_pack_files) | an action that runs code | it completes |
+//! | [its pack's revision](workflows) | a workflow | it completes |
+//! | [its record](finished) | an execution | everything that follows its completion is done |
+//! | [the records of its tasks](needing_tasks) | a workflow | it and all workflows above it have completed |
+//! | [its trigger instance](awaited_events) | an event in a window or a queue | it fires or is dropped |
+
+use std::collections::HashSet;
+
+use model::{Execution, Id, Key, Resource, RuleKey, Status, Timestamp, WorkflowLanguage};
+use store::{Condition, Order, Query, StoreError, StoreExt};
+
+use crate::executions::run::retry_policy;
+use crate::executions::run::rule_keys::waiting_events;
+use crate::executions::wait::{inquiry, waits};
+use crate::{Feature, Services};
+
+/// Number of ids in a condition, and of documents in a page.
+const PAGE_SIZE: usize = 500;
+
+/// Statuses of executions that may start as soon as there is a runner for them.
+pub const QUEUED: [Status; 2] = [Status::Requested, Status::Scheduled];
+/// Statuses of executions that no runner has claimed.
+pub const NOT_STARTED: [Status; 3] = [Status::Requested, Status::Delayed, Status::Scheduled];
+/// Statuses of executions that have to carry out a request to cancel, pause or resume.
+pub const IN_TRANSITION: [Status; 3] = [Status::Canceling, Status::Pausing, Status::Resuming];
+
+/// Returns the statuses of executions that haven't completed.
+pub fn statuses() -> impl Iterator<Item = Status> {
+    Status::ALL.into_iter().filter(|status| !status.is_completed())
+}
+
+pub fn with_status(statuses: impl IntoIterator<Item = Status>) -> Query {
+    Query::filter(Condition::In("status", statuses.into_iter().map(Key::from).collect()))
+}
+
+/// Returns the query for delayed executions other than waits, for statistics. It misses those that an earlier release
+/// delayed, until their next change.
+pub fn postponed(services: &Services) -> Query {
+    if services.supports(Feature::WAITS) { Query::eq("postponed", 1) } else { Query::eq("status", Status::Delayed) }
+}
+
+/// Returns queries for the executions from which nothing more follows. Each has one status, so an index can order it.
+pub fn finished() -> Vec<Query> {
+    let completed = Status::ALL.into_iter().filter(|status| status.is_completed());
+    completed.map(|status| Query::eq("status", status).and(Condition::Absent("postrun"))).collect()
+}
+
+/// Returns the query for workflows that can still start tasks.
+pub fn workflows() -> Query {
+    with_status(statuses()).and(is_workflow())
+}
+
+/// Returns the query for executions that may read the files of their packs. Workflows, inquiries and waits read none.
+pub fn needing_pack_files() -> Query {
+    let waiting = WorkflowLanguage::all_runner_types().chain(inquiry::RUNNERS).chain([waits::RUNNER]);
+    waiting.fold(with_status(statuses()), |query, runner| query.and(Condition::Ne("runner", runner.into())))
+}
+
+/// Returns those of the executions that may hold or wait for permits, without reading them.
+pub async fn needing_permits(services: &Services, executions: &[Id]) -> Result<HashSet<Id>, StoreError> {
+    let mut found = HashSet::new();
+    for page in executions.chunks(PAGE_SIZE) {
+        let mut query = Query::filter(Condition::IdIn(page.to_vec()));
+        let completed = Status::ALL.into_iter().filter(|status| status.is_completed());
+        query.conds.extend(completed.map(|status| Condition::Ne("status", status.into())));
+        found.extend(services.store.ids(Execution::COLLECTION, &query).await?);
+    }
+    Ok(found)
+}
+
+/// Returns those of the executions that count for `while_running` and `cancel_when`.
+pub async fn needing_key(services: &Services, executions: &[Id]) -> Result<HashSet<Id>, StoreError> {
+    let mut found = needing_permits(services, executions).await?;
+    let completed: Vec<Id> = executions.iter().copied().filter(|id| !found.contains(id)).collect();
+    for ids in completed.chunks(PAGE_SIZE) {
+        let (query, mut after) = (Query::filter(Condition::IdIn(ids.to_vec())), None);
+        while let Some(page) = services.store.next_page::<Execution>(query.clone(), &mut after).await? {
+            for execution in page {
+                found.extend(continues(services, &execution).await?.then_some(execution.id));
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns `true` if the execution hasn't completed, or if a policy is about to retry it.
+pub async fn continues(services: &Services, execution: &Execution) -> Result<bool, StoreError> {
+    if !execution.status.is_completed() {
+        return Ok(true);
+    }
+    let policies = services.catalog.policies_of(&execution.action).await?;
+    Ok(execution.postrun_pending && policies.iter().any(|policy| retry_policy::next_retry(policy, execution).is_some()))
+}
+
+/// Returns the unfinished workflows that started before a time, and all workflows below them.
+pub async fn needing_tasks(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
+    let mut unvisited = Vec::new();
+    for status in statuses() {
+        let old = Query::eq("status", status).and(is_workflow()).and(Condition::Lt("start_timestamp", before.into()));
+        unvisited.extend(services.store.ids(Execution::COLLECTION, &old.order(Order::Asc("start_timestamp"))).await?);
+    }
+    let mut found: HashSet<Id> = unvisited.iter().copied().collect();
+    while !unvisited.is_empty() {
+        let parents = unvisited.drain(unvisited.len().saturating_sub(PAGE_SIZE)..).map(Key::from).collect();
+        let below = Query::filter(Condition::In("parent", parents)).and(is_workflow()).order(Order::Asc("parent"));
+        unvisited.extend(
+            services.store.ids(Execution::COLLECTION, &below).await?.into_iter().filter(|id| found.insert(*id)),
+        );
+    }
+    Ok(found)
+}
+
+/// Returns the trigger instances from before a time that rules will read when they fire.
+pub async fn awaited_events(services: &Services, before: Timestamp) -> Result<HashSet<Id>, StoreError> {
+    let (query, mut after, mut found) = (Query::all().limit(PAGE_SIZE as u64), None, HashSet::new());
+    while let Some(page) = services.store.next_page::<RuleKey>(query.clone(), &mut after).await? {
+        let events = page.iter().flat_map(|key| waiting_events(&key.state));
+        found.extend(events.filter(|event| event.occurred_at < before).map(|event| event.instance));
+    }
+    Ok(found)
+}
+
+fn is_workflow() -> Condition {
+    Condition::In("runner", WorkflowLanguage::all_runner_types().map(Key::from).collect())
+}

@@ -1,0 +1,165 @@
+//! Changes of stored executions: each is a compare-and-set, and is published afterwards.
+
+use std::sync::Arc;
+
+use bus::{Change, Event, Queue};
+use model::{Execution, GrantedPermit, Id, Permit, ResultValue, Status, Timestamp, Versioned};
+use serde_json::{Value, json};
+use store::{Batch, StoreError, StoreExt};
+
+use crate::executions::StoredExecution;
+use crate::executions::record::results;
+use crate::{DomainError, Result, Services};
+
+/// Reads an execution, applies `change`, stores it with a compare-and-set and publishes it; starts again after a
+/// conflict. If `change` returns `false`, nothing is stored.
+pub async fn update(
+    services: &Services,
+    id: Id,
+    change: impl FnMut(&mut Execution, Timestamp) -> Result<bool> + Send,
+) -> Result<StoredExecution> {
+    change_stored(services, id, None, None, change).await
+}
+
+/// Like [`update`], but begins with the revision that the caller has, which saves a read.
+pub(crate) async fn update_known(
+    services: &Services,
+    known: &Versioned<Execution>,
+    mut change: impl FnMut(&mut Execution, Timestamp) -> Result<()> + Send,
+) -> Result<StoredExecution> {
+    let change = |execution: &mut Execution, now| change(execution, now).map(|()| true);
+    change_stored(services, known.id, Some(known.clone()), None, change).await
+}
+
+/// Like [`update`], but begins with the revision `known`, and fails with [`DomainError::Superseded`] if the execution
+/// doesn't have the revision `expected`.
+pub async fn change_stored(
+    services: &Services,
+    id: Id,
+    mut known: Option<Versioned<Execution>>,
+    expected: Option<u64>,
+    mut change: impl FnMut(&mut Execution, Timestamp) -> Result<bool> + Send,
+) -> Result<StoredExecution> {
+    loop {
+        let mut current = match known.take() {
+            Some(known) => known,
+            None => services.store.read::<Execution>(id).await?.ok_or_else(|| DomainError::unknown_id(id))?,
+        };
+        if expected.is_some_and(|expected| expected != current.rev) {
+            return Err(DomainError::Superseded(format!("{id} was changed by another request at the same time")));
+        }
+        let (was, logged, held) = (current.status, current.log.len(), current.permits.clone());
+        let former_blob = current.result.as_ref().and_then(ResultValue::blob);
+        if !change(&mut current.doc, services.now())? {
+            return Ok(Arc::new(current));
+        }
+        match write(services, current, &held).await {
+            Ok(written) => {
+                publish_write(services, &written, was, logged).await;
+                let blob = written.result.as_ref().and_then(ResultValue::blob);
+                if let Some(replaced) = former_blob.filter(|_| former_blob != blob) {
+                    results::delete_blob(services, id, replaced).await;
+                }
+                return Ok(written);
+            }
+            Err(error) if error.is_stale() => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+}
+
+/// Stores a changed execution, which had the permits `held`. The same commit inserts and deletes the documents of its
+/// permits, so a slot never has two holders. With a completed status, the execution loses its permits, which are then
+/// released in the coordinator.
+///
+/// Every transition to a completed status goes through this function.
+async fn write(
+    services: &Services,
+    mut execution: Versioned<Execution>,
+    held: &[GrantedPermit],
+) -> Result<StoredExecution, StoreError> {
+    let mut released = Vec::new();
+    if execution.status.is_completed() {
+        released.append(&mut execution.doc.waits_for);
+        released.extend(execution.doc.permits.drain(..).map(|permit| permit.key));
+    }
+    let mut batch = Batch::new();
+    batch.update(&execution);
+    batch.is_read_often = is_read_often(&execution);
+    for permit in held.iter().filter(|permit| !execution.permits.contains(permit)) {
+        batch.delete::<Permit>(Permit::derive_id(&permit.key, permit.slot), None);
+    }
+    for permit in execution.permits.iter().filter(|permit| !held.contains(permit)) {
+        batch.insert(&Permit::new(permit, execution.id, services.now()));
+    }
+    services.store.commit(batch).await?;
+    execution.rev += 1;
+    services.releases.release(execution.id, released);
+    Ok(Arc::new(execution))
+}
+
+/// Returns `true` for a running workflow, whose execution each task reads.
+pub(crate) fn is_read_often(execution: &Execution) -> bool {
+    execution.action_is_workflow && execution.status == Status::Running
+}
+
+/// Publishes all that a write has changed. Before it, the execution `was` in that status, with `logged` entries in its log.
+pub(crate) async fn publish_write(services: &Services, written: &StoredExecution, was: Status, logged: usize) {
+    if let Some(observer) = services.observer.as_ref().filter(|_| written.status != was) {
+        observer.on_status_change(written, was);
+    }
+    if let Some(running) = while_it_ran(written, logged) {
+        services.bus.publish(Arc::new(Event::Execution(Change::Update, Arc::new(running))));
+    }
+    publish_change(services, written).await;
+}
+
+/// Returns an execution as it was while it ran, if one write stored both the start and the outcome of its attempt.
+/// Clients of the event stream wait for the status `running`, which is in no stored revision then. `logged` is the length
+/// of the log before the write.
+fn while_it_ran(written: &Versioned<Execution>, logged: usize) -> Option<Versioned<Execution>> {
+    let added = written.log.get(logged..).filter(|_| written.status.is_completed())?;
+    let start = added.iter().position(|entry| entry.status == Status::Running)?;
+    let mut running = written.clone();
+    let execution = &mut running.doc;
+    execution.status = Status::Running;
+    execution.log.truncate(logged + start + 1);
+    execution.end_timestamp = None;
+    execution.result = None;
+    execution.result_size = 0;
+    execution.postrun_pending = false;
+    Some(running)
+}
+
+/// Publishes a stored change, and enqueues the work that follows a completion.
+pub(crate) async fn publish_change(services: &Services, execution: &StoredExecution) {
+    services.bus.publish(Arc::new(Event::Execution(Change::Update, execution.clone())));
+    if execution.postrun_pending {
+        services.enqueue_execution(Queue::PostRun, execution.clone()).await;
+    }
+}
+
+/// Changes the status, or fails with [`DomainError::Superseded`] if the transition isn't allowed.
+pub(crate) fn advance(execution: &mut Execution, to: Status, now: Timestamp) -> Result<()> {
+    execution.transition_to(to, now).map_err(|illegal| DomainError::Superseded(format!("{}: {illegal}", execution.id)))
+}
+
+/// Fails with [`DomainError::Superseded`] unless `claimed` is still the execution's latest attempt, and not completed.
+pub(crate) fn require_attempt(execution: &Execution, claimed: &Execution) -> Result<()> {
+    let is_same = execution.attempt == claimed.attempt && execution.claim == claimed.claim;
+    if is_same && !execution.status.is_completed() {
+        return Ok(());
+    }
+    Err(DomainError::Superseded(format!("attempt {} of {} has ended", claimed.attempt, execution.id)))
+}
+
+/// Sets a result that is small enough to be part of the document.
+pub(crate) fn set_result(execution: &mut Execution, result: Value) {
+    execution.result_size = result.to_string().len() as u64;
+    execution.result = Some(ResultValue::Inline(result));
+}
+
+/// Sets the result of an execution that failed without a runner's outcome.
+pub fn set_error(execution: &mut Execution, error: &str) {
+    set_result(execution, json!({"error": error, "traceback": ""}));
+}

@@ -1,0 +1,297 @@
+//! Trigger instances that report the completion of an execution: notifications, the action and the failure trigger.
+
+use std::collections::BTreeSet;
+
+use model::{Execution, Id, Json, JsonMap, Object, ResultValue, Status, Timestamp, TriggerInstance, texts};
+use serde_json::{Value, json};
+use store::{Query, StoreExt};
+
+use crate::access::rights::limited;
+use crate::datastore::DatastoreCaller;
+use crate::executions::show::{fault, view};
+use crate::executions::wait::approval;
+use crate::rendering::render_for;
+use crate::triggers::{ACTION_TRIGGER, FAILURE_TRIGGER, NOTIFY_TRIGGER, pending_instance};
+use crate::{DomainError, Result, Services};
+
+const MAX_CAUSE_CHARS: usize = 500;
+
+const DEFAULT_ROUTE: &str = "notify.default";
+
+/// Larger results are replaced by their first bytes: a payload is one document, and rules rarely use the result.
+const MAX_RESULT_BYTES: u64 = 4 << 20;
+
+/// Returns the instance of the action trigger; `None` while no enabled rule uses it.
+///
+/// StackStorm stores one for each completed execution. Without a rule nobody reads it, and it would cost each plain
+/// execution a fourth durable write.
+pub(crate) async fn action_trigger(services: &Services, execution: &Execution) -> Result<Option<TriggerInstance>> {
+    if services.catalog.rules_of(ACTION_TRIGGER).await?.is_empty()
+        || services.catalog.trigger(ACTION_TRIGGER).await?.is_none()
+    {
+        return Ok(None);
+    }
+    let (parameters, _) = view::masked_parameters(services, execution).await?;
+    // The payload is stored and shown in clear, and rules pass it on.
+    let result = match preview(services, execution).await? {
+        Some(preview) => preview,
+        None if execution.result.is_none() => Value::Null,
+        None => view::shown_result(services, execution, false).await?.into_value(),
+    };
+    let payload = json!({
+        "execution_id": execution.id,
+        "status": execution.status,
+        "start_timestamp": execution.start_timestamp.to_datetime().format("%Y-%m-%d %H:%M:%S%.6f+00:00").to_string(),
+        "action_name": execution.action,
+        "action_ref": execution.action,
+        "runner_ref": execution.runner_type,
+        "parameters": parameters,
+        "result": result,
+    });
+    let id = follower_id("action-trigger", execution, &[execution.status.as_str()]);
+    Ok(Some(instance(services, execution, id, ACTION_TRIGGER, payload)))
+}
+
+/// Returns `true` if a rule wants to know that an execution has ended with this status, unless it is retried. The
+/// cancellation of a retry or a workflow may hide a failure.
+pub(crate) async fn reports_failure(services: &Services, execution: &Execution, status: Status) -> Result<bool> {
+    // An alert that fails must not cause another one.
+    let is_alert = execution
+        .cause
+        .as_ref()
+        .is_some_and(|cause| FAILURE_TRIGGER.strip_prefix("core.") == Some(cause.trigger_type_name.as_str()));
+    let may_hide_failure = status == Status::Canceled && (execution.is_orquesta() || retried(execution).is_some());
+    let is_failed_run = (status.is_failed() || may_hide_failure) && execution.parent.is_none() && !is_alert;
+    Ok(is_failed_run && !services.catalog.rules_of(FAILURE_TRIGGER).await?.is_empty())
+}
+
+/// Returns the instance of the failure trigger for an execution that isn't retried.
+pub(crate) async fn failure_trigger(services: &Services, execution: &Execution) -> Result<Option<TriggerInstance>> {
+    if !reports_failure(services, execution, execution.status).await? {
+        return Ok(None);
+    }
+    let (mut cause, mut result) = cause_and_result(services, execution).await?;
+    let is_only_canceled = execution.status == Status::Canceled && !has_workflow_errors(&result);
+    if is_only_canceled || approval::was_refused(execution) {
+        match previous_attempt(services, execution).await? {
+            Some(attempt) => {
+                let (failure, its_result) = cause_and_result(services, &attempt).await?;
+                (cause, result) = (format!("{failure} (retry: {cause})"), its_result);
+            }
+            None if is_only_canceled => return Ok(None),
+            None => {}
+        }
+    }
+    let task = fault::lasting_errors(&result).next().and_then(|error| error["task_id"].as_str());
+    let payload = json!({
+        "execution_id": execution.id,
+        "status": execution.status,
+        "pack": execution.context.pack.as_deref(),
+        "action_ref": execution.action,
+        "task": task.filter(|_| execution.action_is_workflow).unwrap_or_default(),
+        "cause": format!("{cause:.MAX_CAUSE_CHARS$}"),
+        "user": execution.user(),
+        "web_url": view::web_url(services, execution.id),
+    });
+    Ok(Some(instance(services, execution, follower_id("failure-trigger", execution, &[]), FAILURE_TRIGGER, payload)))
+}
+
+async fn cause_and_result(services: &Services, execution: &Execution) -> Result<(String, Value)> {
+    let result = match execution.result_size {
+        0..=MAX_RESULT_BYTES => view::shown_result(services, execution, false).await?.into_value(),
+        _ => Value::Null,
+    };
+    let cause = fault::line(&result).unwrap_or_else(|| format!("Ended with the status {}", execution.status));
+    Ok((cause, result))
+}
+
+/// Returns `true` if a canceled workflow had failed before, or if its cleanup has. A policy that cancels a task leaves an
+/// error too.
+fn has_workflow_errors(result: &Value) -> bool {
+    result["errors"].as_array().is_some_and(|errors| errors.iter().any(|error| !error["data"]["policy"].is_string()))
+}
+
+/// For a policy's retry, returns the live action that failed.
+fn retried(execution: &Execution) -> Option<Id> {
+    execution.context.server.policies.get()?.retry.get()?.retried_liveaction_id.get().copied()
+}
+
+async fn previous_attempt(services: &Services, execution: &Execution) -> Result<Option<Execution>> {
+    let Some(retried) = retried(execution) else { return Ok(None) };
+    Ok(services.store.find_first::<Execution>(&Query::eq("liveaction", retried)).await?.map(|found| found.doc))
+}
+
+/// Derives the id of a document that follows from an execution's completion, so that storing it again changes nothing.
+pub(crate) fn follower_id(kind: &str, execution: &Execution, parts: &[&str]) -> Id {
+    let completed_at = execution.end_timestamp.unwrap_or(execution.start_timestamp);
+    let id = execution.id.to_string();
+    let parts: Vec<&str> = std::iter::once(id.as_str()).chain(parts.iter().copied()).collect();
+    Id::derive(kind, completed_at, &parts)
+}
+
+fn instance(services: &Services, execution: &Execution, id: Id, trigger: &str, payload: Value) -> TriggerInstance {
+    let trace_context = Some(execution.child_trace_context());
+    let instance = pending_instance(services, id, trigger, payload, services.now(), trace_context);
+    TriggerInstance { caused_by: Some(execution.id), ..instance }
+}
+
+/// Returns the preview that replaces a result that is too large for a payload.
+async fn preview(services: &Services, execution: &Execution) -> Result<Option<Value>> {
+    Ok(match &execution.result {
+        Some(ResultValue::Blob { preview, .. }) if execution.result_size > MAX_RESULT_BYTES => {
+            Some(json!({"preview": view::mask_preview(services, execution, preview).await?}))
+        }
+        _ => None,
+    })
+}
+
+/// Returns the notifications: one instance for each section of `notify` that applies and each of its routes.
+pub(crate) async fn notifications(services: &Services, execution: &Execution) -> Result<Vec<TriggerInstance>> {
+    let Some(notify) = execution.notify.as_ref().and_then(Value::as_object) else {
+        return Ok(Vec::new());
+    };
+    let mut instances = Vec::new();
+    let mut known_result: Option<Json> = None;
+    for (names, word) in sections(execution.status) {
+        let section = names.iter().find_map(|name| notify.get(*name)).and_then(Value::as_object);
+        let Some(section) = section.filter(|section| !section.is_empty()) else { continue };
+        if known_result.is_none() {
+            if services.catalog.trigger(NOTIFY_TRIGGER).await?.is_none() {
+                tracing::warn!(execution = %execution.id, "{NOTIFY_TRIGGER} is not registered: can't notify");
+                return Ok(Vec::new());
+            }
+            known_result = Some(view::shown_result(services, execution, false).await?);
+        }
+        let result = &known_result.clone().unwrap_or_default();
+        let payload = notification(services, execution, section, word, result).await?;
+        for route in routes(section) {
+            let mut payload = payload.clone();
+            payload["route"] = route.as_str().into();
+            payload["channel"] = route.as_str().into();
+            let id = follower_id("notify", execution, &[word, &route]);
+            instances.push(instance(services, execution, id, NOTIFY_TRIGGER, payload));
+        }
+    }
+    Ok(instances)
+}
+
+/// Returns the sections that apply to a status: their two spellings, and the last word of the default message.
+fn sections(status: Status) -> impl Iterator<Item = ([&'static str; 2], &'static str)> {
+    [
+        (["on-complete", "on_complete"], true, "completed"),
+        (["on-success", "on_success"], status == Status::Succeeded, "succeeded"),
+        // Canceled executions trigger only `on-complete`.
+        (["on-failure", "on_failure"], status.is_failed(), "failed"),
+    ]
+    .into_iter()
+    .filter_map(|(names, applies, word)| applies.then_some((names, word)))
+}
+
+/// Returns the section's `routes`, else the deprecated `channels`, else the default route.
+fn routes(section: &Object) -> BTreeSet<String> {
+    for name in ["routes", "channels"] {
+        let routes = BTreeSet::from_iter(texts(section.get(name)));
+        if !routes.is_empty() {
+            return routes;
+        }
+    }
+    BTreeSet::from([DEFAULT_ROUTE.to_owned()])
+}
+
+/// Builds the payload of a notification, without the route.
+async fn notification(
+    services: &Services,
+    execution: &Execution,
+    section: &Object,
+    word: &str,
+    result: &Json,
+) -> Result<Value> {
+    let vars = variables(services, execution, result).await?;
+    let message = match section.get("message").and_then(Value::as_str).filter(|message| !message.is_empty()) {
+        Some(template) => rendered(services, execution, &vars, &template.into()).await?,
+        None => format!("Action {} {word}.", execution.action).into(),
+    };
+    let mut data = Object::new();
+    for (name, value) in section.get("data").and_then(Value::as_object).into_iter().flatten() {
+        data.insert(name.clone(), rendered(services, execution, &vars, value).await?);
+    }
+    let shown = match preview(services, execution).await? {
+        Some(preview) => preview.to_string(),
+        None => result.to_string(),
+    };
+    data.insert("result".to_owned(), shown.into());
+    let text = view::mask_values(services, execution, json!({"message": message, "data": data})).await?;
+    Ok(json!({
+        "message": text["message"],
+        "data": text["data"],
+        "execution_id": execution.id,
+        "status": execution.status,
+        "start_timestamp": iso(execution.start_timestamp),
+        "end_timestamp": iso(execution.end_timestamp.unwrap_or_else(|| services.now())),
+        "action_ref": execution.action,
+        "runner_ref": execution.runner_type,
+    }))
+}
+
+/// Returns the variables of a notification's templates. Secrets are masked beforehand: a caller may have written the
+/// template, which could transform them.
+async fn variables(services: &Services, execution: &Execution, result: &Json) -> Result<JsonMap> {
+    let parameters = view::parameters_by_name(services, execution).await?;
+    let mut vars = JsonMap::new();
+    vars.insert("action_parameters".to_owned(), parameters.into());
+    vars.insert("action_context".to_owned(), execution.context.to_object().into());
+    vars.insert("action_results".to_owned(), result.clone());
+    let whole = Json::from(vars.clone());
+    vars.insert("__context".to_owned(), whole);
+    Ok(vars)
+}
+
+/// Renders a template. One that fails is used unrendered: a flawed notification is better than none.
+async fn rendered(services: &Services, execution: &Execution, vars: &JsonMap, template: &Value) -> Result<Value> {
+    let team = execution.context.team_principal();
+    let user = team.as_deref().or(execution.user()).unwrap_or(&services.settings.system_user);
+    let (reader, authors) =
+        (DatastoreCaller { user, trusted: false }, limited(services, &execution.notify_authors).await?);
+    let render = |context: &expr::Context<'_>| match template {
+        Value::String(text) => expr::render_text(text, context).map(Value::from),
+        other => expr::render_nested(other, context),
+    };
+    let error = match render_for(services, reader, &authors, vars, render).await {
+        Ok((Ok(value), _)) => return Ok(value),
+        Ok((Err(error), _)) => error.to_string(),
+        Err(error @ DomainError::Store(_)) => return Err(error),
+        Err(error) => error.to_string(),
+    };
+    tracing::warn!(execution = %execution.id, error, "a notification's template can't be rendered");
+    Ok(template.clone())
+}
+
+fn iso(at: Timestamp) -> String {
+    at.to_datetime().format("%Y-%m-%dT%H:%M:%S%.6f+00:00").to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(status: Status) -> Vec<&'static str> {
+        sections(status).map(|(_, word)| word).collect()
+    }
+
+    #[test]
+    fn sections_by_status() {
+        assert_eq!(words(Status::Succeeded), ["completed", "succeeded"]);
+        for status in [Status::Failed, Status::Timeout, Status::Abandoned] {
+            assert_eq!(words(status), ["completed", "failed"]);
+        }
+        assert_eq!(words(Status::Canceled), ["completed"]);
+    }
+
+    #[test]
+    fn routes_fall_back() {
+        let section = |value: Value| routes(value.as_object().unwrap()).into_iter().collect::<Vec<_>>();
+        assert_eq!(section(json!({"routes": ["b", "a"], "channels": ["c"]})), ["a", "b"]);
+        assert_eq!(section(json!({"channels": ["c"], "routes": []})), ["c"]);
+        assert_eq!(section(json!({"message": "m"})), [DEFAULT_ROUTE]);
+    }
+}

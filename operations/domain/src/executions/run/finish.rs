@@ -1,0 +1,129 @@
+//! Storing the outcome of an attempt.
+
+use model::{Execution, Json, Object, ResultValue, Status, Versioned, WorkflowLanguage};
+use serde_json::{Value, json};
+
+use super::completion_triggers::reports_failure;
+use super::post_run::needs_post_run;
+use crate::executions::StoredExecution;
+use crate::executions::record::results::{StoredResult, store_result};
+use crate::executions::record::secrets::{ExecutionSecrets, add_texts, protect, store_texts};
+use crate::executions::record::update::{advance, require_attempt, update_known};
+use crate::secrets::masking::SecretTexts;
+use crate::{DomainError, Result, Services};
+
+#[derive(Debug, Clone)]
+pub struct Outcome {
+    /// A completed status.
+    pub status: Status,
+    pub result: Json,
+    /// Merged into the execution's context.
+    pub context: Object,
+}
+
+/// Stores the outcome of the attempt that `claimed` holds: a large result as a blob, then result and status in one
+/// compare-and-set. Unsaved output has to be stored by `append_output` before.
+///
+/// A `canceling` execution ends as `canceled` whatever the outcome is. The result of an older attempt or for a
+/// completed execution is rejected as `Superseded`.
+pub async fn finish(services: &Services, claimed: &Versioned<Execution>, outcome: Outcome) -> Result<StoredExecution> {
+    finish_masking(services, claimed, outcome, &SecretTexts::default()).await
+}
+
+/// Like [`finish`], but if the result contains some of `secrets`, they are masked from then on, like its own.
+pub async fn finish_masking(
+    services: &Services,
+    claimed: &Versioned<Execution>,
+    outcome: Outcome,
+    secrets: &SecretTexts,
+) -> Result<StoredExecution> {
+    let needs_post_run = needs_post_run(services, claimed).await?;
+    let (result, found) = find_secrets(services, claimed, outcome.result, secrets).await?;
+    let (status, result) = store_outcome(services, claimed, outcome.status, result).await?;
+    let needs_post_run = needs_post_run || reports_failure(services, claimed, status).await?;
+    let finished = update_known(services, claimed, |execution, now| {
+        require_attempt(execution, claimed)?;
+        let canceled = execution.status == Status::Canceling;
+        advance(execution, if canceled { Status::Canceled } else { status }, now)?;
+        // The result of a canceled action or action chain names the user who canceled it; other workflows keep theirs.
+        let has_own_result =
+            execution.action_is_workflow && execution.workflow_language() != Some(WorkflowLanguage::ActionChain);
+        if !canceled || execution.result.is_none() || (has_own_result && result.value.is_some()) {
+            result.assign_to(execution);
+        } else if let Some(ResultValue::Inline(kept)) = &execution.result {
+            execution.result_size = kept.to_string().len() as u64;
+        }
+        execution.context.extend(outcome.context.clone());
+        if let Err(error) = add_texts(services, execution, &found) {
+            tracing::warn!(%error, "the result's secrets can't be stored");
+        }
+        execution.postrun_pending = needs_post_run;
+        Ok(())
+    });
+    let finished = finished.await;
+    result.delete_if_orphaned(services, claimed, &finished).await;
+    finished
+}
+
+/// Returns the result, and the secrets that it contains. The parent gets to know them first, because the result may
+/// become part of its own, or of the parameters of other tasks.
+async fn find_secrets(
+    services: &Services,
+    execution: &Execution,
+    result: Json,
+    secrets: &SecretTexts,
+) -> Result<(Json, SecretTexts)> {
+    let mut secrets = secrets.clone();
+    // If the execution's own secrets can't be read, its result is hidden as a whole.
+    secrets.extend(&ExecutionSecrets::open(services, execution).unwrap_or_default().texts);
+    if secrets.is_empty() {
+        return Ok((result, secrets));
+    }
+    let find = move || {
+        let found = secrets.found_in(&result);
+        (result, found)
+    };
+    let found = tokio::task::spawn_blocking(find).await;
+    let (result, found) = found.map_err(|error| DomainError::Internal(error.to_string()))?;
+    if !found.is_empty() && is_task_of_other_team(execution) {
+        // That team's expressions could transform a secret, and so get around its masking.
+        return Ok((crate::secrets::masking::Masker::new(&found).mask_json(result), found));
+    }
+    if let Some(parent) = execution.parent {
+        store_texts(services, parent, &found).await?;
+    }
+    Ok((result, found))
+}
+
+fn is_task_of_other_team(execution: &Execution) -> bool {
+    let above = execution.context.parent.get().and_then(|parent| parent.server.acting_team.as_deref());
+    above.is_some() && above != execution.context.server.acting_team.as_deref()
+}
+
+/// Like [`store_result`], but a result above the size limit fails the execution, with a message that names the limit.
+/// Returns the status that the attempt ends with.
+async fn store_outcome(
+    services: &Services,
+    execution: &Execution,
+    status: Status,
+    result: Json,
+) -> Result<(Status, StoredResult)> {
+    Ok(match store_result(services, execution, result).await? {
+        Ok(stored) => (status, stored),
+        Err(error) => (Status::Failed, StoredResult::inline(json!({"error": error.to_string(), "traceback": ""}))),
+    })
+}
+
+/// Returns an execution that was requested in another installation as it is stored here, with its result: a large one
+/// is put into a blob. Parameters that are secret by the schemas of the action and of the runner are encrypted. The
+/// caller stores the execution.
+pub async fn adopt(
+    services: &Services,
+    mut execution: Execution,
+    schemas: [Option<&Object>; 2],
+    result: Value,
+) -> Result<Execution> {
+    execution.result = store_outcome(services, &execution, execution.status, result.into()).await?.1.value;
+    protect(services, &mut execution, schemas, &SecretTexts::default())?;
+    Ok(execution)
+}

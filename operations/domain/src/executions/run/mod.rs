@@ -1,0 +1,15 @@
+//! An attempt, from its claim to the steps that follow its result.
+
+pub mod attempt_secrets;
+pub mod claim;
+pub(crate) mod completion_triggers;
+pub(crate) mod definition;
+pub mod external;
+pub mod finish;
+pub mod output;
+pub mod post_run;
+pub(crate) mod retry_policy;
+pub(crate) mod rule_keys;
+pub(crate) mod running_claims;
+pub mod workflow_config;
+pub mod workflows;

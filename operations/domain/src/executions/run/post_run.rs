@@ -1,0 +1,114 @@
+//! Steps after the completion of an execution: its workflow is notified, policies retry it, and triggers report it.
+//!
+//! All of it is committed together with the removal of the execution's mark `postrun_pending`, so it happens once:
+//! retries and trigger instances have ids derived from the execution. Instances that are too large for one commit are
+//! stored before it.
+
+use std::sync::Arc;
+
+use model::{Execution, TriggerInstance, Versioned};
+use store::{Batch, StoreError, StoreExt};
+
+use super::completion_triggers::{action_trigger, failure_trigger, notifications};
+use super::retry_policy::retries;
+use crate::executions::StoredExecution;
+use crate::executions::admit::{AdmittedExecution, awaited_approvals, submit};
+use crate::executions::run::rule_keys;
+use crate::triggers::ACTION_TRIGGER;
+use crate::triggers::ownership::team_of_execution;
+use crate::{DomainError, Result, Services};
+
+/// Returns `true` if a notification, a policy, a workflow or a rule depends on the execution's
+/// completion. For most executions nothing does, and then they cost only three durable writes.
+pub async fn needs_post_run(services: &Services, execution: &Execution) -> Result<bool> {
+    if execution.notify.is_some() || execution.parent.is_some() || execution.workflow_execution.is_some() {
+        return Ok(true);
+    }
+    if execution.continuation.is_some() || execution.cause.as_ref().is_some_and(|cause| cause.rule_key.is_some()) {
+        return Ok(true);
+    }
+    if !services.catalog.policies_of(&execution.action).await?.is_empty() {
+        return Ok(true);
+    }
+    Ok(!services.catalog.rules_of(ACTION_TRIGGER).await?.is_empty())
+}
+
+/// Does everything that follows the completion, once. When this returns `Ok`, nothing is left to do.
+pub async fn follow_up(services: &Services, mut execution: StoredExecution) -> Result<()> {
+    let mut is_too_large = false;
+    loop {
+        if !execution.status.is_completed() || !execution.postrun_pending {
+            return Ok(());
+        }
+        services.notify_parent_workflow(&execution).await?;
+        awaited_approvals::on_completed(services, &execution).await?;
+        let retries = retries(services, &execution).await?;
+        let mut instances = notifications(services, &execution).await?;
+        instances.extend(action_trigger(services, &execution).await?);
+        if retries.is_empty() {
+            instances.extend(Box::pin(failure_trigger(services, &execution)).await?);
+        }
+        for instance in &mut instances {
+            let teams = services.rbac.teams().await?;
+            instance.team = team_of_execution(&teams, &execution).map(|team| team.name.clone());
+        }
+        if is_too_large {
+            store_individually(services, &execution, std::mem::take(&mut instances)).await?;
+        }
+        match commit(services, &execution, retries, instances).await {
+            Err(DomainError::Store(StoreError::TooLarge { .. })) if !is_too_large => is_too_large = true,
+            Err(DomainError::Store(error)) if error.is_stale() => {
+                match services.store.read::<Execution>(execution.id).await? {
+                    Some(found) => execution = Arc::new(found),
+                    None => return Ok(()),
+                }
+            }
+            other => return other,
+        }
+    }
+}
+
+/// Stores the instances one by one, because they are too large together. One that is too large by itself is dropped and
+/// logged, so that it doesn't block everything else that follows the execution.
+async fn store_individually(services: &Services, execution: &Execution, instances: Vec<TriggerInstance>) -> Result<()> {
+    for instance in instances {
+        match services.store.insert_or_ignore(&instance).await {
+            Ok(_) => services.enqueue_instance(Arc::new(Versioned { rev: 1, doc: instance })).await,
+            Err(error @ StoreError::TooLarge { .. }) => {
+                let trigger = &instance.trigger;
+                tracing::error!(execution = %execution.id, trigger, %error, "can't dispatch the completion trigger");
+            }
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
+}
+
+async fn commit(
+    services: &Services,
+    execution: &Versioned<Execution>,
+    mut retries: Vec<AdmittedExecution>,
+    instances: Vec<TriggerInstance>,
+) -> Result<()> {
+    let mut done = execution.clone();
+    done.doc.postrun_pending = false;
+    let mut batch = Batch::new();
+    batch.update(&done);
+    let key = rule_keys::hand_over(services, execution, &mut retries).await?;
+    if let Some(key) = &key {
+        batch.update(key);
+    }
+    for instance in &instances {
+        batch.insert_or_ignore(instance);
+    }
+    // If a power failure brings the mark back, recovery repeats this work, and the workflow ignores the repeated message.
+    batch.can_be_lost = retries.is_empty() && instances.is_empty() && key.is_none();
+    submit(services, retries, batch).await?;
+    if key.is_some() {
+        services.due_rule_keys.notify_one();
+    }
+    for instance in instances {
+        services.enqueue_instance(Arc::new(Versioned { rev: 1, doc: instance })).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,25 @@
+//! The configuration of a pack, as its workflows and action chains read it.
+
+use model::{Execution, Object};
+
+use crate::executions::record::secrets::store_texts;
+use crate::executions::run::attempt_secrets::placeholders_for;
+use crate::rendering::pack_config::{
+    config_references, config_secrets, limited_config_context, pack_config_with, reads_secrets, without_unset,
+};
+use crate::{Result, Services};
+
+/// Returns the configuration for a workflow, and masks its secrets in the execution from now on. `authors` are those whom
+/// roles limit.
+pub async fn workflow_config(services: &Services, workflow: &Execution, authors: &[String]) -> Result<Object> {
+    let pack = workflow.action.split('.').next().unwrap_or_default();
+    let team = workflow.context.team_principal();
+    let user = team.as_deref().or(workflow.user()).unwrap_or(&services.settings.system_user);
+    if !reads_secrets(services, pack, authors).await? {
+        return limited_config_context(services, pack, user, authors).await;
+    }
+    let external = placeholders_for(services, workflow.id, pack, &config_references(services, pack).await?).await?;
+    let config = pack_config_with(services, pack, user, &external).await?;
+    store_texts(services, workflow.id, &config_secrets(services, pack, &config).await?).await?;
+    Ok(without_unset(config, workflow.behavior))
+}

@@ -1,0 +1,152 @@
+//! Reason for a failure, read from the result of an execution.
+
+use model::Status;
+use serde_json::Value;
+
+const MAX_DEPTH: usize = 10;
+
+/// Message of workflows for tasks whose own result says more.
+const SEE_RESULT: &str = "Execution failed. See result for details";
+const TIMED_OUT: &str = "Execution timed out. See result for details";
+/// Part of the message for a task that has run out of attempts.
+const POLLING: &str = "retry.until was still false";
+
+/// Start of an error of the remote runners. Its first line names the hosts, and the rest is JSON.
+const NO_HOST_REACHED: &str = "Unable to connect to any one of the hosts";
+
+/// Returns the line of a failed execution's result that says best what went wrong; `None` if the result doesn't tell.
+pub fn line(result: &Value) -> Option<String> {
+    line_below(result, 0)
+}
+
+fn line_below(result: &Value, depth: usize) -> Option<String> {
+    if depth > MAX_DEPTH {
+        return None;
+    }
+    if let Some(text) = result.as_str() {
+        return last_line(text);
+    }
+    // The results of a task's items.
+    if let Some(items) = result.as_array() {
+        let mut unsuccessful = items.iter().filter(|item| item["succeeded"] != true && item["exit_code"] != 0);
+        return unsuccessful.find_map(|item| line_below(item, depth + 1));
+    }
+    of_workflow(result, depth).or_else(|| of_action(result)).or_else(|| of_hosts(result, depth))
+}
+
+fn last_line(text: &str) -> Option<String> {
+    if text.starts_with(NO_HOST_REACHED) {
+        return text.lines().next().map(str::to_owned);
+    }
+    text.lines().rev().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
+}
+
+/// Returns the errors of a workflow, except those of attempts from which a retry has recovered.
+pub(crate) fn lasting_errors(result: &Value) -> impl Iterator<Item = &Value> {
+    result["errors"].as_array().into_iter().flatten().filter(|error| error["recovered"] != true)
+}
+
+/// Workflows have a list of errors, action chains a list of tasks.
+fn of_workflow(result: &Value, depth: usize) -> Option<String> {
+    let items = |name: &str| result.get(name).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
+    let below = |item: &Value| item.get("result").and_then(|inner| line_below(inner, depth + 1));
+    // A task that polls logs the attempts that failed on the way, before it runs out of attempts.
+    let errors = Vec::from_iter(lasting_errors(result));
+    let ends_polling = |error: &&Value| {
+        error["task_id"] == errors[0]["task_id"] && error["message"].as_str().is_some_and(|text| text.contains(POLLING))
+    };
+    let error = lasting_errors(result).find(ends_polling).into_iter().chain(lasting_errors(result)).find_map(|error| {
+        let message = error.get("message").and_then(Value::as_str).and_then(last_line);
+        match message {
+            Some(message) if message.starts_with(TIMED_OUT) => of_timeout(error).or(Some(message)),
+            Some(message) if !message.starts_with(SEE_RESULT) => Some(message),
+            _ if error["task_id"] == "fail" => Some("A transition ran the command fail.".to_owned()),
+            message => below(error).or(message),
+        }
+    });
+    let has_failed = |task: &&Value| {
+        task.get("state").and_then(Value::as_str).and_then(Status::parse).is_some_and(Status::is_failed)
+    };
+    error.or_else(|| items("tasks").iter().rev().find(has_failed).and_then(below))
+}
+
+/// Names the task. The output and exit code of a process that was killed say nothing about the cause.
+fn of_timeout(error: &Value) -> Option<String> {
+    let task = error["task_id"].as_str()?;
+    let reason = error["result"]["error"].as_str().and_then(last_line);
+    Some(format!("Task {task}: {}", reason.as_deref().unwrap_or("Execution timed out.")))
+}
+
+fn of_action(result: &Value) -> Option<String> {
+    let line = |name: &str| result.get(name).and_then(Value::as_str).and_then(last_line);
+    let code =
+        ["return_code", "exit_code"].iter().find_map(|name| result.get(*name)?.as_i64()).filter(|code| *code != 0);
+    let of_code = || code.map(|code| line("stdout").unwrap_or_else(|| format!("Exit code {code}")));
+    let of_http = || {
+        let status = result.get("status_code")?.as_u64().filter(|status| *status >= 400)?;
+        Some(format!("HTTP status {status}"))
+    };
+    let returned = || line("result").filter(|text| text != "None");
+    ["error", "message", "stderr"]
+        .iter()
+        .find_map(|name| line(name))
+        .or_else(of_code)
+        .or_else(of_http)
+        .or_else(returned)
+}
+
+/// Remote actions have a result for each host.
+fn of_hosts(result: &Value, depth: usize) -> Option<String> {
+    let mut failed = result.as_object()?.iter().filter(|(_, outcome)| outcome["failed"] == true);
+    let (host, outcome) = failed.next()?;
+    let line = line_below(outcome, depth + 1)?;
+    Some(match failed.count() {
+        0 => format!("{host}: {line}"),
+        others => format!("{host} and {others} more: {line}"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn fault_line_is_found_in_each_kind_of_result() {
+        let nested = json!({"errors": [{
+            "task_id": "deploy",
+            "message": "Execution failed. See result for details.",
+            "result": {"errors": [{"message": "Execution failed. See result for details.", "result": {"stderr": "no\n"}}]},
+        }]});
+        let chain = json!({"tasks": [
+            {"state": "succeeded", "result": {"stderr": "warning"}},
+            {"state": "failed", "result": {"web1": {"failed": true, "return_code": 2, "stdout": "full"}}},
+        ]});
+        for (result, expected) in [
+            (nested, Some("no")),
+            (
+                json!({"errors": [{"task_id": "fail", "message": SEE_RESULT}]}),
+                Some("A transition ran the command fail."),
+            ),
+            (
+                json!({"errors": [
+                    {"task_id": "poll", "message": SEE_RESULT, "result": {"status_code": 503}},
+                    {"task_id": "poll", "message": "retry.until was still false after attempt 3."},
+                ]}),
+                Some("retry.until was still false after attempt 3."),
+            ),
+            (json!({"errors": [{"message": "busy", "recovered": true}, {"message": "denied"}]}), Some("denied")),
+            (chain, Some("web1: full")),
+            (
+                json!({"errors": [{"message": "Unable to resolve key 'x'", "result": {"stderr": "y"}}]}),
+                Some("Unable to resolve key 'x'"),
+            ),
+            (json!({"stderr": "Traceback:\n  File\nValueError: bad\n\n", "exit_code": 1}), Some("ValueError: bad")),
+            (json!({"return_code": 3, "stdout": "", "stderr": ""}), Some("Exit code 3")),
+            (json!({"status_code": 502, "body": "x"}), Some("HTTP status 502")),
+            (json!({"result": "None", "exit_code": 0}), None),
+        ] {
+            assert_eq!(line(&result).as_deref(), expected, "{result}");
+        }
+    }
+}

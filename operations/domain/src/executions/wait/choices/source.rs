@@ -1,0 +1,59 @@
+//! The source of one parameter's choices, and the rights with which it is read.
+
+use std::fmt::Display;
+
+use expr::{KeyLookup, KeyRequest};
+use model::schema::{ChoiceList, ChoiceSource};
+use model::{Action, Scope};
+
+use crate::access::rights;
+use crate::datastore::DatastoreCaller;
+use crate::executions::admit::authorship::author_of_action;
+use crate::{DomainError, Result, Services, rendering};
+
+pub(super) struct Source<'a> {
+    pub services: &'a Services,
+    /// The action that has the parameter.
+    pub action: &'a Action,
+    parameter: &'a str,
+    from: ChoiceSource<'a>,
+    /// The action's team, or its author if roles limit that user. Empty for what an administrator has installed.
+    pub readers: Vec<String>,
+}
+
+impl<'a> Source<'a> {
+    pub(super) async fn new(
+        services: &'a Services,
+        action: &'a Action,
+        parameter: &'a str,
+        from: ChoiceSource<'a>,
+    ) -> Result<Self> {
+        let readers = rights::limited(services, &author_of_action(services, action).await?).await?;
+        Ok(Self { services, action, parameter, from, readers })
+    }
+
+    /// Returns the error for a reason that continues the source's name, such as "doesn't exist".
+    pub(super) fn failure(&self, reason: impl Display) -> DomainError {
+        let Self { parameter, from, .. } = *self;
+        let text = format!("The choices of parameter \"{parameter}\" are unavailable: {from} {reason}.");
+        DomainError::InvalidField { field: parameter.to_owned(), text }
+    }
+
+    pub(super) async fn read_key(&self, name: &str) -> Result<ChoiceList> {
+        let request = KeyRequest { scope: Scope::System, name: name.to_owned() };
+        let reader = DatastoreCaller { user: self.user(), trusted: self.readers.is_empty() };
+        match rendering::lookup(self.services, reader, &self.readers, &request).await? {
+            KeyLookup::Value { value, secret: false } => {
+                ChoiceList::parse(&value.into()).map_err(|error| self.failure(error))
+            }
+            KeyLookup::Value { secret: true, .. } => Err(self.failure("is a secret")),
+            KeyLookup::Refused(_) => Err(self.failure("may not be read by the action's team or author")),
+            KeyLookup::Absent | KeyLookup::Unknown => Err(self.failure("doesn't exist")),
+        }
+    }
+
+    /// Returns the user in whose name the source is read.
+    pub(super) fn user(&self) -> &str {
+        self.readers.first().unwrap_or(&self.services.settings.system_user)
+    }
+}

@@ -1,0 +1,89 @@
+//! Scheduling: what a requested execution needs before a runner may start it.
+
+use std::sync::Arc;
+
+use bus::Queue;
+use model::{Execution, Status, Timestamp, Versioned};
+
+use crate::executions::StoredExecution;
+use crate::executions::record::update::{advance, update_known};
+use crate::executions::wait::permits::{Limit, limits_for};
+use crate::{Result, Services};
+
+#[derive(Debug)]
+pub enum NextStep {
+    /// Nothing: it runs, or is completed.
+    Nothing,
+    /// A runner may start it now.
+    Run,
+    /// It may not start before this time.
+    Delay(Timestamp),
+    /// Its parameters have yet to be found among their [choices](super::choices).
+    ReviewChoices,
+    /// It was [held](super::hold) for a pause, which may be over.
+    ReviewHold,
+    /// It is a [wait](super::waits) that begins or ends.
+    ReviewWait,
+    /// It waits for its [window](super::window), which opens at this time.
+    AwaitWindow(Timestamp),
+    /// Its window has closed or changed.
+    ReviewWindow,
+    /// It needs a permit of each of these policies. There are none if it waited for policies that are gone.
+    AcquirePermits(Vec<Limit>),
+}
+
+/// Decides about an execution that may have been requested, delayed or admitted before.
+pub async fn next_step(services: &Services, execution: &Execution) -> Result<NextStep> {
+    if !matches!(execution.status, Status::Requested | Status::Delayed | Status::Scheduled) {
+        return Ok(NextStep::Nothing);
+    }
+    if execution.awaits_choices {
+        return Ok(NextStep::ReviewChoices);
+    }
+    // The end of its approvals enqueues it again.
+    if !execution.awaited_approvals.is_empty() {
+        return Ok(NextStep::Nothing);
+    }
+    if execution.is_held {
+        return Ok(NextStep::ReviewHold);
+    }
+    if let Some(wait) = &execution.wait {
+        let end = execution.earliest_start();
+        return Ok(if wait.has_begun && end > services.now() { NextStep::Delay(end) } else { NextStep::ReviewWait });
+    }
+    // It keeps its permits while it waits for a secret.
+    if let Some(wait) = execution.secret_wait.as_ref().filter(|wait| wait.retry_at > services.now()) {
+        return Ok(NextStep::Delay(wait.retry_at));
+    }
+    // The commit that stored its permits also let it run.
+    if !execution.permits.is_empty() {
+        return Ok(NextStep::Run);
+    }
+    if let Some(step) = super::window::next_step(services, execution).await? {
+        return Ok(step);
+    }
+    if execution.earliest_start() > services.now() {
+        return Ok(NextStep::Delay(execution.earliest_start()));
+    }
+    let limits = limits_for(services, execution).await?;
+    let is_free = limits.is_empty() && execution.waits_for.is_empty();
+    Ok(if is_free { NextStep::Run } else { NextStep::AcquirePermits(limits) })
+}
+
+/// Delays a requested execution until `until` (status `delayed`). The scheduler or recovery releases it.
+pub async fn delay(services: &Services, execution: &Versioned<Execution>, until: Timestamp) -> Result<StoredExecution> {
+    update_known(services, execution, |execution, now| {
+        if execution.status != Status::Delayed {
+            advance(execution, Status::Delayed, now)?;
+        }
+        execution.check_at = Some(until);
+        Ok(())
+    })
+    .await
+}
+
+/// Enqueues an execution for the runners. Writes nothing: the claim of a runner changes the status.
+pub async fn enqueue_for_run(services: &Services, mut execution: StoredExecution) {
+    Arc::make_mut(&mut execution).doc.released_at = Some(services.now());
+    services.enqueue_execution(Queue::Run, execution).await;
+}

@@ -1,0 +1,48 @@
+//! Checks that the folders of the crate `domain` depend on each other in one direction.
+
+use std::path::{Path, PathBuf};
+
+/// Each folder may use those before it, and `services`, which holds the state of all.
+const LAYERS: [&str; 11] = [
+    "storage",
+    "cluster",
+    "access",
+    "secrets",
+    "triggers",
+    "datastore",
+    "rendering",
+    "executions",
+    "rules",
+    "chat",
+    "secret_upkeep",
+];
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
+}
+
+fn files(path: PathBuf) -> Vec<PathBuf> {
+    if path.is_dir() { entries(&path).flat_map(files).collect() } else { vec![path] }
+}
+
+/// Returns the names that follow `crate::`, alone or in braces.
+fn used_names(source: &str) -> impl Iterator<Item = &str> {
+    let paths = source.split("crate::").skip(1).flat_map(|rest| match rest.strip_prefix('{') {
+        Some(group) => group.split(';').next().unwrap().split(',').collect(),
+        None => vec![rest],
+    });
+    paths.filter_map(|path| path.trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next())
+}
+
+#[test]
+fn folders_use_only_lower_layers() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../operations/domain/src");
+    for folder in entries(&root).filter(|path| path.is_dir() && !path.ends_with("services")) {
+        let layer = LAYERS.iter().position(|name| folder.ends_with(name));
+        let higher = &LAYERS[layer.unwrap_or_else(|| panic!("{} has no layer", folder.display())) + 1..];
+        for file in files(folder) {
+            let source = std::fs::read_to_string(&file).unwrap();
+            assert_eq!(used_names(&source).find(|name| higher.contains(name)), None, "{}", file.display());
+        }
+    }
+}
