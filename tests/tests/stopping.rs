@@ -61,7 +61,12 @@ async fn running_commands_end_with_a_killed_node() -> Result<()> {
     let api = node.admin().await?;
     let has_ended = |pid: u32| std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default().is_empty();
     let mut pids = Vec::new();
-    for (cmd, status) in [("sleep 600 >&- 2>&- & echo $!", "succeeded"), ("sleep 600 & echo $!; wait", "running")] {
+    for (cmd, status) in [
+        ("sleep 600 >&- 2>&- & echo $!", "succeeded"),
+        ("sleep 600 & echo $!; wait", "running"),
+        // It has a process group of its own.
+        ("timeout 600 sh -c 'echo $$; exec sleep 600'; true", "running"),
+    ] {
         let path = format!("/v1/executions/{}", api.run("core.local", json!({"cmd": cmd, "timeout": 600})).await?);
         let pid = || async {
             (api.get(&path).await.ok()?["status"] == status).then_some(())?;
@@ -70,7 +75,10 @@ async fn running_commands_end_with_a_killed_node() -> Result<()> {
         pids.push(eventually(cmd, TEST_TIMEOUT, pid).await);
     }
     node.kill();
-    eventually("the running command ends", TEST_TIMEOUT, || async { has_ended(pids[1]).then_some(()) }).await;
+    eventually("the running commands end", TEST_TIMEOUT, || async {
+        pids[1..].iter().copied().all(has_ended).then_some(())
+    })
+    .await;
     // What a completed action has left in the background isn't touched.
     assert!(!has_ended(pids[0]));
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(pids[0].cast_signed()), Signal::SIGKILL)?;

@@ -2,7 +2,7 @@
 //!
 //! Without a service manager or a container, nothing else ends them, and they would run beside the cleanup or retry of
 //! their abandoned executions. The shell sleeps on a pipe that only the node holds open. When that closes, it reads the
-//! process groups from a file in memory, so starting an action doesn't wake it.
+//! sessions from a file in memory, so starting an action doesn't wake it.
 
 use std::fs::File;
 use std::io::{self, PipeWriter};
@@ -13,8 +13,24 @@ use rustix::fs::{MemfdFlags, memfd_create};
 
 use super::spawn::{Child, Command};
 
-const SCRIPT: &str =
-    r#"exec >&- 2>&-; read -r _; while read -r id; do [ -z "$id" ] || kill -s KILL -- "-$id"; done <&3"#;
+/// Kills the group of each session's leader, then the session's other groups, such as that of `timeout`. The second round
+/// finds groups that were created during the first. In `stat`, the state, parent, group and session follow the name, which
+/// may contain anything.
+const SCRIPT: &str = r#"exec >&- 2>&-
+read -r _
+sessions=
+while read -r id; do
+    [ -z "$id" ] || { sessions="$sessions<$id>"; kill -s KILL -- "-$id"; }
+done <&3
+[ -n "$sessions" ] || exit
+for round in 1 2; do
+    for file in /proc/[0-9]*/stat; do
+        last=
+        while read -r line; do last=$line; done <"$file"
+        set -- ${last##*) }
+        case $sessions in *"<$4>"*) kill -s KILL -- "-$3" ;; esac
+    done
+done"#;
 /// Number of characters for a process id in a line of the table.
 const ID_WIDTH: usize = 15;
 
@@ -49,20 +65,20 @@ impl Watchdog {
     }
 }
 
-/// A process group that is killed if the node dies before this is dropped.
+/// A session that is killed if the node dies before this is dropped.
 pub(super) struct Watched {
     line: usize,
 }
 
 impl Watched {
-    pub fn new(group: i32) -> io::Result<Self> {
+    pub fn new(session: i32) -> io::Result<Self> {
         let mut guard = WATCHDOG.lock();
         let watchdog = match &mut *guard {
             Some(watchdog) => watchdog,
             absent => absent.insert(Watchdog::start()?),
         };
         let line = watchdog.free_lines.pop().unwrap_or(watchdog.lines);
-        watchdog.write(line, &group.to_string())?;
+        watchdog.write(line, &session.to_string())?;
         watchdog.lines = watchdog.lines.max(line + 1);
         Ok(Self { line })
     }
