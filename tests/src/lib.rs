@@ -10,6 +10,7 @@
 
 #![allow(clippy::expect_used)] // a harness that can't start should fail its test
 
+pub mod ansible;
 mod api;
 pub mod file_server;
 mod node;

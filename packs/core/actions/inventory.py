@@ -1,11 +1,24 @@
 """Lists the hosts of an Ansible inventory that match a pattern."""
 
+from __future__ import annotations
+
+import ipaddress
 import json
 import os
+import re
 import subprocess
 import sys
+from dataclasses import dataclass
+from pathlib import Path
 
 from st2common.runners.base_action import Action
+
+# A playbook without tasks. The plug-in beside it prints the hosts.
+RESOLVER = Path(__file__).with_name("inventory_resolver") / "playbook"
+HOST_NAME = re.compile(r"\w[\w.-]*")
+USER_NAME = re.compile(r"\w[\w.@\\$-]*")
+SSH_CONNECTIONS = {"libssh", "mitogen_ssh", "netconf", "network_cli", "paramiko", "paramiko_ssh", "smart", "ssh"}
+NETWORK_CONNECTIONS = SSH_CONNECTIONS | {"grpc", "httpapi", "psrp", "winrm"}
 
 
 class InventoryError(Exception):
@@ -13,31 +26,82 @@ class InventoryError(Exception):
 
 
 class Inventory(Action):
-    def run(self, pattern, allow_empty, inventory=None):
+    def run(self, pattern: str, allow_empty: bool, inventory: str | None = None) -> tuple[bool, object]:
         try:
-            listing = read_inventory(inventory, pattern)
-            hosts = list(dict.fromkeys(members(listing, "all")))
+            hosts = resolve(inventory, pattern)
             if not hosts and not allow_empty:
                 raise InventoryError(f'No host matches the pattern "{pattern}".')
+            addresses, targets = [host.address() for host in hosts], [host.target() for host in hosts]
         except InventoryError as error:
             print(error, file=sys.stderr)
             return False, None
-        # Other variables stay out of the result, because they may be passwords.
-        variables = listing.get("_meta", {}).get("hostvars", {})
-        return {"hosts": hosts, "addresses": [address(host, variables.get(host, {})) for host in hosts]}
+        for host, target in zip(hosts, targets):
+            if target is None:
+                print(f'Host "{host.name}" has no SSH address: its connection is "{host.connection}".', file=sys.stderr)
+        return True, {"hosts": [host.name for host in hosts], "addresses": addresses, "targets": targets}
 
 
-def read_inventory(inventory, pattern):
-    command = ["ansible-inventory", "--list", f"--limit={pattern}"]
+@dataclass
+class Host:
+    """The settings with which Ansible would connect. Other variables stay out, because they may be passwords."""
+
+    name: str
+    connection: str
+    host: str
+    port: int | None
+    remote_user: str | None
+
+    def address(self) -> str | None:
+        """Returns `host[:port]`, or `None` if the host isn't reached over the network, such as a container."""
+        is_localhost = self.connection == "local" and self.host in ("localhost", "127.0.0.1", "::1")
+        if self.connection not in NETWORK_CONNECTIONS and not is_localhost:
+            return None
+        if not HOST_NAME.fullmatch(self.host) and not is_ipv6(self.host):
+            raise self.invalid("address", self.host)
+        if self.port is None:
+            return self.host
+        if not 0 < self.port < 65536:
+            raise self.invalid("port", self.port)
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+    def target(self) -> str | None:
+        """Returns `[user@]host[:port]` for the remote runners, or `None` if the host isn't reached over SSH."""
+        if self.connection not in SSH_CONNECTIONS:
+            return None
+        if not self.remote_user:
+            return self.address()
+        if not USER_NAME.fullmatch(self.remote_user):
+            raise self.invalid("user", self.remote_user)
+        return f"{self.remote_user}@{self.address()}"
+
+    def invalid(self, setting: str, value: object) -> InventoryError:
+        return InventoryError(f'Host "{self.name}" has an invalid {setting}: {value!r}.')
+
+
+def is_ipv6(text: str) -> bool:
+    address, has_zone, zone = text.partition("%")
+    try:
+        ipaddress.IPv6Address(address)
+    except ValueError:
+        return False
+    return not has_zone or bool(HOST_NAME.fullmatch(zone))
+
+
+def resolve(inventory: str | None, pattern: str) -> list[Host]:
+    command = ["ansible-playbook", str(RESOLVER)]
     if inventory:
         command.append(f"--inventory={inventory}")
     environment = {
         **os.environ,
+        "ANSIBLE_STDOUT_CALLBACK": "squall_inventory",
+        # Other plug-ins would report a run of a playbook.
+        "ANSIBLE_CALLBACKS_ENABLED": "squall_inventory",
         # By default, Ansible only warns of an unreadable source, or of a misspelled name in "web:!canary".
         "ANSIBLE_INVENTORY_UNPARSED_FAILED": "true",
         "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "true",
         "ANSIBLE_HOST_PATTERN_MISMATCH": "error",
         "LC_ALL": "C.UTF-8",
+        "SQUALL_HOST_PATTERN": pattern,
     }
     # Ansible has an interpreter and libraries of its own.
     environment.pop("PYTHONPATH", None)
@@ -46,24 +110,12 @@ def read_inventory(inventory, pattern):
             command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False
         )
     except FileNotFoundError:
-        raise InventoryError("ansible-inventory was not found. Install ansible-core on the node.") from None
-    if done.returncode != 0:
-        raise InventoryError(done.stderr.strip())
+        raise InventoryError("ansible-playbook was not found. Install ansible-core on the node.") from None
+    printed = re.search(r"^squall_inventory: (.*)", done.stdout, re.MULTILINE)
+    if done.returncode != 0 or not printed:
+        raise InventoryError(done.stderr.strip() or f"Ansible listed no hosts, and exited with code {done.returncode}.")
     sys.stderr.write(done.stderr)
-    # Ansible wraps the strings that come from dynamic inventories.
-    return json.loads(done.stdout, object_hook=lambda value: value.get("__ansible_unsafe", value))
-
-
-def members(listing, name):
-    group = listing.get(name, {})
-    yield from group.get("hosts", [])
-    for child in group.get("children", []):
-        yield from members(listing, child)
-
-
-def address(host, variables):
-    """Returns the host as the remote runners take it."""
-    name, port = str(variables.get("ansible_host", host)), variables.get("ansible_port")
-    if port is None:
-        return name
-    return f"[{name}]:{port}" if ":" in name else f"{name}:{port}"
+    answer = json.loads(printed[1])
+    if "error" in answer:
+        raise InventoryError(answer["error"])
+    return [Host(**host) for host in answer["hosts"]]

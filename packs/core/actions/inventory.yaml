@@ -1,6 +1,6 @@
 ---
 name: inventory
-description: Returns the hosts of an Ansible inventory that match a pattern. Requires ansible-core 2.15 or later on the node.
+description: Returns the hosts of an Ansible inventory that match a pattern. Requires ansible-core 2.14 or later on the node.
 runner_type: python-script
 enabled: true
 entry_point: inventory.py

@@ -1,32 +1,59 @@
-//! `core.inventory`, with the real `ansible-inventory`.
+//! `core.inventory`, with real versions of Ansible.
 
 use anyhow::Result;
+use e2e::ansible::Ansible;
 use serde_json::json;
+use test_support::sshd::Sshd;
 
 use super::bed::{Bed, text};
 
 const INVENTORY: &str = "[web]
-web2 ansible_host=127.0.0.2 ansible_port=2222 ansible_password=hunter2222
+web2 ansible_host=127.0.0.2 ansible_port=2222 ansible_password=hunter2222 unused={{undefined_here}}
 web[3:4]
+old ansible_ssh_host=::1 ansible_ssh_port=2223 ansible_ssh_user=ana
+named ansible_host={{inventory_hostname}}.example.test
+box ansible_connection=community.docker.docker
+[broken]
+undefined ansible_host={{missing}}
+two ansible_host=a-1,b-1
 [canary]
-web3
-[db]
-db1
 ";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn inventory_returns_the_hosts_of_a_pattern() -> Result<()> {
-    let Some(programs) = e2e::programs("inventory-venv", &["ansible-core==2.19.15"])? else { return Ok(()) };
-    let bed = Bed::with_settings(&[]).await?;
-    let (file, path) = (bed.file("hosts.ini", INVENTORY)?, format!("{}:/usr/bin:/bin", programs.display()));
+async fn resolves_hosts(ansible: Ansible) -> Result<()> {
+    let (Some(path), Some(sshd)) = (ansible.path()?, Sshd::start()) else { return Ok(()) };
+    let bed = Bed::with_settings(&[("SQUALL_SSH__HOST_KEYS", "off")]).await?;
+    let (port, user) = (sshd.port, &sshd.user);
+    let file = bed
+        .file("hosts.ini", &format!("{INVENTORY}c1 ansible_host=127.0.0.1 ansible_port={port} ansible_user={user}"))?;
     let input = |pattern: &str| json!({"inventory": file, "pattern": pattern, "env": {"PATH": path}});
-    let found = bed.ends("core.inventory", input("web:!canary")).await?;
-    let expected = json!({"hosts": ["web2", "web4"], "addresses": ["127.0.0.2:2222", "web4"]});
+    let found = bed.ends("core.inventory", input("canary,web,!web3")).await?;
+    let canary = format!("{user}@127.0.0.1:{port}");
+    let expected = json!({
+        "hosts": ["c1", "web2", "web4", "old", "named", "box"],
+        "addresses": [format!("127.0.0.1:{port}"), "127.0.0.2:2222", "web4", "[::1]:2223", "named.example.test", null],
+        "targets": [canary, "127.0.0.2:2222", "web4", "ana@[::1]:2223", "named.example.test", null],
+    });
     assert_eq!(found["result"]["result"], expected, "{found}");
-    let misspelled = bed.ends("core.inventory", input("web:!canery")).await?;
-    assert!(
-        misspelled["status"] == "failed" && text(&misspelled["result"]["stderr"]).contains("canery"),
-        "{misspelled}"
-    );
+
+    let remote = |hosts| json!({"hosts": hosts, "private_key": sshd.key(), "cmd": "id -un"});
+    let ran = bed.ends("core.remote", remote(json!([canary]))).await?;
+    assert_eq!(ran["result"]["127.0.0.1"]["stdout"], *user, "{ran}");
+
+    for (pattern, reason) in
+        [("web:!canery", "canery"), ("undefined", "'missing' is undefined"), ("two", "invalid address")]
+    {
+        let failed = bed.ends("core.inventory", input(pattern)).await?;
+        assert!(failed["status"] == "failed" && text(&failed["result"]["stderr"]).contains(reason), "{failed}");
+    }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn inventory_of_debians_ansible_resolves_hosts() -> Result<()> {
+    resolves_hosts(Ansible::Debian12).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn inventory_of_current_ansible_resolves_hosts() -> Result<()> {
+    resolves_hosts(Ansible::Current).await
 }

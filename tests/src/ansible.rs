@@ -1,0 +1,20 @@
+//! The versions of Ansible that the tests run.
+
+use anyhow::Result;
+
+#[derive(Debug, Clone, Copy)]
+pub enum Ansible {
+    Debian12,
+    Current,
+}
+
+impl Ansible {
+    /// Installs this version, and returns a `PATH` that has it.
+    pub fn path(self) -> Result<Option<String>> {
+        let programs = match self {
+            Self::Debian12 => crate::programs("debian-ansible-venv", &["ansible-core==2.14.18"])?,
+            Self::Current => crate::programs("inventory-venv", &["ansible-core==2.19.15"])?,
+        };
+        Ok(programs.map(|programs| format!("{}:/usr/bin:/bin", programs.display())))
+    }
+}
