@@ -240,7 +240,7 @@ const REWRITTEN: [&str; 2] = [
 
 /// Returns `true` if the node implements the action itself, so that it needs no file.
 fn native(reference: &str) -> bool {
-    ["chatops.format_execution_result", "linux.wait_for_ssh"].contains(&reference)
+    ["chatops.format_execution_result", "core.playbook", "linux.wait_for_ssh"].contains(&reference)
         || reference.starts_with("packs.")
             && !REPAIRED.contains(&reference)
             && !["packs.load", "packs.get", "packs.get_config"].contains(&reference)

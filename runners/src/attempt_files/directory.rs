@@ -31,7 +31,7 @@ impl FileOwner {
     }
 
     /// Lets the owner use something that the node has created. Blocks.
-    pub(super) fn grant(self, path: &Path, open_mode: u32) -> io::Result<()> {
+    pub(crate) fn grant(self, path: &Path, open_mode: u32) -> io::Result<()> {
         match self {
             Self::Node => Ok(()),
             Self::User(uid) => lchown(path, Some(uid), None),
@@ -51,7 +51,7 @@ impl FileOwner {
 
 /// A path that is removed, with everything below it, when this is dropped.
 #[derive(Debug)]
-pub(super) struct Directory {
+pub(crate) struct Directory {
     path: PathBuf,
     is_removed: bool,
 }
@@ -86,7 +86,7 @@ impl Drop for Directory {
 }
 
 /// Creates a private directory. Other users can pass through missing parents, whatever the umask is. Blocks.
-pub(super) fn create(path: &Path) -> io::Result<()> {
+pub(crate) fn create(path: &Path) -> io::Result<()> {
     let make = || DirBuilder::new().mode(0o700).create(path);
     match (make(), path.parent()) {
         (Err(error), Some(root)) if error.kind() == ErrorKind::NotFound => {

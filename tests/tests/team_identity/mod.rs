@@ -257,3 +257,30 @@ async fn offering_team_sees_a_rules_execution_but_not_its_event() -> Result<()> 
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn playbook_needs_uses_and_runs_as_the_teams_os_user_without_the_nodes_agent() -> Result<()> {
+    if !nix::unistd::geteuid().is_root() {
+        reference::skip(reference::Missing::Root);
+        return Ok(());
+    }
+    let bed = Bed::with_variables([("SSH_AUTH_SOCK".to_owned(), "/nonexistent".to_owned())].into()).await?;
+    let (admin, pack) = (&bed.admin, bed.data.path().join("packs/db"));
+    // A team can choose the program, through `PATH`. This one reports its rights as its error.
+    write(&pack, "ansible-playbook", "#!/bin/sh\necho \"$(id -un) [$SSH_AUTH_SOCK] $(cat \"${2#*@}\")\" >&2; exit 1")?;
+    std::fs::set_permissions(pack.join("ansible-playbook"), PermissionsExt::from_mode(0o755))?;
+    let input = json!({"playbook": "site.yml", "env": {"PATH": format!("{}:/usr/bin:/bin", pack.display())}});
+    let workflow = json!({"version": 1.0, "tasks": {"play": {"action": "core.playbook", "input": input}}});
+    write(&pack, "actions/workflows/play.yaml", &workflow.to_string())?;
+    write(&pack, "actions/play.yaml", "{name: play, runner_type: orquesta, entry_point: workflows/play.yaml}")?;
+    admin.post("/v1/packs/register", &json!({"packs": ["db"]})).await?;
+    let denied = run(admin, "db.play", json!({})).await?["result"]["errors"][0]["message"].to_string();
+    assert!(denied.contains("core.playbook") && denied.contains("action_execute"), "{denied}");
+
+    let mut team = admin.get("/v1/teams/db").await?;
+    (team["uses"], team["os_user"]) = (json!(["core.playbook"]), json!("nobody"));
+    put(admin, "/v1/teams/db", &team).await?;
+    let ended = run(admin, "db.play", json!({})).await?;
+    assert_eq!(ended["result"]["errors"][0]["result"]["error"], "nobody [] {}", "{ended}");
+    Ok(())
+}

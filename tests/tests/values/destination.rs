@@ -22,6 +22,7 @@ pub enum Destination {
     HttpBody,
     Page,
     Csv,
+    Playbook,
 }
 
 impl Destination {
@@ -54,6 +55,7 @@ impl Destination {
             Self::RemoteEnvironment => "remote_environment",
             Self::HttpQuery | Self::HttpBody => "http",
             Self::Page | Self::Csv => "table",
+            Self::Playbook => "playbook",
         }
     }
 
@@ -101,6 +103,23 @@ impl Destination {
                 });
                 (json!({"runner_type": "http-request", "parameters": schemas}), parameters)
             }
+            Self::Playbook => {
+                let print = json!({"debug": {"msg": "fields={{ fields | to_json }}"}});
+                pack.add_file("print.yml", json!([{"hosts": "localhost", "gather_facts": false, "tasks": [print]}]));
+                let input = json!({
+                    "playbook": "print.yml", "extra_vars": {"fields": "<% ctx(fields) %>"}, "env": {"PATH": lab.ansible_path},
+                });
+                let workflow = json!({
+                    "version": 1.0, "input": ["fields"], "tasks": {"play": {"action": "core.playbook", "input": input}},
+                    "output": [{"log": "<% task(play).result.hosts.localhost.stdout %>"}],
+                });
+                pack.add_file("actions/workflows/play.yaml", workflow);
+                let schemas = json!({"fields": {"type": "object"}});
+                (
+                    json!({"runner_type": "orquesta", "entry_point": "workflows/play.yaml", "parameters": schemas}),
+                    json!({"fields": fields}),
+                )
+            }
             Self::Page | Self::Csv => {
                 let workflow = json!({
                     "version": 1.0, "input": ["rows"], "tasks": {"nothing": {"action": "core.noop"}},
@@ -137,6 +156,11 @@ impl Destination {
             }
             Self::HttpBody => {
                 read_fields(trip, &serde_json::from_str(&lab.receiver.wait_for(&trip.pack, self.step()).await.body)?)
+            }
+            Self::Playbook => {
+                let log = to_text(&result["output"]["log"]);
+                let printed = log.lines().find_map(|line| line.strip_prefix("fields=")).context("no fields")?;
+                read_fields(trip, &serde_json::from_str(printed)?)
             }
             Self::Page => {
                 Ok(lab.browser.read_cells(id).await?.into_iter().skip(1).step_by(2).map(Value::from).collect())

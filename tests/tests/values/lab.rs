@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use chatops::ServiceKind;
 use chatops::stand_in::StandIn;
+use e2e::ansible::Ansible;
 use e2e::{Api, Node, NodeOptions};
 use test_support::sshd::Sshd;
 
@@ -23,13 +24,16 @@ pub struct Lab {
     pub browser: Browser,
     pub chat: StandIn,
     pub receiver: Receiver,
+    /// A `PATH` that has Ansible.
+    pub ansible_path: String,
     _sshd: Sshd,
 }
 
 impl Lab {
-    /// Returns `None`, and reports the test as skipped, if sshd or Chromium is missing.
+    /// Returns `None`, and reports the test as skipped, if sshd, Ansible or Chromium is missing.
     pub async fn start() -> Result<Option<Self>> {
         let Some(sshd) = require_chromium().then(Sshd::start).flatten() else { return Ok(None) };
+        let Some(ansible_path) = Ansible::Debian12.path()? else { return Ok(None) };
         let config = format!("Host {REMOTE_HOST}\n HostName 127.0.0.1\n Port {}\n User {}\n", sshd.port, sshd.user);
         std::fs::write(sshd.at("ssh_config"), config)?;
         let chat = StandIn::start(ServiceKind::Slack).await;
@@ -39,6 +43,6 @@ impl Lab {
         let node = Node::start_with(NodeOptions { env }).await?;
         let (api, browser) = (node.admin().await?, Browser::start(&node)?);
         chat.connected().await;
-        Ok(Some(Self { node, api, browser, chat, receiver: Receiver::start().await?, _sshd: sshd }))
+        Ok(Some(Self { node, api, browser, chat, receiver: Receiver::start().await?, ansible_path, _sshd: sshd }))
     }
 }

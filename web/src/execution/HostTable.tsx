@@ -2,16 +2,19 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { RawExecution } from "../api/raw.ts";
 import { StatusIcon } from "../status/StatusIcon.tsx";
+import { isFields } from "../ui/values.ts";
 import { hostsOf } from "./hosts.ts";
 import { resultQuery } from "./queries.ts";
 
 const MAX_SUMMARY_LENGTH = 200;
 
-/** A row for each host of a completed remote action. Nothing for other executions. */
+/** A row for each host of a completed remote action or playbook. Nothing for other executions. */
 export function HostTable({ raw }: { raw: RawExecution }): ReactNode {
-  const enabled = Boolean(raw.end_timestamp && raw.action?.runner_type?.startsWith("remote-shell-"));
+  const isPlaybook = raw.action?.ref === "core.playbook";
+  const hasHosts = isPlaybook || raw.action?.runner_type?.startsWith("remote-shell-");
+  const enabled = Boolean(raw.end_timestamp && hasHosts);
   const { data } = useQuery({ ...resultQuery(raw.id, raw.status), enabled });
-  const hosts = enabled ? hostsOf(data) : [];
+  const hosts = enabled ? hostsOf(isPlaybook && isFields(data) ? data.hosts : data) : [];
   if (hosts.length === 0) return null;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls must be reachable by keyboard

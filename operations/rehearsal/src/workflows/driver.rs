@@ -12,6 +12,7 @@ use api::test_files::WorkflowTest;
 use budget::json::footprint;
 use domain::executions::wait::{approval, inquiry};
 use domain::services::catalog::Plan;
+use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::{Id, Json, Object, Status, Timestamp};
 use serde_json::{Value, json};
 use workflow::orquesta::{ActionRequest, Conductor, Env, ErrorEntry, Identity, TaskEvent, TaskRequest};
@@ -185,7 +186,8 @@ impl Driver<'_> {
             }
         };
         let is_for_signal = wait.as_ref().is_some_and(|wait| wait.is_for_signal);
-        if self.has_untrusted_results || !untrusted.is_empty() || plan.is_some_and(is_inquiry) || is_for_signal {
+        let is_from_outside = plan.is_some_and(|plan| is_inquiry(plan) || plan.action.reference == PLAYBOOK_ACTION);
+        if self.has_untrusted_results || !untrusted.is_empty() || is_from_outside || is_for_signal {
             conductor.distrust_task(task);
         }
         let seq = conductor.find_task(task, route).map_or(0, |(seq, _)| seq);

@@ -4,6 +4,7 @@
 //! Marks follow the flow of data, not the content: whatever is computed from a marked value is marked.
 
 use model::execution::UntrustedText;
+use model::execution::remote_work::PLAYBOOK_ACTION;
 use model::{Execution, ExecutionContext};
 use serde_json::Value;
 
@@ -35,6 +36,10 @@ pub async fn has_untrusted_result(services: &Services, execution: &Execution) ->
         return Ok(false);
     }
     if execution.untrusted.in_result || execution.behavior.has_untrusted_results || inquiry::is_inquiry(execution) {
+        return Ok(true);
+    }
+    // Diffs and messages come from the hosts.
+    if execution.action == PLAYBOOK_ACTION {
         return Ok(true);
     }
     // Unlike an edition, this field of `pack.yaml` also applies to work that was admitted before it was set.

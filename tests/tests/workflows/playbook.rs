@@ -1,0 +1,157 @@
+//! `core.playbook`, with real versions of Ansible, an sshd and sudo.
+
+use anyhow::Result;
+use e2e::ansible::Ansible;
+use e2e::eventually;
+use serde_json::{Value, json};
+use test_support::sshd::{PASSWORD, Sshd, USER};
+
+use super::bed::{Bed, TEST_TIMEOUT, text};
+
+/// A node, and an inventory whose hosts `web` and `db` are one sshd.
+struct Site {
+    bed: Bed,
+    sshd: Sshd,
+    input: Value,
+}
+
+impl Site {
+    async fn start(ansible: Ansible, playbook: &str) -> Result<Option<Self>> {
+        let sshd = Sshd::with("127.0.0.1", "Subsystem sftp internal-sftp", Some(&format!("{USER} ALL=(ALL) ALL")));
+        let (Some(path), Some(sshd)) = (ansible.path()?, sshd) else { return Ok(None) };
+        let bed = Bed::with_settings(&[("PATH", &path)]).await?;
+        let login = json!({
+            "ansible_host": "127.0.0.1", "ansible_port": sshd.port, "ansible_user": USER, "ansible_pipelining": true,
+            "ansible_python_interpreter": "/usr/bin/python3",
+            "ansible_ssh_common_args": "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null",
+        });
+        bed.file(
+            "hosts.json",
+            &json!({"all": {"hosts": {"web": {}, "db": {}, "spare": {}}, "vars": login}}).to_string(),
+        )?;
+        bed.file("ansible.cfg", "[ssh_connection]\nssh_args = -o ControlMaster=auto -o ControlPersist=3s")?;
+        let input = json!({
+            "playbook": bed.file("site.yml", playbook)?, "inventory": "hosts.json", "limit": ["web", "db"],
+            "private_key": std::fs::read_to_string(sshd.key())?, "secret_vars": {"ansible_become_password": PASSWORD},
+        });
+        Ok(Some(Self { bed, sshd, input }))
+    }
+
+    /// Waits for the process id in a file beside the playbook.
+    async fn pid(&self, name: &str) -> u32 {
+        let read = || async { std::fs::read_to_string(self.bed.dir.path().join(name)).ok()?.trim().parse().ok() };
+        eventually(name, TEST_TIMEOUT, read).await
+    }
+}
+
+fn is_running(pid: u32) -> bool {
+    std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|command| !command.is_empty())
+}
+
+const CHECKED: &str = r#"
+- hosts: all
+  gather_facts: false
+  tags: chosen
+  tasks:
+    - debug: {msg: "{{ ansible_become_password }} {{ ansible_become_password in lookup('file', '/proc/self/cmdline') }}"}
+      run_once: true
+    - {fail: {msg: hidden-message}, no_log: true, ignore_errors: true, run_once: true}
+    - {name: Migrate, fail: {msg: disk full}, when: inventory_hostname == 'db'}
+    - {block: [fail: {}], rescue: [{name: Restart, command: "true"}]}
+    - name: Configure
+      become: true
+      lineinfile: {path: "{{ playbook_dir }}/app.conf", line: "{{ item }}", regexp: old}
+      loop: ["title = {{ title }}"]
+- hosts: all
+  gather_facts: false
+  tasks: [fail: {msg: not tagged}]
+"#;
+
+async fn reports_each_host(ansible: Ansible) -> Result<()> {
+    let Some(Site { bed, mut input, sshd: _sshd }) = Site::start(ansible, CHECKED).await? else { return Ok(()) };
+    let file = bed.file("app.conf", "old\n")?;
+    (input["check"], input["diff"], input["tags"]) = (json!(true), json!(true), json!("chosen"));
+    input["extra_vars"] = json!({"title": "{% raw %}{{ 6 * 7 }}{% endraw %}"});
+    let ended = bed.ends("core.playbook", input.clone()).await?;
+    let (result, hosts) = (&ended["result"], &ended["result"]["hosts"]);
+    assert!(ended["status"] == "failed" && result["error"] == "db: Task \"Migrate\" failed: disk full", "{result}");
+    assert!(
+        hosts["db"]["task"] == "Migrate" && hosts["web"]["succeeded"] == true && hosts["spare"].is_null(),
+        "{result}"
+    );
+    assert_eq!((&result["changed"], &hosts["web"]["tasks"]["rescued"]), (&json!(["web"]), &json!(1)));
+    let diff = text(&result["diff"]);
+    assert!(
+        diff.starts_with("[web] would run, but can't be checked: Restart\n[web] changed: Configure\n--- "),
+        "{diff}"
+    );
+    assert_eq!(diff.matches("\n-old\n+title = {{ 6 * 7 }}\n").count(), 1, "{diff}");
+    assert_eq!(std::fs::read_to_string(file)?, "old\n");
+
+    let log = bed.api.text(&format!("/v1/executions/{}/output", text(&ended["id"]))).await?;
+    assert!(log.contains("[web] ******** False\n") && log.contains("[db] disk full\n"), "{log}");
+    assert!(
+        ![PASSWORD, "hidden-message"].iter().any(|secret| format!("{log}{ended}").contains(secret)),
+        "{log}{ended}"
+    );
+    assert_eq!(bed.api.get("/v1/executions?host=db").await?[0]["id"], ended["id"]);
+
+    input["limit"] = json!([]);
+    let refused = bed.ends("core.playbook", input).await?;
+    assert!(text(&refused["result"]["error"]).starts_with("\"limit\" is empty"), "{refused}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn playbook_of_debians_ansible_reports_each_host() -> Result<()> {
+    reports_each_host(Ansible::Debian12).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn playbook_of_current_ansible_reports_each_host() -> Result<()> {
+    reports_each_host(Ansible::Current).await
+}
+
+/// Each process runs until the test's directory is removed. That on `db` can't be found, because `raw` starts it.
+const ENDLESS: &str = r#"
+- hosts: all
+  gather_facts: false
+  become: true
+  strategy: free
+  vars: {wait: "while [ -d {{ playbook_dir }} ]; do sleep 0.5; done"}
+  tasks:
+    - {raw: "echo $$ >{{ playbook_dir }}/raw; {{ wait }}", when: inventory_hostname == 'db'}
+    - shell: setsid sh -c '{{ wait }}' >/dev/null 2>&1 & echo $! >{{ playbook_dir }}/daemon
+    - {name: Patch, shell: "trap '' HUP; echo $$ >{{ playbook_dir }}/patch; {{ wait }}"}
+"#;
+
+async fn ends_running_tasks(
+    ansible: Ansible,
+    status: &str,
+    stop: impl AsyncFnOnce(&mut Bed, &str) -> Result<()>,
+) -> Result<()> {
+    let Some(mut site) = Site::start(ansible, ENDLESS).await? else { return Ok(()) };
+    let id = site.bed.api.run("core.playbook", site.input.clone()).await?;
+    let (_, daemon, patch) = (site.pid("raw").await, site.pid("daemon").await, site.pid("patch").await);
+    stop(&mut site.bed, &id).await?;
+    let result = &site.bed.becomes(&id, status).await["result"];
+    assert_eq!((is_running(patch), is_running(daemon)), (false, true), "{result}\n{}", site.sshd.log());
+    assert_eq!(result["may_still_run_on"], json!(["db"]), "{result}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn canceled_playbook_ends_its_tasks_or_names_their_hosts() -> Result<()> {
+    ends_running_tasks(Ansible::Debian12, "canceled", async |bed, id| bed.set(id, "canceled").await).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn playbook_of_a_killed_node_ends_its_tasks_or_names_their_hosts() -> Result<()> {
+    ends_running_tasks(Ansible::Current, "abandoned", async |bed, _| {
+        bed.node.kill();
+        bed.node.restart().await?;
+        bed.api = bed.node.admin().await?;
+        Ok(())
+    })
+    .await
+}
