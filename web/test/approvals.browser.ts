@@ -167,3 +167,26 @@ it("marks a workflow that succeeded after a rejection in a nested workflow", asy
   expect(faults).toEqual([]);
   await context.close();
 });
+
+it("shows a long diff in color, to its last line", async () => {
+  const api = await login(inject("base"), inject("password"));
+  const change = (host: number) =>
+    `[web${host}] changed: Configure nginx\n--- before: /etc/nginx/nginx.conf\n+++ after: nginx.conf.j2\n` +
+    `@@ -1,3 +1,3 @@\n user www-data;\n-worker_processes 2;\n+worker_processes ${host};\n pid /run/nginx.pid;\n\n`;
+  const details = Array.from({ length: 1000 }, (_, index) => change(index + 3)).join("");
+  const { id } = await start(api, "core.approve", { title: "Reconfigure nginx?", details });
+  const { context, page, faults } = await visit(browser, "/inquiries", await asAdministrator(browser));
+  await page.getByText("Lines: 1,000 added, 1,000 removed").waitFor();
+  await picture(page, "approval-diff");
+  const diff = page.getByRole("figure", { name: "Details" });
+  expect((await diff.textContent())?.trim()).toBe(details.trim());
+  const colorOfLast = (tag: string) =>
+    diff
+      .locator(tag)
+      .last()
+      .evaluate(line => getComputedStyle(line).backgroundColor);
+  expect(new Set(await Promise.all(["ins", "del", "span"].map(colorOfLast))).size).toBe(3);
+  await cancel(api, id);
+  expect(faults).toEqual([]);
+  await context.close();
+});

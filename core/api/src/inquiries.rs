@@ -44,6 +44,9 @@ pub struct Inquiry {
     /// Present if the inquiry is an approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approval: Option<Approval>,
+    /// For an approval: the execution that it is about. Those who may decide can download its files until the decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<Id>,
 }
 
 /// The subject of an approval, and the decision once there is one. The execution's result has the same members.
@@ -51,6 +54,9 @@ pub struct Inquiry {
 pub struct Approval {
     pub title: String,
     pub details: String,
+    /// Has `details.txt` if `details` is only the start of the text.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub files: std::collections::BTreeMap<String, model::FileRef>,
     /// `false` if the user who started the workflow may not decide.
     pub allow_requester: bool,
     /// `true` only once a person has approved.

@@ -69,14 +69,14 @@ impl Runner for ApprovalRunner {
         // These texts reach chats, and people who may not see the execution.
         let masker = Masker::new(&run.secrets.lock());
         let (details, file) = details::shorten(run, masker.mask_text(&details)).await?;
+        let files = file.into_iter().map(|file| (details::FILE_NAME.to_owned(), file)).collect();
         let approval =
-            Approval { title: masker.mask_text(title.trim()), details, allow_requester, ..Approval::default() };
+            Approval { title: masker.mask_text(title.trim()), details, files, allow_requester, ..Approval::default() };
         let (id, route) = (run.execution.id, route.unwrap_or_default());
         let web_url = format!("{}/inquiries/{id}", run.services.settings.webui_base_url);
         dispatch_trigger(run, json!({"id": id, "route": route, "title": approval.title, "web_url": web_url})).await?;
         let mut result = to_object(&approval);
         result.extend(to_object(&json!({"users": users, "roles": roles, "route": route, "ttl": ttl(run)})));
-        result.extend(file.map(|file| ("files".to_owned(), json!({ details::FILE_NAME: file }))));
         Ok(AttemptOutcome::new(Status::Pending, result))
     }
 }

@@ -1,6 +1,6 @@
 import type * as api from "./generated.ts";
 import { orMissing } from "./missing.ts";
-import { request } from "./request.ts";
+import { request, requestText } from "./request.ts";
 import { address } from "./routes.ts";
 
 /** The server's limit in bytes. Browsers report a refusal during an upload as a network error. */
@@ -21,4 +21,8 @@ export async function listFiles(id: string, signal?: AbortSignal): Promise<api.E
 
 export function fileAddress(id: string, file: api.FileRef): string {
   return address("GET /api/v1/executions/{id}/files/{file}", { path: { id, file: file.$file } });
+}
+
+export function readTextFile(id: string, file: api.FileRef, signal: AbortSignal): Promise<string> {
+  return requestText("GET /api/v1/executions/{id}/files/{file}", { path: { id, file: file.$file }, signal });
 }

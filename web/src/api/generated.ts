@@ -3641,6 +3641,8 @@ export interface components {
             description?: string | null;
             /** @default true */
             enabled: boolean;
+            /** @description If `true`, only the workflows of the action's pack can run it. */
+            internal?: boolean;
             runner_type: string;
             /** @description Pool that runs the action: a name or a template. */
             pool?: string | null;
@@ -3739,6 +3741,7 @@ export interface components {
             title?: string | null;
             description?: string | null;
             enabled?: boolean | null;
+            internal?: boolean | null;
             runner_type?: string | null;
             /** @description Pool that runs the action: a name or a template. */
             pool?: string | null;
@@ -3860,6 +3863,10 @@ export interface components {
         Approval: {
             title: string;
             details: string;
+            /** @description Has `details.txt` if `details` is only the start of the text. */
+            files?: {
+                [key: string]: components["schemas"]["FileRef"];
+            };
             /** @description `false` if the user who started the workflow may not decide. */
             allow_requester: boolean;
             /** @description `true` only once a person has approved. */
@@ -4403,6 +4410,14 @@ export interface components {
             delay?: number | null;
             /** @description The pool that runs it; absent for the default pool. */
             pool?: string | null;
+            /** @description The hosts on which it acts. */
+            hosts?: string[];
+            /** @description Set if it acts on more hosts than can be recorded. */
+            hosts_truncated?: boolean | null;
+            /** @description The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks. */
+            approved_by?: string[];
+            /** @description For a task with `hosts`: the ref of the outermost workflow. */
+            root_action?: string | null;
             /** @description The workflow execution of which this one is a task. */
             parent?: string | null;
             workflow_execution?: string | null;
@@ -4518,6 +4533,14 @@ export interface components {
             rule: string | null;
             /** @description The pool that runs it; absent for the default pool. */
             pool?: string | null;
+            /** @description The first of the hosts on which it acts. */
+            hosts?: string[];
+            /** @description Set if it has more hosts than the row names. */
+            has_more_hosts?: boolean;
+            /** @description The users who approved it: by a policy, earlier in a workflow above it, or in one of its own tasks. */
+            approved_by?: string[];
+            /** @description For a task with `hosts`: the ref of the outermost workflow. */
+            root_action?: string | null;
             parent: string | null;
             task: components["schemas"]["ExecutionTask"] | null;
             /** @description Every status that the execution has had, oldest first. */
@@ -4691,6 +4714,8 @@ export interface components {
             };
             /** @description Present if the inquiry is an approval. */
             approval?: components["schemas"]["Approval"] | null;
+            /** @description For an approval: the execution that it is about. Those who may decide can download its files until the decision. */
+            subject?: string | null;
         };
         /** @description An entry of a list: a row with `view=row`, otherwise only the inquiry. */
         InquiryEntry: components["schemas"]["InquiryRow"] | components["schemas"]["Inquiry"];
@@ -4720,6 +4745,8 @@ export interface components {
             };
             /** @description Present if the inquiry is an approval. */
             approval?: components["schemas"]["Approval"] | null;
+            /** @description For an approval: the execution that it is about. Those who may decide can download its files until the decision. */
+            subject?: string | null;
             /** @description The title of an approval, or the descriptions in the schema, as one line. */
             question: string;
             /** @description Status of the execution. */
@@ -5205,7 +5232,7 @@ export interface components {
             description?: string | null;
             /** @default true */
             enabled: boolean;
-            /** @description Ref of the action, which need not exist. */
+            /** @description Ref of the action, which need not exist. For a window, it may be the start of refs followed by `*`. */
             resource_ref: string;
             policy_type: string;
             /** @default {} */
@@ -6452,7 +6479,7 @@ export interface components {
          * @description The thing that an execution waits for, or from `no_majority` on the outage that holds it up.
          * @enum {string}
          */
-        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "time" | "signal" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret";
+        WaitReason: "policy" | "start_time" | "runner" | "response" | "pause" | "tasks" | "outside_system" | "time" | "signal" | "no_majority" | "coordinator" | "workflow_state" | "bus" | "no_runner" | "secret" | "choices";
         /**
          * @description Body of the response to an accepted delivery: that of the event, or none.
          * @enum {string}
@@ -6641,6 +6668,8 @@ export interface components {
             continued_by?: string | null;
             /** @description Set if cleanup tasks or a failure branch have run, and may have undone work that a re-run from a task relies on. */
             rerun_warning?: string | null;
+            /** @description If present, the warning applies only to a re-run from one of these tasks. */
+            rerun_warning_tasks?: string[] | null;
             /** @description With `view=row`, the value of `changed_since` for the next request. */
             as_of?: string | null;
         };
@@ -7235,6 +7264,7 @@ export interface operations {
                     description?: string | null;
                     /** @default true */
                     enabled?: boolean | null;
+                    internal?: boolean | null;
                     runner_type: string;
                     /** @default  */
                     entry_point?: string | null;
@@ -7435,6 +7465,7 @@ export interface operations {
                     description?: string | null;
                     /** @default true */
                     enabled?: boolean | null;
+                    internal?: boolean | null;
                     runner_type: string;
                     /** @default  */
                     entry_point?: string | null;
@@ -8741,6 +8772,8 @@ export interface operations {
                 runner?: string;
                 /** @description Name of the runner pool. */
                 pool?: string;
+                /** @description Name or address of a host on which the execution acts, in any case. */
+                host?: string;
                 /** @description Name of the trigger. */
                 trigger?: string;
                 /** @description Name of the trigger type. */
@@ -8893,6 +8926,8 @@ export interface operations {
                         runner?: string | null;
                         /** @description Name of the runner pool. */
                         pool?: string | null;
+                        /** @description Name or address of a host on which the execution acts, in any case. */
+                        host?: string | null;
                         /** @description Name of the trigger. */
                         trigger?: string | null;
                         /** @description Name of the trigger type. */
@@ -8973,6 +9008,8 @@ export interface operations {
                         runner?: string | null;
                         /** @description Name of the runner pool. */
                         pool?: string | null;
+                        /** @description Name or address of a host on which the execution acts, in any case. */
+                        host?: string | null;
                         /** @description Name of the trigger. */
                         trigger?: string | null;
                         /** @description Name of the trigger type. */
@@ -9110,6 +9147,8 @@ export interface operations {
                 runner?: string;
                 /** @description Name of the runner pool. */
                 pool?: string;
+                /** @description Name or address of a host on which the execution acts, in any case. */
+                host?: string;
                 /** @description Name of the trigger. */
                 trigger?: string;
                 /** @description Name of the trigger type. */

@@ -4,6 +4,7 @@ import type { Inquiry } from "../api/inquiries.ts";
 import { describeRole, isMembership } from "../teams.ts";
 import { Failure, Skeleton } from "../ui/Notice.tsx";
 import { DecisionForm } from "./DecisionForm.tsx";
+import { Details } from "./Details.tsx";
 import { inquiryQuery } from "./queries.ts";
 import { ResponseForm } from "./ResponseForm.tsx";
 
@@ -27,7 +28,7 @@ export function InquiryBody({ inquiry }: { inquiry: Inquiry }): ReactNode {
   ];
   return (
     <>
-      {inquiry.schema.description && <p className="inquiry-text">{inquiry.schema.description}</p>}
+      <Details inquiry={inquiry} />
       {whom.length > 0 && <p className="inquiry-facts">Assigned to {whom.join(", ")}</p>}
       {inquiry.approval ? <DecisionForm inquiry={inquiry} /> : <ResponseForm inquiry={inquiry} />}
     </>
