@@ -7,6 +7,8 @@ cd "$(dirname "$0")/.."
 target=${CARGO_TARGET_DIR:-$HOME/.cache/squall/target}
 programs=${SQUALL_TEST_BIN_DIR:-$target/debug}
 export PYTHONDONTWRITEBYTECODE=1
+# shellcheck source=scripts/venv.sh
+. scripts/venv.sh
 
 generate() {
     local python=python3 tools=$target/manual-venv
@@ -25,7 +27,10 @@ test)
     python3 tests/manual/links.py
     generate --check
     python3 tests/manual/expressions.py "$programs"
-    python3 tests/manual/examples.py "$programs"
+    # Debian 12's version, which the end-to-end tests also install there.
+    ansible=$target/debian-ansible-venv
+    (flock 9 && venv_install "$ansible" ansible-core==2.14.18) 9>"$ansible.lock"
+    PATH=$PATH:$ansible/bin python3 tests/manual/examples.py "$programs"
     ;;
 generate) generate ;;
 *)

@@ -20,15 +20,18 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from fleet import missing_requirement, running_fleet
 from pages import ROOT, Block, code_blocks
 
 WALKTHROUGHS = ["README.md", "docs/getting-started/first-steps.md", "docs/getting-started/tutorial.md", "docs/guides/sensors.md"]
 # Each recipe creates a pack of its own.
 RECIPES = sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("docs/recipes/*.md"))
+# These recipes log in to the hosts of `fleet.py`.
+FLEET_RECIPES = ["docs/recipes/approve-a-diff.md", "docs/recipes/roll-out-to-a-fleet.md"]
 # The files on these pages are added to a copy of the tutorial's pack.
 PACK_ADDITIONS = [
     "docs/guides/chatops.md",
@@ -212,8 +215,8 @@ def check_demo_listings() -> None:
             raise ExampleError(f"{page}:{listing.line}: the rule differs from {DEMO_RULE}")
 
 
-def run_examples(programs: Path, home: Path) -> None:
-    environment = reader_environment(programs, home)
+def run_examples(programs: Path, home: Path, fleet: dict[str, str] | None) -> None:
+    environment = reader_environment(programs, home) | (fleet or {})
     # `make run`, on a free port.
     start_node = [str(programs / "squall"), "dev", "--demo", "--listen", "127.0.0.1:0", "--log-level", "error"]
     with running(start_node, home, environment) as node, running(["bash"], home, environment) as shell:
@@ -225,18 +228,23 @@ def run_examples(programs: Path, home: Path) -> None:
         terminal.follow("COPY_PACK", [Block("console", COPY_PACK, 1)])
         terminal.follow_pages(PACK_ADDITIONS)
         terminal.follow("CHECK_ADDITIONS", [Block("console", CHECK_ADDITIONS, 1)])
-        terminal.follow_pages(RECIPES)
+        terminal.follow_pages([page for page in RECIPES if fleet or page not in FLEET_RECIPES])
 
 
 def main() -> None:
     # Raises `SystemExit`, so that the node is stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    if missing := missing_requirement():
+        if "SQUALL_TEST_NO_SKIPS" in os.environ:
+            sys.exit(f"The recipes for fleets need {missing}.")
+        print(f"SKIPPED for lack of {missing}: {', '.join(FLEET_RECIPES)}", file=sys.stderr)
     with tempfile.TemporaryDirectory(prefix="manual-") as home:
         # A node that runs as root may run actions as another user.
         os.chmod(home, 0o755)
         try:
             check_demo_listings()
-            run_examples(Path(sys.argv[1]).resolve(), Path(home))
+            with nullcontext() if missing else running_fleet(Path(home, "servers")) as fleet:
+                run_examples(Path(sys.argv[1]).resolve(), Path(home), fleet)
         except ExampleError as error:
             sys.exit(str(error))
 

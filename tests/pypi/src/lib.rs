@@ -13,7 +13,7 @@ pub fn programs(environment: &str, packages: &[&str]) -> Result<Option<PathBuf>>
     // Tests run as separate processes, and the first ones get here at the same time.
     let lock = std::fs::File::create(venv.with_extension("lock"))?;
     lock.lock()?;
-    if std::fs::read_to_string(&complete).is_ok_and(|made| made == packages.join(" ")) {
+    if std::fs::read_to_string(&complete).is_ok_and(|made| made.trim_end() == packages.join(" ")) {
         return Ok(Some(programs));
     }
     let _ = std::fs::remove_dir_all(&venv);
