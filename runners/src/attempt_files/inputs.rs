@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use domain::Services;
 use domain::executions::record::files::{content, links};
 use domain::executions::record::secrets;
-use model::execution::file::{file_values, takes_files};
+use model::execution::file::{REMOTE_RUNNERS, file_values, takes_files};
 use model::{Execution, FileRef, Object};
 use tokio::io::AsyncWriteExt;
 
@@ -19,7 +19,17 @@ use crate::stop::StopReceiver;
 pub(super) struct Inputs {
     directory: Directory,
     /// Each is in a directory of its own, because names may be equal.
-    files: Vec<PathBuf>,
+    pub files: Vec<InputFile>,
+    /// For a remote action: the name of `directory` in its parameters. It needs no quotes, and occurs nowhere else.
+    pub placeholder: Option<String>,
+}
+
+/// A copy in the directory that is named after its position.
+#[derive(Debug)]
+pub struct InputFile {
+    pub path: PathBuf,
+    pub name: String,
+    pub size: u64,
 }
 
 impl Inputs {
@@ -36,6 +46,8 @@ impl Inputs {
         let failed = |error: io::Error| AttemptError(format!("The input files can't be copied to this node: {error}"));
         let (path, mut files) = (directory.path().to_owned(), Vec::new());
         tokio::task::spawn_blocking(move || directory::create(&path)).await?.map_err(failed)?;
+        let is_remote = REMOTE_RUNNERS.contains(&execution.runner_type.as_str());
+        let placeholder = is_remote.then(|| format!("/{:032x}", rand::random::<u128>()));
         for (name, value) in file_values(schemas, &mut parameters) {
             let missing = || AttemptError(format!("The file for \"{name}\" doesn't belong to this execution."));
             let id = FileRef::id_in(value).ok_or_else(missing)?;
@@ -52,15 +64,18 @@ impl Inputs {
                 copy.write_all(&bytes).await.map_err(failed)?;
             }
             copy.flush().await.map_err(failed)?;
-            *value = path.to_string_lossy().into();
-            files.push(path);
+            *value = match &placeholder {
+                Some(placeholder) => format!("{placeholder}/{}/{}", files.len(), file.name).into(),
+                None => path.to_string_lossy().into(),
+            };
+            files.push(InputFile { path, name: file.name, size: file.size });
         }
-        Ok((Self { directory, files }, parameters))
+        Ok((Self { directory, files, placeholder }, parameters))
     }
 
     /// Hands the copies over. The outermost directory comes last, so that nothing can be replaced meanwhile. Blocks.
     pub fn grant(&self, owner: FileOwner) -> io::Result<()> {
-        for file in &self.files {
+        for InputFile { path: file, .. } in &self.files {
             owner.grant(file, 0o644)?;
             file.parent().map_or(Ok(()), |parent| owner.grant(parent, 0o711))?;
         }

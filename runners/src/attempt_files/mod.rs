@@ -1,6 +1,6 @@
 //! The files of an attempt on the node's disk: copies of its inputs, and `$SQUALL_OUTPUT_DIR`.
 
-mod directory;
+pub(crate) mod directory;
 mod inputs;
 mod outputs;
 
@@ -14,12 +14,14 @@ use model::{Execution, Object};
 
 use self::directory::Directory;
 pub use self::directory::FileOwner;
-use self::inputs::Inputs;
-pub(crate) use self::outputs::{collect, store_text};
+use self::inputs::{InputFile, Inputs};
+pub(crate) use self::outputs::{collect, store_stream, store_text};
 use crate::host::Host;
 use crate::runner::{Attempt, AttemptError};
 use crate::stop::StopReceiver;
 use crate::worker::until_store_answers;
+
+pub(crate) const OUTPUT_VARIABLE: &str = "SQUALL_OUTPUT_DIR";
 
 /// The directories are removed when this is dropped.
 #[derive(Debug, Default)]
@@ -50,10 +52,19 @@ impl AttemptFiles {
         Ok((Self { inputs: Some(inputs), output: None }, paths))
     }
 
+    pub(crate) fn inputs(&self) -> &[InputFile] {
+        self.inputs.as_ref().map_or(&[], |inputs| &inputs.files)
+    }
+
+    /// Returns the text that stands for the directory of the input files in a remote action's parameters.
+    pub(crate) fn input_placeholder(&self) -> Option<&str> {
+        self.inputs.as_ref()?.placeholder.as_deref()
+    }
+
     /// Returns the variable that names the output directory, after [`Attempt::prepare_files`].
     pub(crate) fn variable(&self) -> Option<(String, String)> {
         let (directory, _) = self.output.as_ref()?;
-        Some(("SQUALL_OUTPUT_DIR".to_owned(), directory.path().to_string_lossy().into_owned()))
+        Some((OUTPUT_VARIABLE.to_owned(), directory.path().to_string_lossy().into_owned()))
     }
 }
 
@@ -76,7 +87,7 @@ impl Attempt<'_> {
 }
 
 /// Returns the parent of this node's directories. Several nodes may share a base path.
-fn root(host: &Host, services: &Services) -> PathBuf {
+pub(crate) fn root(host: &Host, services: &Services) -> PathBuf {
     services.settings.base_path.join("action-files").join(model::execution::file::safe_name(&host.options.hostname))
 }
 

@@ -10,10 +10,10 @@ use domain::executions::record::files::{content, links};
 use model::execution::file::{FileLimitError, MAX_FILES, check_limits, safe_name};
 use model::{FileRef, Object, Status};
 use serde_json::{Value, json};
-use tokio::io::AsyncSeekExt;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 
-use super::directory::{Directory, FileOwner};
-use super::with_retries;
+use super::directory::{self, Directory, FileOwner};
+use super::{root, with_retries};
 use crate::runner::{Attempt, AttemptError, AttemptOutcome};
 
 #[derive(Debug, Default)]
@@ -59,16 +59,38 @@ async fn store(
         result.insert("skipped_files".to_owned(), json!(skipped));
     }
     for (name, (file, size)) in files {
-        let write = || async {
-            let mut reader = tokio::fs::File::from_std(file.try_clone().map_err(DomainError::invalid)?);
-            reader.rewind().await.map_err(DomainError::invalid)?;
-            content::write(run.services, &name, size, None, &mut reader).await
-        };
-        let stored = with_retries(&run.stop, write).await?;
-        with_retries(&run.stop, || links::add_output(run.services, run.execution, &stored)).await?;
+        let stored = store_file(run, &name, &file, size).await?;
         result.entry("files").or_insert(Value::Null)[&name] = json!(stored);
     }
     Ok(())
+}
+
+async fn store_file(run: &Attempt<'_>, name: &str, file: &File, size: u64) -> Result<FileRef, AttemptError> {
+    let write = || async {
+        let mut reader = tokio::fs::File::from_std(file.try_clone().map_err(DomainError::invalid)?);
+        reader.rewind().await.map_err(DomainError::invalid)?;
+        content::write(run.services, name, size, None, &mut reader).await
+    };
+    let stored = with_retries(&run.stop, write).await?;
+    with_retries(&run.stop, || links::add_output(run.services, run.execution, &stored)).await?;
+    Ok(stored)
+}
+
+/// Stores the next `size` bytes of a stream as an output file. They pass through the node's disk, so that a write to the
+/// store can be repeated. The caller has checked the limits.
+pub async fn store_stream(
+    run: &Attempt<'_>,
+    name: &str,
+    size: u64,
+    stream: &mut (dyn AsyncRead + Send + Unpin),
+) -> Result<FileRef, AttemptError> {
+    let directory = Directory::new(&root(run.host, run.services));
+    let path = directory.path().to_owned();
+    let create = move || directory::create(&path).and_then(|()| File::create_new(path.join("copy")));
+    let mut copy = tokio::fs::File::from_std(tokio::task::spawn_blocking(create).await??);
+    tokio::io::copy(&mut stream.take(size), &mut copy).await?;
+    copy.flush().await?;
+    store_file(run, name, &copy.into_std().await, size).await
 }
 
 /// Stores a text as an output file of the execution.

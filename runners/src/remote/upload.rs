@@ -1,156 +1,109 @@
-//! Files of an action on a host: a script with its libraries, and the environment of a command.
+//! Copies any number of files to a host with one command.
+//!
+//! Minimal systems have neither `tar` nor SFTP. The host therefore gets one file: shell commands, and then the contents,
+//! which these commands take apart with `dd`. It is stored first, because `dd` reads exact amounts only from files.
 
 use std::path::Path;
-use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
+use russh::ChannelWriteHalf;
+use russh::client::Msg;
 
-use super::command::{EnvironmentFile, Line};
-use super::exec::{ExecLimits, HostSession};
-use super::outcome::{CommandEnd, HostOutcome};
-use crate::blocking_read;
+use super::command::Line;
+use super::ssh::Connection;
+use super::step::{self, StepOutcome};
 use crate::shell::args::quote;
 
-/// Maximum size of a script with its libraries, which are held in memory.
-const MAX_UPLOAD_BYTES: u64 = 256 * 1024 * 1024;
+pub(super) const BLOCK_BYTES: u64 = 64 * 1024;
+/// Number of paths that one call of `chmod` gets.
+const MAX_ARGUMENTS: usize = 100;
 
-const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Files to copy into a directory on each host.
-pub struct Upload {
-    /// Directory on the host, created for this execution and removed after it.
-    pub directory: String,
-    /// Subdirectories relative to `directory`, parents first.
-    directories: Vec<String>,
-    files: Vec<File>,
+pub enum Content<'a> {
+    Bytes(Bytes),
+    /// A file on the node, and its size.
+    File(&'a Path, u64),
 }
 
-struct File {
-    /// Path relative to the directory.
-    path: String,
-    /// Content, shared by all hosts.
-    bytes: Bytes,
-    mode: &'static str,
+#[derive(Debug, thiserror::Error)]
+pub enum UploadError {
+    #[error(transparent)]
+    Ssh(#[from] russh::Error),
+    #[error("exit code {0}: {1}")]
+    Failed(u32, String),
+    #[error("The host refused the command, or the connection was lost.")]
+    NoAnswer,
 }
 
-impl Upload {
-    /// Reads the script, and the directory `lib` beside it if there is one. Blocks.
-    pub fn collect(script: &Path, directory: String) -> std::io::Result<Self> {
-        let name = script.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let script_file =
-            File { path: name, bytes: blocking_read::read(script, MAX_UPLOAD_BYTES)?.into(), mode: "744" };
-        let mut left = MAX_UPLOAD_BYTES.saturating_sub(script_file.bytes.len() as u64);
-        let mut upload = Self { directory, directories: Vec::new(), files: vec![script_file] };
-        if let Some(library) = script.parent().map(|parent| parent.join("lib")).filter(|path| path.is_dir()) {
-            upload.add(&library, "lib", &mut left)?;
-        }
-        Ok(upload)
+/// Files and directories that only the login user can reach.
+#[derive(Default)]
+pub struct Upload<'a> {
+    commands: Vec<String>,
+    contents: Vec<Content<'a>>,
+}
+
+impl<'a> Upload<'a> {
+    pub const fn is_empty(&self) -> bool {
+        self.commands.is_empty()
     }
 
-    /// Adds a directory. Links to files are followed; links to directories are not, because they may form a loop.
-    fn add(&mut self, from: &Path, to: &str, left: &mut u64) -> std::io::Result<()> {
-        self.directories.push(to.to_owned());
-        for entry in std::fs::read_dir(from)? {
-            let entry = entry?;
-            let path = format!("{to}/{}", entry.file_name().to_string_lossy());
-            let meta = std::fs::metadata(entry.path())?;
-            if meta.is_dir() {
-                if !entry.file_type()?.is_symlink() {
-                    self.add(&entry.path(), &path, left)?;
-                }
-            } else if meta.is_file() {
-                if meta.len() > *left {
-                    return Err(std::io::Error::other(format!(
-                        "the script's lib is larger than {MAX_UPLOAD_BYTES} bytes: keep only what the script imports"
-                    )));
-                }
-                let bytes = blocking_read::read(&entry.path(), *left)?;
-                *left -= bytes.len() as u64;
-                // Library scripts may call each other. StackStorm makes all files of a pack executable on installation.
-                self.files.push(File { path, bytes: bytes.into(), mode: "755" });
+    pub fn add_directory(&mut self, path: &str) {
+        self.commands.push(format!("mkdir -p -- {}", quote(path)));
+    }
+
+    pub fn add_file(&mut self, path: &str, content: Content<'a>) {
+        let size = match &content {
+            Content::Bytes(bytes) => bytes.len() as u64,
+            Content::File(_, size) => *size,
+        };
+        let path = quote(path);
+        self.commands.push(format!(": >{path}"));
+        for (block, count) in [(BLOCK_BYTES, size / BLOCK_BYTES), (size % BLOCK_BYTES, 1)] {
+            if block * count > 0 {
+                self.commands.push(format!("take {block} {count} {path}"));
             }
         }
-        Ok(())
+        self.contents.push(content);
     }
 
-    pub fn script(&self) -> String {
-        let name = self.files.first().map_or("", |file| file.path.as_str());
-        format!("{}/{name}", self.directory)
-    }
-
-    /// Writes all files, within the timeout of a command altogether. The error is the outcome to report for the host.
-    pub async fn send(&self, session: HostSession<'_>) -> Result<(), HostOutcome> {
-        let limits = ExecLimits { deadline: Some(Instant::now() + session.limits.timeout), ..session.limits.clone() };
-        let session = HostSession { limits: &limits, ..session };
-        let mut make = format!("umask 077 && mkdir -p -- {}", quote(&self.directory));
-        for directory in &self.directories {
-            make = format!("{make} {}", quote(&format!("{}/{directory}", self.directory)));
-        }
-        session.step(make, None).await?;
-        for file in &self.files {
-            let path = quote(&format!("{}/{}", self.directory, file.path));
-            // Other users can't write to the directory, so the path can't be a link that they planted.
-            let text = format!("cat > {path} && chmod {} {path}", file.mode);
-            session.step(text, Some(file.bytes.clone())).await?;
-        }
-        Ok(())
-    }
-}
-
-impl HostSession<'_> {
-    /// Creates a file that only the login user can read. Fails if it exists.
-    pub async fn write_private(&self, file: &EnvironmentFile) -> Result<(), HostOutcome> {
-        self.step(format!("umask 077 && set -C && cat > {}", file.path), Some(file.text.clone())).await
-    }
-
-    /// Removes a file or directory if it exists, even if the execution was stopped. Failures are logged.
-    pub async fn remove(&self, path: &str) {
-        let (timeout, stop) = (CLEAN_UP_TIMEOUT, CancellationToken::new());
-        let limits = ExecLimits { timeout, stop, deadline: None, ..self.limits.clone() };
-        let session = HostSession { limits: &limits, ..*self };
-        if let Err(outcome) = session.step(format!("rm -rf -- {}", quote(path)), None).await {
-            tracing::warn!(host = self.host, path, end = ?outcome.end, "files of an action are left behind");
+    pub fn set_mode(&mut self, mode: &str, paths: &[String]) {
+        for paths in paths.chunks(MAX_ARGUMENTS) {
+            let paths = Vec::from_iter(paths.iter().map(|path| quote(path)));
+            self.commands.push(format!("chmod -- {mode} {}", paths.join(" ")));
         }
     }
 
-    async fn step(&self, text: String, stdin: Option<Bytes>) -> Result<(), HostOutcome> {
-        let (stdout, stderr) = (self.limits.stdout.own(), self.limits.stderr.own());
-        let limits = ExecLimits { stdout, stderr, ..self.limits.clone() };
-        let line = Line { text, wants_terminal: false, stdin, mark: None, file: None };
-        let mut outcome = HostSession { limits: &limits, ..*self }.execute(&line, None).await;
-        if outcome.succeeded() {
-            return Ok(());
+    /// Creates `directory`, which must not exist or need quotes, and then all files. The caller sets the deadline.
+    pub async fn send(&self, connection: &Connection, directory: &str) -> Result<(), UploadError> {
+        let commands = self.commands.join("\n");
+        let line = Line::script(&format!(
+            "set -e; umask 077; mkdir {directory}; all={directory}/upload; cat >$all; exec <$all; rm $all; \
+             take() {{ log=$(dd bs=$1 count=$2 2>&1 >>\"$3\") || {{ echo \"$log\" >&2; exit 1; }}; }}; \
+             commands=$(dd bs={} count=1 2>/dev/null); eval \"$commands\"",
+            commands.len()
+        ));
+        let (mut reader, writer) = connection.open_session().await?.split();
+        writer.exec(true, line.text).await?;
+        // A command that has failed reads no more, so its end is awaited meanwhile.
+        let StepOutcome { code, stderr } = tokio::select! {
+            biased;
+            outcome = step::finish(&mut reader) => outcome,
+            Err(error) = self.write(&writer, commands) => return Err(error.into()),
+        };
+        match code {
+            Some(0) => Ok(()),
+            Some(code) => Err(UploadError::Failed(code, stderr.trim_end().to_owned())),
+            None => Err(UploadError::NoAnswer),
         }
-        if let CommandEnd::Exited(code) = outcome.end {
-            let stderr = outcome.stderr.trim_end();
-            let error = format!("Failed copying content to remote boxes. exit code {code}: {stderr}");
-            outcome.end = CommandEnd::Failed(error);
-        }
-        Err(outcome)
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_script_brings_its_lib() {
-        let directory = tempfile::tempdir().unwrap();
-        let at = |path: &str| directory.path().join(path);
-        std::fs::create_dir_all(at("lib/sub dir")).unwrap();
-        std::os::unix::fs::symlink(directory.path(), at("lib/loop")).unwrap();
-        for (path, text) in [("my script.sh", "a"), ("lib/x.sh", "b"), ("lib/sub dir/y", "c"), ("other", "d")] {
-            std::fs::write(at(path), text).unwrap();
+    async fn write(&self, channel: &ChannelWriteHalf<Msg>, commands: String) -> Result<(), russh::Error> {
+        channel.data_bytes(commands).await?;
+        for content in &self.contents {
+            match content {
+                Content::Bytes(bytes) => channel.data_bytes(bytes.clone()).await?,
+                Content::File(path, _) => channel.data(tokio::fs::File::open(path).await?).await?,
+            }
         }
-        let upload = Upload::collect(&at("my script.sh"), "/tmp/e".to_owned()).unwrap();
-        assert_eq!(upload.script(), "/tmp/e/my script.sh");
-        assert_eq!(upload.directories, ["lib", "lib/sub dir"]);
-        let mut files: Vec<_> = upload.files.iter().map(|file| file.path.as_str()).collect();
-        files.sort_unstable();
-        assert_eq!(files, ["lib/sub dir/y", "lib/x.sh", "my script.sh"]);
-        assert!(upload.files[1..].iter().all(|file| file.mode == "755"));
+        channel.eof().await
     }
 }

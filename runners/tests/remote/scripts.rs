@@ -2,7 +2,7 @@
 
 use model::Status;
 use serde_json::json;
-use test_support::sshd::Sshd;
+use test_support::sshd::{Sshd, USER};
 
 use crate::remote::{bed, here};
 
@@ -60,19 +60,35 @@ async fn failed_copy_is_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_files_share_the_time() {
-    let slow = "ForceCommand sleep 0.5; eval \"$SSH_ORIGINAL_COMMAND\"";
+async fn slow_copy_times_out() {
+    let slow = "ForceCommand case $SSH_ORIGINAL_COMMAND in *upload*) while echo; do sleep 0.1; done; esac";
     let Some(sshd) = Sshd::with("127.0.0.1", slow, None) else { return };
     let bed = bed(&sshd, |_| {}).await;
     let actions = bed.directory.path().join("test/actions");
     std::fs::create_dir_all(actions.join("lib")).unwrap();
     bed.add_pack("test", &bed.directory.path().join("test")).await;
     std::fs::write(actions.join("s.sh"), "echo hi").unwrap();
-    for n in 0..8 {
-        std::fs::write(actions.join(format!("lib/{n}")), "x").unwrap();
+    bed.add_action("test.s", "remote-shell-script", "s.sh", json!({})).await;
+    let (status, result) = bed.run("test.s", json!({"hosts": here(&sshd), "timeout": 1})).await;
+    assert_eq!((status, &result["127.0.0.1"]["timeout"]), (Status::Timeout, &json!(true)), "{result}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn forty_libraries_with_sudo_and_an_output_file_take_three_commands() {
+    let sudoers = format!("{USER} ALL=(ALL) NOPASSWD: ALL");
+    let Some(sshd) = Sshd::with("127.0.0.1", "MaxSessions 1", Some(&sudoers)) else { return };
+    let bed = bed(&sshd, |_| {}).await;
+    let actions = bed.directory.path().join("test/actions");
+    std::fs::create_dir_all(actions.join("lib")).unwrap();
+    bed.add_pack("test", &bed.directory.path().join("test")).await;
+    std::fs::write(actions.join("s.sh"), "umask 077; cat ${0%/*}/lib/* | tee $SQUALL_OUTPUT_DIR/all").unwrap();
+    let contents = Vec::from_iter((0..40).map(|n| format!("<{n}>").repeat(n)));
+    for (n, content) in contents.iter().enumerate() {
+        std::fs::write(actions.join(format!("lib/it's {n:02}")), content).unwrap();
     }
     bed.add_action("test.s", "remote-shell-script", "s.sh", json!({})).await;
-    // Each file alone takes less than the timeout.
-    let (status, result) = bed.run("test.s", json!({"hosts": here(&sshd), "timeout": 3})).await;
-    assert_eq!((status, &result["127.0.0.1"]["timeout"]), (Status::Timeout, &json!(true)), "{result}");
+    let (_, result) = bed.run("test.s", json!({"hosts": here(&sshd), "sudo": true})).await;
+    assert_eq!(result["127.0.0.1"]["stdout"], contents.concat(), "{result}");
+    assert_eq!(result["127.0.0.1"]["files"]["all"]["size"], contents.concat().len(), "{result}");
+    assert_eq!(sshd.commands(), 3);
 }

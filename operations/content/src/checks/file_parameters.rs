@@ -2,7 +2,7 @@
 
 use domain::{DomainError, Feature, Result, Services};
 use expr::params::reads_variable;
-use model::execution::file::takes_files;
+use model::execution::file::{REMOTE_RUNNERS, takes_files};
 use model::{Action, WorkflowLanguage, has_text};
 use serde_json::Value;
 
@@ -17,7 +17,7 @@ pub(super) fn check(action: &Action) -> Result<()> {
     let reads_path = |text: &str| reads_variable(text, |name| action.parameters.get(name).is_some_and(takes_files));
     for (name, schema) in &action.parameters {
         let problem = match takes_files(schema) {
-            true if !is_workflow && !LOCAL_RUNNERS.contains(&runner) => &format!(
+            true if !is_workflow && !LOCAL_RUNNERS.contains(&runner) && !REMOTE_RUNNERS.contains(&runner) => &format!(
                 "is a file, which runner \"{runner}\" can't receive. Send it from a local shell or Python action"
             ),
             true if pycompat::is_truthy(&schema["default"]) || schema["secret"] == true => {
@@ -36,7 +36,9 @@ pub(super) fn check(action: &Action) -> Result<()> {
 
 /// Fails if an action takes files, and some node isn't upgraded yet.
 pub fn require_everywhere(services: &Services, action: &Action) -> Result<()> {
-    if action.parameters.values().any(takes_files) { services.require(Feature::FILES) } else { Ok(()) }
+    let feature =
+        if REMOTE_RUNNERS.contains(&action.runner_type.as_str()) { Feature::REMOTE_FILES } else { Feature::FILES };
+    if action.parameters.values().any(takes_files) { services.require(feature) } else { Ok(()) }
 }
 
 /// Returns `true` if a schema has the type `file` at any depth.

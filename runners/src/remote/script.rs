@@ -1,0 +1,108 @@
+//! An action's script with its libraries, read once for all hosts.
+
+use std::path::Path;
+
+use bytes::Bytes;
+
+use super::command::Mentions;
+use super::upload::{Content, Upload};
+use crate::blocking_read;
+
+/// Maximum size of a script with its libraries, which are held in memory.
+const MAX_UPLOAD_BYTES: u64 = 256 * 1024 * 1024;
+
+/// Files to copy into a directory on each host.
+pub struct Script {
+    /// Directory on the host, created for this execution and removed after it.
+    pub directory: String,
+    /// Subdirectories relative to `directory`, parents first.
+    directories: Vec<String>,
+    /// The script, and then its libraries.
+    files: Vec<File>,
+    pub mentions: Mentions,
+}
+
+struct File {
+    /// Path relative to the directory.
+    path: String,
+    /// Content, shared by all hosts.
+    bytes: Bytes,
+}
+
+impl Script {
+    /// Reads the script, and the directory `lib` beside it if there is one. Blocks.
+    pub fn collect(script: &Path, directory: String) -> std::io::Result<Self> {
+        let name = script.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let script_file = File { path: name, bytes: blocking_read::read(script, MAX_UPLOAD_BYTES)?.into() };
+        let mut left = MAX_UPLOAD_BYTES.saturating_sub(script_file.bytes.len() as u64);
+        let mut collected =
+            Self { directory, directories: Vec::new(), files: vec![script_file], mentions: Mentions::default() };
+        if let Some(library) = script.parent().map(|parent| parent.join("lib")).filter(|path| path.is_dir()) {
+            collected.add(&library, "lib", &mut left)?;
+        }
+        collected.mentions = Mentions::find(collected.files.iter().map(|file| &file.bytes[..]));
+        Ok(collected)
+    }
+
+    /// Adds a directory. Links to files are followed; links to directories are not, because they may form a loop.
+    fn add(&mut self, from: &Path, to: &str, left: &mut u64) -> std::io::Result<()> {
+        self.directories.push(to.to_owned());
+        for entry in std::fs::read_dir(from)? {
+            let entry = entry?;
+            let path = format!("{to}/{}", entry.file_name().to_string_lossy());
+            let meta = std::fs::metadata(entry.path())?;
+            if meta.is_dir() {
+                if !entry.file_type()?.is_symlink() {
+                    self.add(&entry.path(), &path, left)?;
+                }
+            } else if meta.is_file() {
+                if meta.len() > *left {
+                    return Err(std::io::Error::other(format!(
+                        "the script's lib is larger than {MAX_UPLOAD_BYTES} bytes: keep only what the script imports"
+                    )));
+                }
+                let bytes = blocking_read::read(&entry.path(), *left)?;
+                *left -= bytes.len() as u64;
+                self.files.push(File { path, bytes: bytes.into() });
+            }
+        }
+        Ok(())
+    }
+
+    pub fn path(&self) -> String {
+        let name = self.files.first().map_or("", |file| file.path.as_str());
+        format!("{}/{name}", self.directory)
+    }
+
+    pub fn add_to(&self, upload: &mut Upload<'_>) {
+        let path = |relative: &str| format!("{}/{relative}", self.directory);
+        upload.add_directory(&self.directory);
+        self.directories.iter().for_each(|directory| upload.add_directory(&path(directory)));
+        self.files.iter().for_each(|file| upload.add_file(&path(&file.path), Content::Bytes(file.bytes.clone())));
+        upload.set_mode("744", &[self.path()]);
+        // Library scripts may call each other. StackStorm makes all files of a pack executable on installation.
+        upload.set_mode("755", &Vec::from_iter(self.files.iter().skip(1).map(|file| path(&file.path))));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_brings_its_lib() {
+        let directory = tempfile::tempdir().unwrap();
+        let at = |path: &str| directory.path().join(path);
+        std::fs::create_dir_all(at("lib/sub dir")).unwrap();
+        std::os::unix::fs::symlink(directory.path(), at("lib/loop")).unwrap();
+        for (path, text) in [("my script.sh", "a"), ("lib/x.sh", "b"), ("lib/sub dir/y", "c"), ("other", "d")] {
+            std::fs::write(at(path), text).unwrap();
+        }
+        let collected = Script::collect(&at("my script.sh"), "/tmp/e".to_owned()).unwrap();
+        assert_eq!(collected.path(), "/tmp/e/my script.sh");
+        assert_eq!(collected.directories, ["lib", "lib/sub dir"]);
+        let mut files: Vec<_> = collected.files.iter().map(|file| file.path.as_str()).collect();
+        files.sort_unstable();
+        assert_eq!(files, ["lib/sub dir/y", "lib/x.sh", "my script.sh"]);
+    }
+}
